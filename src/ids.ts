@@ -25,7 +25,7 @@ export const commands = {
   restoreBackup: 'clusterBackup.backup.restore',
   planRestore: 'clusterBackup.backup.planRestore',
   restoreFile: 'clusterBackup.file.restore',
-  takeFile: 'clusterBackup.file.take',
+  importFile: 'clusterBackup.file.take',
   rehearseRestore: 'clusterBackup.backup.rehearse',
   copyBackups: 'clusterBackup.cluster.copyBackups',
   saveRecoverySheet: 'clusterBackup.sheet.save',

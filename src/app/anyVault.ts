@@ -3,29 +3,29 @@ import { copyFolders } from '../core/copyNames';
 import { throwIfCancelled, toErrorInfo } from '../core/errors';
 import type { ErrorInfo } from '../core/errors';
 import type { Backup } from '../core/model';
-import { isRemote, joinAddress, placeText } from '../core/copyAddress';
+import { isRemote, joinAddress, locationText } from '../core/copyAddress';
 import type { CopyStore, Log, Vault } from '../core/ports';
-import { copyVault, listCopies } from '../vault/copies/copyVault';
+import { openCopiesAsVault, listCopies } from '../vault/copies/copyVault';
 import { openCopies } from '../vault/copies/openCopies';
 import { openFolderVault } from '../vault/folderVault';
 import { openKnownVaults } from './state/knownVaults';
 import { userFolders } from './userFolders';
 import { vaultOptions } from './vaultOptions';
-import { readContents, withLimits } from '../vault/copies/limits';
+import { readCopyContents, withCopyTimeouts } from '../vault/copies/limits';
 
 /** Opens a location of copies, with this user's list of known vaults. */
-export function openPlace(to: string): Promise<CopyStore> {
+export function openCopyLocation(to: string): Promise<CopyStore> {
   return openCopies(to, openKnownVaults(userFolders(process.env).state));
 }
 
 /** Opens a vault folder, or a location of copies as a read-only vault. */
 export async function openVault(location: string, log: Log): Promise<Vault> {
   if (!isRemote(location)) return openFolderVault(vaultOptions(location, log));
-  return copyVault(await openPlace(location), location, log);
+  return openCopiesAsVault(await openCopyLocation(location), location, log);
 }
 
 /** Whether a backup's file in the vault is known to be missing or damaged. */
-export function isLost({ state, manifest }: Backup): boolean {
+export function isMissingOrDamaged({ state, manifest }: Backup): boolean {
   return state === 'missing' || manifest.verification?.result === 'damaged';
 }
 
@@ -47,8 +47,8 @@ export async function findCopy(backup: Backup, log: Log): Promise<FoundCopy | un
   const folders = copyFolders(cluster, [backup]);
   for (const { at } of copies) {
     try {
-      const store = await openPlace(at);
-      const listed = await listCopies(withLimits(store, placeText(at)), {
+      const store = await openCopyLocation(at);
+      const listed = await listCopies(withCopyTimeouts(store, locationText(at)), {
         address: at,
         folders,
         file,
@@ -56,15 +56,15 @@ export async function findCopy(backup: Backup, log: Log): Promise<FoundCopy | un
       });
       const found =
         listed.copies.find(({ backup: copy }) => {
-          const { id: its, sha256: sums } = copy.manifest;
-          return its === id && sums.stored === sha256.stored && !isLost(copy);
+          const { id: copyId, sha256: checksums } = copy.manifest;
+          return copyId === id && checksums.stored === sha256.stored && !isMissingOrDamaged(copy);
         }) ?? listed.unreadable.find((copy) => copy.bytes === bytes);
       if (found !== undefined) {
         const { name } = found;
-        return { at, open: () => readContents(store, { name, bytes }, joinAddress(at, name)) };
+        return { at, open: () => readCopyContents(store, { name, bytes }, joinAddress(at, name)) };
       }
       store.close();
-      log.warn(`The copy of ${file} at ${placeText(at)} no longer exists, or is damaged.`);
+      log.warn(`The copy of ${file} at ${locationText(at)} no longer exists, or is damaged.`);
     } catch (error) {
       const { message, code } = toErrorInfo(error);
       log.warn(`The copy of ${file} can't be used: ${message} [${code}]`);
@@ -80,13 +80,13 @@ export async function findCopy(backup: Backup, log: Log): Promise<FoundCopy | un
  * @returns an error if the copy exists but can't be read
  * @throws if the location can't be listed, so that the state of its copies is unknown
  */
-export async function copyAt(
+export async function copyStatusAt(
   to: string,
   cluster: string,
   backup: Backup | undefined,
   signal: AbortSignal,
 ): Promise<'present' | 'missing' | ErrorInfo> {
-  const store = withLimits(await openPlace(to), placeText(to));
+  const store = withCopyTimeouts(await openCopyLocation(to), locationText(to));
   try {
     if (backup === undefined) {
       await store.list(cluster, signal);
@@ -95,7 +95,7 @@ export async function copyAt(
     const { id, file } = backup.manifest;
     const folders = copyFolders(cluster, [backup]);
     const { copies, unreadable } = await listCopies(store, { address: to, folders, file, signal });
-    if (copies.some((copy) => copy.backup.manifest.id === id && !isLost(copy.backup)))
+    if (copies.some((copy) => copy.backup.manifest.id === id && !isMissingOrDamaged(copy.backup)))
       return 'present';
     return unreadable[0]?.error ?? 'missing';
   } finally {
@@ -104,22 +104,22 @@ export async function copyAt(
 }
 
 /** The timeout for each location in a search that the user did not ask for. */
-const SEARCH_SECONDS = 10;
+const SEARCH_TIMEOUT_SECONDS = 10;
 
 /** Returns why a location can't list a cluster's files within the timeout, or undefined if it can. */
-export async function whyNotListed(
+export async function findListingProblem(
   to: string,
   cluster: string,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const late = AbortSignal.timeout(SEARCH_SECONDS * 1000);
+  const timeout = AbortSignal.timeout(SEARCH_TIMEOUT_SECONDS * 1000);
   try {
-    await copyAt(to, cluster, undefined, AbortSignal.any([signal, late]));
+    await copyStatusAt(to, cluster, undefined, AbortSignal.any([signal, timeout]));
     return undefined;
   } catch (error) {
     throwIfCancelled(signal);
-    return late.aborted
-      ? `it did not respond within ${SEARCH_SECONDS} seconds. To wait longer, run "cluster-backup list --at ADDRESS".`
+    return timeout.aborted
+      ? `it did not respond within ${SEARCH_TIMEOUT_SECONDS} seconds. To wait longer, run "cluster-backup list --at ADDRESS".`
       : `it can't be listed. ${toErrorInfo(error).message}`;
   }
 }

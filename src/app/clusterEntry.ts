@@ -35,7 +35,7 @@ export interface ClusterEntry {
  *
  * @param before the previous entries, whose health and backups are kept if they still apply
  */
-export function entryOf(
+export function createClusterEntry(
   config: ClusterConfig,
   systems: readonly SystemDefinition[],
   before: readonly ClusterEntry[],
@@ -59,7 +59,7 @@ export function entryOf(
 }
 
 /** Returns a reference to a backup in the cluster's vault, or to the copy that is used instead. */
-export function sourceOf(
+export function backupSourceOf(
   { config, copiesAt }: Pick<ClusterEntry, 'config' | 'copiesAt'>,
   id: string,
 ): SourceRef {

@@ -1,13 +1,13 @@
 import { coreErrors } from '../core/errors';
 import type { ClusterStatus } from '../core/model';
-import { hostedOf } from '../core/operations/context';
+import { hostedBackupsOf } from '../core/operations/context';
 import { resumeInterrupted } from '../core/operations/resume';
-import { retentionOf, writeRetention } from '../core/operations/retention';
-import { lockWhereWritable, holding } from '../core/operations/whereWritable';
+import { hostedRetentionOf, writeRetention } from '../core/operations/retention';
+import { lockIfPossible, runWithLock } from '../core/operations/whereWritable';
 import type { RunContext } from '../core/ports';
 import type { RetentionChange, RetentionPlan } from '../core/retention/settings';
 import type { ResolvedCluster } from './resolvedCluster';
-import type { Runtime, Recorded } from './runtime';
+import type { Runtime, ActivityParams } from './runtime';
 
 /** Operations that query a cluster or its platform, or repair it. */
 export function createClusterOperations({ onCluster, asActivity }: Runtime) {
@@ -19,9 +19,9 @@ export function createClusterOperations({ onCluster, asActivity }: Runtime) {
   return {
     status: onCluster(async ({ adapter, encryptor, encryption }, _, c): Promise<ClusterStatus> => {
       const status = await adapter.status(c);
-      const ofKeys = (await encryptor.warnings?.(encryption)) ?? [];
-      const words = ofKeys.map(({ message, next }) => `${message} ${next}`);
-      return { ...status, warnings: [...status.warnings, ...words] };
+      const keyWarnings = (await encryptor.warnings?.(encryption)) ?? [];
+      const warningTexts = keyWarnings.map(({ message, next }) => `${message} ${next}`);
+      return { ...status, warnings: [...status.warnings, ...warningTexts] };
     }),
 
     /** Lists the cluster's objects. Empty if its system can't list them. */
@@ -31,22 +31,22 @@ export function createClusterOperations({ onCluster, asActivity }: Runtime) {
     liveText: onCluster(async ({ adapter }, p: { id: string }, c) => adapter.liveText?.(p.id, c)),
 
     /** Completes an interrupted run, and returns what was done. */
-    resume: async (p: Recorded & { cluster: ResolvedCluster }, c: RunContext) =>
+    resume: async (p: ActivityParams & { cluster: ResolvedCluster }, c: RunContext) =>
       (await interrupted(p, c)).length === 0 ? [] : resume(p, c),
 
     /** Returns the status of the recovery from a lost quorum. */
     recovery: onCluster(({ adapter, definition }, _, c) => {
-      if (adapter.recovery === undefined) throw noRecovery(definition.title);
+      if (adapter.recovery === undefined) throw noRecoveryError(definition.title);
       return adapter.recovery(c);
     }),
 
     recover: asActivity(
       async (parts, p: { step: string; answers: Record<string, string> }, c) => {
         const recover = parts.adapter.recover?.bind(parts.adapter);
-        if (recover === undefined) throw noRecovery(parts.definition.title);
+        if (recover === undefined) throw noRecoveryError(parts.definition.title);
         // The lock keeps backups and restores of this cluster from running meanwhile.
-        const lock = await lockWhereWritable(parts.vault, parts.name, 'recover', c.log);
-        return holding(lock, c, (locked) => recover(p.step, p.answers, locked));
+        const lock = await lockIfPossible(parts.vault, parts.name, 'recover', c.log);
+        return runWithLock(lock, c, (locked) => recover(p.step, p.answers, locked));
       },
       ({ step }) => ({ kind: 'recover', subject: step }),
     ),
@@ -58,13 +58,13 @@ export function createClusterOperations({ onCluster, asActivity }: Runtime) {
     ),
 
     /** Backups on the platform, newest first. */
-    listHosted: onCluster((parts, _, c) => hostedOf(parts).list(c)),
+    listHosted: onCluster((parts, _, c) => hostedBackupsOf(parts).list(c)),
 
     /** How long the platform keeps its backups. */
-    retention: onCluster((parts, _, c) => retentionOf(parts).read(c)),
+    retention: onCluster((parts, _, c) => hostedRetentionOf(parts).read(c)),
 
     planRetention: onCluster((parts, p: { change: RetentionChange }, c) =>
-      retentionOf(parts).plan(p.change, c),
+      hostedRetentionOf(parts).plan(p.change, c),
     ),
 
     writeRetention: asActivity(
@@ -74,6 +74,6 @@ export function createClusterOperations({ onCluster, asActivity }: Runtime) {
   };
 }
 
-function noRecovery(title: string): Error {
+function noRecoveryError(title: string): Error {
   return coreErrors.unsupported({ message: `${title} has no guided recovery.` });
 }

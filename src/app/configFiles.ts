@@ -1,10 +1,10 @@
 import { configErrors } from '../core/config/configErrors';
-import { MOST_BYTES, decodeText } from '../core/config/textFile';
+import { MAX_CONFIG_BYTES, decodeText } from '../core/config/textFile';
 import { parseConfig } from '../core/config/parse';
 import type { ParsedConfig } from '../core/config/parse';
 import type { DecodedText } from '../core/config/textFile';
 import type { SystemDefinition } from '../core/ports';
-import { FileLimitError, readSmallFile, whyUnreadable } from '../vault/smallFile';
+import { FileLimitError, readSmallFile, unreadableReasonText } from '../vault/smallFile';
 
 /**
  * Reads one configuration file. Returns undefined if it does not exist.
@@ -27,14 +27,14 @@ export async function readConfigFile(
  */
 export async function readConfigText(file: string): Promise<DecodedText | undefined> {
   try {
-    return decodeText(await readSmallFile(file, MOST_BYTES));
+    return decodeText(await readSmallFile(file, MAX_CONFIG_BYTES));
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     if (cause instanceof FileLimitError && cause.limit === 'size') {
       throw configErrors.tooLarge({
-        message: `${file} has more than ${MOST_BYTES / 1024 / 1024} MB, so it is not a configuration.`,
+        message: `${file} has more than ${MAX_CONFIG_BYTES / 1024 / 1024} MB, so it is not a configuration.`,
       });
     }
-    throw configErrors.unreadable({ message: `${file} ${whyUnreadable(cause)}.`, cause });
+    throw configErrors.unreadable({ message: `${file} ${unreadableReasonText(cause)}.`, cause });
   }
 }

@@ -3,7 +3,7 @@ import { isInside, samePath } from '../core/paths';
 import type { Environment } from './userFolders';
 
 /** Docker and Podman put one of these into each container. */
-const MARKS = ['/.dockerenv', '/run/.containerenv'];
+const CONTAINER_MARKER_FILES = ['/.dockerenv', '/run/.containerenv'];
 
 interface Mount {
   point: string;
@@ -19,19 +19,21 @@ interface Mount {
 export async function isDeletedWithContainer(
   folder: string,
   env: Environment,
-  table?: string,
+  mountInfo?: string,
 ): Promise<boolean> {
   if (process.platform !== 'linux') return false;
-  const mounts = readMounts(
-    table ?? (await readFile('/proc/self/mountinfo', 'utf8').catch(() => '')),
+  const mounts = parseMountInfo(
+    mountInfo ?? (await readFile('/proc/self/mountinfo', 'utf8').catch(() => '')),
   );
-  const holding = mounts.filter(({ point }) => samePath(point, folder) || isInside(point, folder));
-  if (holding.some(({ point }) => point !== '/')) return false;
+  const parentMounts = mounts.filter(
+    ({ point }) => samePath(point, folder) || isInside(point, folder),
+  );
+  if (parentMounts.some(({ point }) => point !== '/')) return false;
   if (env['REMOTE_CONTAINERS'] === 'true' || env['CODESPACES'] === 'true') return true;
   // A machine that was built from a container's files has the marker file too, but a real disk.
-  if (!holding.some(({ type }) => type.includes('overlay'))) return false;
+  if (!parentMounts.some(({ type }) => type.includes('overlay'))) return false;
   const marks = await Promise.all(
-    MARKS.map((mark) =>
+    CONTAINER_MARKER_FILES.map((mark) =>
       access(mark).then(
         () => true,
         () => false,
@@ -42,13 +44,13 @@ export async function isDeletedWithContainer(
 }
 
 /** See proc(5): the fifth field is the mount point, and the type follows a single dash. */
-function readMounts(table: string): Mount[] {
-  return table.split('\n').flatMap((line) => {
+function parseMountInfo(mountInfo: string): Mount[] {
+  return mountInfo.split('\n').flatMap((line) => {
     const [, point, type] = /^(?:\S+ ){4}(\S+) .* - (\S+)/.exec(line) ?? [];
     if (point === undefined || type === undefined) return [];
-    const plain = point.replace(/\\(\d{3})/g, (_, octal: string) =>
+    const unescaped = point.replace(/\\(\d{3})/g, (_, octal: string) =>
       String.fromCharCode(Number.parseInt(octal, 8)),
     );
-    return [{ point: plain, type }];
+    return [{ point: unescaped, type }];
   });
 }

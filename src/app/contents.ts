@@ -1,47 +1,47 @@
 import { randomInt } from 'node:crypto';
 import { join } from 'node:path';
-import { compare, countDifferences, total } from '../core/contents/compare';
-import { contentsErrors, notThere } from '../core/contents/errors';
-import { History } from '../core/contents/history';
-import { liveContents } from '../core/contents/liveContents';
-import { openReader } from '../core/contents/openReader';
-import { search } from '../core/contents/search';
+import { compareContents, countDifferences, totalDifferences } from '../core/contents/compare';
+import { contentsErrors, pathNotFoundError } from '../core/contents/errors';
+import { ObjectHistory } from '../core/contents/history';
+import { readLiveContents } from '../core/contents/liveContents';
+import { openContentsReader } from '../core/contents/openReader';
+import { searchContents } from '../core/contents/search';
 import type { SearchQuery } from '../core/contents/search';
 import { searchFiles } from '../core/contents/searchFiles';
-import { share } from '../core/contents/share';
+import { shareContents } from '../core/contents/share';
 import { defined } from '../core/defined';
 import { coreErrors, fromErrorInfo, throwIfCancelled, toErrorInfo } from '../core/errors';
 import type { ErrorInfo } from '../core/errors';
 import type { Differences } from '../core/model';
-import { policyBackup } from '../core/policy/policyBackup';
+import { toPolicyBackup } from '../core/policy/policyBackup';
 import type {
   Contents,
   ContentsListQuery,
   ContentsQuery,
   DecryptionSecrets,
   RunContext,
-  Scratch,
+  EncryptedTempFile,
 } from '../core/ports';
-import { isWhole } from '../core/retention/guards';
+import { isCompleteBackup } from '../core/retention/guards';
 import { openFolderVault } from '../vault/folderVault';
-import { formatOf, openSource } from './parts';
+import { formatOfSource, openSource } from './parts';
 import type { SourceRef } from './parts';
-import { plainBytes } from './plainBytes';
-import { readThrough } from './readThrough';
+import { createPlainBytesReader } from './plainBytes';
+import { readToEnd } from './readThrough';
 import type { Runtime } from './runtime';
-import { saveThings } from './saveThings';
-import { scratchFiles } from './state/scratch';
+import { saveObjects } from './saveThings';
+import { createTempFileSet } from './state/scratch';
 import { vaultOptions } from './vaultOptions';
 
 /** The history includes no content of objects larger than this. */
-const MOST_TEXT = 1 << 20;
+const MAX_TEXT_BYTES = 1 << 20;
 
-interface AtPath {
+interface PathParams {
   session: number;
   path: string;
 }
-type InFolder = ContentsQuery & { session: number; folder: string };
-type Search = SearchQuery & { session: number; text: string };
+type FolderParams = ContentsQuery & { session: number; folder: string };
+type SearchParams = SearchQuery & { session: number; text: string };
 
 interface Session {
   contents: Contents;
@@ -52,11 +52,11 @@ interface Session {
  * Operations that browse backups and clusters. A session reads its source once, and lasts until it is closed or its
  * process ends.
  */
-export function createContents({ options, onCluster }: Runtime) {
+export function createContentsOperations({ options, onCluster }: Runtime) {
   const sessions = new Map<number, Session>();
   // Starts at random, so that a session ID of an ended process does not refer to another backup in the next.
   let lastSession = randomInt(2 ** 40);
-  const find = (id: number): Contents => {
+  const sessionContents = (id: number): Contents => {
     const session = sessions.get(id);
     if (session !== undefined) return session.contents;
     throw coreErrors.unknownBackup({
@@ -64,10 +64,12 @@ export function createContents({ options, onCluster }: Runtime) {
       next: 'Open them again.',
     });
   };
-  const open = async (read: (scratch: () => Scratch) => Promise<Contents>): Promise<Session> => {
-    const { scratch, close } = scratchFiles(join(options.state, 'scratch'));
+  const openSession = async (
+    read: (openTempFile: () => EncryptedTempFile) => Promise<Contents>,
+  ): Promise<Session> => {
+    const { openTempFile, close } = createTempFileSet(join(options.state, 'scratch'));
     try {
-      return { contents: await read(scratch), close };
+      return { contents: await read(openTempFile), close };
     } catch (error) {
       close();
       throw error;
@@ -79,15 +81,15 @@ export function createContents({ options, onCluster }: Runtime) {
     context: RunContext,
     damaged = false,
   ) =>
-    open(async (scratch) => {
+    openSession(async (openTempFile) => {
       const stored = await openSource(source, context.log);
-      const plain = plainBytes(stored, source, decryption, scratch, context);
-      const reader = await openReader(await formatOf(stored), scratch(), plain);
-      const { error } = await readThrough(stored, decryption, reader, context);
+      const plain = createPlainBytesReader(stored, source, decryption, openTempFile, context);
+      const reader = await openContentsReader(await formatOfSource(stored), openTempFile(), plain);
+      const { error } = await readToEnd(stored, decryption, reader, context);
       if (error !== undefined && !damaged) throw fromErrorInfo(error);
       return reader.contents();
     });
-  const keep = (session: Session): number => {
+  const registerSession = (session: Session): number => {
     sessions.set(++lastSession, session);
     return lastSession;
   };
@@ -104,35 +106,40 @@ export function createContents({ options, onCluster }: Runtime) {
         damaged,
       }: { source: SourceRef; decryption: DecryptionSecrets; damaged?: boolean },
       context: RunContext,
-    ) => keep(await openBackup(source, decryption, context, damaged)),
+    ) => registerSession(await openBackup(source, decryption, context, damaged)),
 
     /** Opens a session for the current contents of a cluster. */
     contentsOpenLive: onCluster(async (parts, _, context) =>
-      keep(await open((scratch) => liveContents(parts, scratch, context))),
+      registerSession(
+        await openSession((openTempFile) => readLiveContents(parts, openTempFile, context)),
+      ),
     ),
 
     // eslint-disable-next-line @typescript-eslint/require-await -- what it throws has to reject
-    async contentsList({ session, path, ...query }: ContentsListQuery & AtPath, _: RunContext) {
-      return find(session).list(path, query);
+    async contentsList({ session, path, ...query }: ContentsListQuery & PathParams, _: RunContext) {
+      return sessionContents(session).list(path, query);
     },
 
     /** Reads one object. @param secrets shows secrets unmasked @throws `contents.notThere` */
-    async contentsRead({ session, path, secrets }: AtPath & { secrets: boolean }, _: RunContext) {
-      const thing = find(session).find(path);
-      if (thing === undefined) throw notThere(path);
-      return { kind: thing.kind, ...(await thing.content(secrets)) };
+    async contentsRead(
+      { session, path, secrets }: PathParams & { secrets: boolean },
+      _: RunContext,
+    ) {
+      const object = sessionContents(session).find(path);
+      if (object === undefined) throw pathNotFoundError(path);
+      return { kind: object.kind, ...(await object.content(secrets)) };
     },
 
     /** @returns `files`: the bytes that `contentsFindInFiles` would search; absent if there are no files */
-    async contentsFind({ session, text, ...query }: Search, { signal }: RunContext) {
-      const contents = find(session);
-      const found = await search(contents, text, query, signal);
+    async contentsFind({ session, text, ...query }: SearchParams, { signal }: RunContext) {
+      const contents = sessionContents(session);
+      const found = await searchContents(contents, text, query, signal);
       return { ...found, ...defined({ files: contents.files?.size }) };
     },
 
     /** Searches the content of files, which reads the backup again. */
-    async contentsFindInFiles({ session, text, ...query }: Search, context: RunContext) {
-      return searchFiles(find(session), text, query, context);
+    async contentsFindInFiles({ session, text, ...query }: SearchParams, context: RunContext) {
+      return searchFiles(sessionContents(session), text, query, context);
     },
 
     /** Returns the differences between two sessions. `notCompared` is as in `compare`. */
@@ -141,13 +148,13 @@ export function createContents({ options, onCluster }: Runtime) {
       { signal }: RunContext,
     ) {
       const { before, after, ...query } = p;
-      return compare(find(before), find(after), query, signal);
+      return compareContents(sessionContents(before), sessionContents(after), query, signal);
     },
 
     /** Returns all objects below a folder as text. @param p.secrets shows secrets unmasked */
-    async contentsShare(p: InFolder & { secrets: boolean }, { signal }: RunContext) {
+    async contentsShare(p: FolderParams & { secrets: boolean }, { signal }: RunContext) {
       const { session, folder, ...query } = p;
-      return share(find(session), folder, query, signal);
+      return shareContents(sessionContents(session), folder, query, signal);
     },
 
     /**
@@ -155,9 +162,12 @@ export function createContents({ options, onCluster }: Runtime) {
      *
      * @returns `left`: the objects that were not saved, and why
      */
-    async contentsSave({ session, path, into }: AtPath & { into: string }, context: RunContext) {
-      const result = await saveThings(find(session), path, into, context);
-      if (result.saved + result.left.length === 0) throw notThere(path);
+    async contentsSave(
+      { session, path, into }: PathParams & { into: string },
+      context: RunContext,
+    ) {
+      const result = await saveObjects(sessionContents(session), path, into, context);
+      if (result.saved + result.left.length === 0) throw pathNotFoundError(path);
       return result;
     },
 
@@ -166,20 +176,20 @@ export function createContents({ options, onCluster }: Runtime) {
      *
      * @throws `core.unsupported` if the tool can't import an object
      */
-    async contentsExport(p: InFolder, { signal }: RunContext) {
+    async contentsExport(p: FolderParams, { signal }: RunContext) {
       const { session, folder, from = folder, limit } = p;
       const exported: object[] = [];
-      for await (const thing of find(session).walk(from)) {
+      for await (const object of sessionContents(session).walk(from)) {
         throwIfCancelled(signal);
-        if (!thing.path.startsWith(folder)) break;
-        if (exported.length === limit) return { exported, next: thing.path };
-        if (thing.exported === undefined) {
+        if (!object.path.startsWith(folder)) break;
+        if (exported.length === limit) return { exported, next: object.path };
+        if (object.exported === undefined) {
           throw coreErrors.unsupported({
-            message: `The system's own tool can't import a ${thing.kind}.`,
+            message: `The system's own tool can't import a ${object.kind}.`,
             next: 'Choose a folder of keys, or print each object separately.',
           });
         }
-        exported.push(thing.exported());
+        exported.push(object.exported());
       }
       return { exported };
     },
@@ -205,7 +215,7 @@ export function createContents({ options, onCluster }: Runtime) {
       const folder = openFolderVault(vaultOptions(vault, context.log));
       const present = (await folder.list(cluster)).filter(({ state }) => state === 'present');
       const backups = present.sort((a, b) => (a.manifest.created < b.manifest.created ? -1 : 1));
-      const history = new History();
+      const history = new ObjectHistory();
       const unread: { id: string; error: ErrorInfo }[] = [];
       for (const [done, backup] of backups.entries()) {
         const { id, created, file } = backup.manifest;
@@ -215,11 +225,16 @@ export function createContents({ options, onCluster }: Runtime) {
           const source = { kind: 'backup', vault, id } as const;
           const { contents, close } = await openBackup(source, decryption, quiet);
           try {
-            const thing = contents.find(path);
-            const look = { id, created, isWhole: isWhole(policyBackup(backup)), thing };
-            const version = history.add(look);
-            if (texts && version && thing && thing.size <= MOST_TEXT) {
-              version.content = await thing.content(false);
+            const object = contents.find(path);
+            const occurrence = {
+              id,
+              created,
+              isComplete: isCompleteBackup(toPolicyBackup(backup)),
+              object,
+            };
+            const version = history.add(occurrence);
+            if (texts && version && object && object.size <= MAX_TEXT_BYTES) {
+              version.content = await object.content(false);
             }
           } finally {
             close();
@@ -262,7 +277,9 @@ export function createContents({ options, onCluster }: Runtime) {
           if (at > 0) {
             changes.push(
               before && after
-                ? total(await countDifferences(before.contents, after.contents, context.signal))
+                ? totalDifferences(
+                    await countDifferences(before.contents, after.contents, context.signal),
+                  )
                 : undefined,
             );
           }

@@ -1,19 +1,19 @@
-import { placeText } from '../core/copyAddress';
+import { locationText } from '../core/copyAddress';
 import { throwIfCancelled, toErrorInfo } from '../core/errors';
 import { copyBackups } from '../core/operations/copies';
 import type { CopyParts } from '../core/operations/copyLocation';
 import type { RunContext } from '../core/ports';
 import { listCopies } from '../vault/copies/copyVault';
 import { copyErrors } from '../vault/copies/errors';
-import { withLimits } from '../vault/copies/limits';
+import { withCopyTimeouts } from '../vault/copies/limits';
 import { openFolderVault } from '../vault/folderVault';
-import { openPlace, openVault } from './anyVault';
-import type { Runtime, Recorded } from './runtime';
-import type { VaultPlace } from './policyOperations';
+import { openCopyLocation, openVault } from './anyVault';
+import type { Runtime, ActivityParams } from './runtime';
+import type { VaultLocation } from './policyOperations';
 import { vaultOptions } from './vaultOptions';
 
 interface CopyParams
-  extends Recorded, VaultPlace, Pick<CopyParts, 'targets' | 'policy' | 'onReport'> {
+  extends ActivityParams, VaultLocation, Pick<CopyParts, 'targets' | 'policy' | 'onReport'> {
   /** A policy started the operation. */
   scheduled?: boolean | undefined;
 }
@@ -31,7 +31,8 @@ export function createCopyOperations({ record }: Runtime) {
               vault: openFolderVault(vaultOptions(vault, c.log)),
               ...parts,
               open: async (to) => {
-                if (to !== vault) return withLimits(await openPlace(to), placeText(to));
+                if (to !== vault)
+                  return withCopyTimeouts(await openCopyLocation(to), locationText(to));
                 throw copyErrors.badAddress({
                   message: `${to} is the vault itself. Use another location for copies.`,
                 });
@@ -62,7 +63,9 @@ export function createCopyOperations({ record }: Runtime) {
           empty ??= found;
         } catch (error) {
           throwIfCancelled(signal);
-          log.warn(`Copies at ${placeText(at)} were not searched: ${toErrorInfo(error).message}`);
+          log.warn(
+            `Copies at ${locationText(at)} were not searched: ${toErrorInfo(error).message}`,
+          );
         }
       }
       return empty;

@@ -1,16 +1,16 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import * as z from 'zod';
-import { readCopyAddress } from '../core/copyAddress';
+import { parseCopyAddress } from '../core/copyAddress';
 import type { CopyAddress } from '../core/copyAddress';
 import type { Remotes } from '../core/recoveryFetch';
 
 /** Describes how this machine reaches its copies, without secrets: rclone remotes, and the endpoints of buckets. */
-export async function copyRemotes(
+export async function describeCopyRemotes(
   copies: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<Remotes> {
-  const read = copies.map((to) => ({ to, address: readCopyAddress(to) }));
+  const read = copies.map((to) => ({ to, address: parseCopyAddress(to) }));
   const isRclone = read.some(
     ({ address }) => typeof address === 'object' && address.kind === 'rclone',
   );
@@ -18,9 +18,9 @@ export async function copyRemotes(
     typeof address === 'object' && address.kind === 's3' ? [{ to, address }] : [],
   );
   return new Map([
-    ...(isRclone ? await rcloneRemotes(env) : []),
+    ...(isRclone ? await readRcloneRemotes(env) : []),
     ...(await Promise.all(
-      buckets.map(async ({ to, address }) => [to, await placeOf(address)] as const),
+      buckets.map(async ({ to, address }) => [to, await bucketEndpointOf(address)] as const),
     )),
   ]);
 }
@@ -28,7 +28,7 @@ export async function copyRemotes(
 /**
  * The endpoint may come from the environment or a profile, which the machine that uses the recovery sheet won't have.
  */
-async function placeOf({
+async function bucketEndpointOf({
   options,
 }: Extract<CopyAddress, { kind: 's3' }>): Promise<Record<string, string>> {
   const { readAwsSettings } = await import('../vault/copies/awsSettings');
@@ -44,41 +44,43 @@ async function placeOf({
 
 const run = promisify(execFile);
 const TIMEOUT_MS = 10_000;
-const MOST_BYTES = 4 << 20;
+const MAX_OUTPUT_BYTES = 4 << 20;
 
-const dumped = z.record(z.string(), z.record(z.string(), z.coerce.string()));
+const configDumpSchema = z.record(z.string(), z.record(z.string(), z.coerce.string()));
 /** Names of settings that may contain a secret, for any storage type. A false match only causes one more question. */
-const SECRET =
+const SECRET_NAME =
   /pass|secret|token|key|credentials|sas_url|grant|bearer|connection_string|header|cookie|2fa/;
-const NO_SECRET = /_(file|path|command|id|agent)$|^(auth|token)_url$/;
+const NON_SECRET_NAME = /_(file|path|command|id|agent)$|^(auth|token)_url$/;
 /** Credentials in a URL, or in a remote that is defined inline. */
-const LOGIN = /\/\/[^/]*@|,\w*(pass|secret|token|key)\w*=/;
+const INLINE_CREDENTIALS = /\/\/[^/]*@|,\w*(pass|secret|token|key)\w*=/;
 
 /**
  * Returns the user's rclone remotes by name, with their settings but without secrets.
  *
  * @returns none if rclone fails; the sheet then says that the remote has to be defined first
  */
-async function rcloneRemotes(
+async function readRcloneRemotes(
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<[string, Record<string, string>][]> {
   try {
-    const options = { env, timeout: TIMEOUT_MS, maxBuffer: MOST_BYTES, windowsHide: true };
+    const options = { env, timeout: TIMEOUT_MS, maxBuffer: MAX_OUTPUT_BYTES, windowsHide: true };
     const { stdout } = await run('rclone', ['--ask-password=false', 'config', 'dump'], {
       ...options,
       killSignal: 'SIGKILL',
     });
-    const remotes = Object.entries(dumped.parse(JSON.parse(stdout)));
-    return remotes.map(([name, settings]) => [name, withoutSecrets(settings)]);
+    const remotes = Object.entries(configDumpSchema.parse(JSON.parse(stdout)));
+    return remotes.map(([name, settings]) => [name, blankSecrets(settings)]);
   } catch {
     return [];
   }
 }
 
-export function withoutSecrets(settings: Readonly<Record<string, string>>): Record<string, string> {
+export function blankSecrets(settings: Readonly<Record<string, string>>): Record<string, string> {
   const shown = Object.entries(settings).map(([key, value]) => {
     const isSwitch = value === 'true' || value === 'false';
-    const isSecret = (SECRET.test(key) && !NO_SECRET.test(key) && !isSwitch) || LOGIN.test(value);
+    const isSecret =
+      (SECRET_NAME.test(key) && !NON_SECRET_NAME.test(key) && !isSwitch) ||
+      INLINE_CREDENTIALS.test(value);
     return [key, isSecret ? '' : value];
   });
   return Object.fromEntries(shown) as Record<string, string>;

@@ -1,12 +1,12 @@
 import { configErrors } from '../core/config/configErrors';
-import { formerVariable, readSecret } from '../core/config/secrets';
+import { previousValuesVariable, readSecret } from '../core/config/secrets';
 import type { SecretText } from '../core/config/secrets';
-import { FileLimitError, readSmallFile, whyUnreadable } from '../vault/smallFile';
+import { FileLimitError, readSmallFile, unreadableReasonText } from '../vault/smallFile';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** A secret is a password or a key. A larger file was named by mistake. */
-const MOST_BYTES = 64 * 1024;
+const MAX_SECRET_BYTES = 64 * 1024;
 
 /**
  * Reads a secret from a variable, or from the file that `<variable>_FILE` names, as is usual with systemd, Swarm and
@@ -14,11 +14,11 @@ const MOST_BYTES = 64 * 1024;
  *
  * @throws `config.unreadable`, `config.badSecret`, `config.secretMissing` for an empty file
  */
-export async function environmentSecret(
+export async function readEnvironmentSecret(
   env: Environment,
   variable: string,
 ): Promise<string | undefined> {
-  const found = await find(env, variable);
+  const found = await readVariableOrFile(env, variable);
   if (found === undefined) return undefined;
   const { value, problem, where } = found;
   if (problem !== undefined) throw configErrors.badSecret({ message: `${where} ${problem}.` });
@@ -35,15 +35,17 @@ export async function environmentSecret(
  *
  * @throws `config.unreadable`
  */
-export async function formerSecrets(env: Environment, variable: string): Promise<string[]> {
-  const now = await find(env, variable);
-  const former = await find(env, formerVariable(variable));
-  const lines = [former?.value, former?.before].flatMap((text) => text?.split(/\r?\n/) ?? []);
-  const all = [now?.before ?? '', ...lines].filter((one) => one !== '' && one !== now?.value);
+export async function readPreviousSecrets(env: Environment, variable: string): Promise<string[]> {
+  const current = await readVariableOrFile(env, variable);
+  const previous = await readVariableOrFile(env, previousValuesVariable(variable));
+  const lines = [previous?.value, previous?.before].flatMap((text) => text?.split(/\r?\n/) ?? []);
+  const all = [current?.before ?? '', ...lines].filter(
+    (one) => one !== '' && one !== current?.value,
+  );
   return [...new Set(all)];
 }
 
-async function find(
+async function readVariableOrFile(
   env: Environment,
   variable: string,
 ): Promise<(SecretText & { where: string }) | undefined> {
@@ -53,7 +55,7 @@ async function find(
   if (!file) return undefined;
   const where = `The file ${file} from the environment variable ${variable}_FILE`;
   try {
-    return { ...readSecret(await readSmallFile(file, MOST_BYTES)), where };
+    return { ...readSecret(await readSmallFile(file, MAX_SECRET_BYTES)), where };
   } catch (cause) {
     if (cause instanceof FileLimitError && cause.limit === 'size') {
       throw configErrors.unreadable({
@@ -61,6 +63,6 @@ async function find(
         next: 'Use a file that contains only the secret.',
       });
     }
-    throw configErrors.unreadable({ message: `${where} ${whyUnreadable(cause)}.`, cause });
+    throw configErrors.unreadable({ message: `${where} ${unreadableReasonText(cause)}.`, cause });
   }
 }

@@ -10,20 +10,20 @@ const HEAD_BYTES = 64 * 1024;
  * Wraps an encryptor so that it also tries previous passphrases, and the given one without the extra characters that a
  * Windows file leaves in it.
  */
-export function withFormerPassphrases(encryptor: Encryptor): Encryptor {
+export function withPreviousPassphrases(encryptor: Encryptor): Encryptor {
   return {
     ...encryptor,
-    async decrypt(encrypted, { formerPassphrases = [], ...secrets }) {
+    async decrypt(encrypted, { previousPassphrases = [], ...secrets }) {
       const { passphrase: given } = secrets;
-      const present = given === undefined ? [] : [given, readSecret(given).value];
-      const candidates = new Set([...present, ...formerPassphrases]);
-      if (candidates.size < 2 && formerPassphrases.length === 0) {
+      const current = given === undefined ? [] : [given, readSecret(given).value];
+      const candidates = new Set([...current, ...previousPassphrases]);
+      if (candidates.size < 2 && previousPassphrases.length === 0) {
         return encryptor.decrypt(encrypted, secrets);
       }
-      const { head, whole } = await withHead(encrypted);
+      const { head, whole } = await peekHead(encrypted);
       for (const passphrase of candidates) {
         const tried = { ...secrets, passphrase };
-        if (await opensHead(encryptor, head, tried)) return encryptor.decrypt(whole, tried);
+        if (await canDecryptHead(encryptor, head, tried)) return encryptor.decrypt(whole, tried);
       }
       return encryptor.decrypt(whole, secrets);
     },
@@ -35,7 +35,7 @@ export function withFormerPassphrases(encryptor: Encryptor): Encryptor {
  *
  * @param head the first 64 kB or more
  */
-export async function opensHead(
+export async function canDecryptHead(
   encryptor: Encryptor,
   head: Uint8Array,
   secrets: DecryptionSecrets,
@@ -52,22 +52,22 @@ export async function opensHead(
   }
 }
 
-async function withHead(stream: Readable): Promise<{ head: Buffer; whole: Readable }> {
+async function peekHead(stream: Readable): Promise<{ head: Buffer; whole: Readable }> {
   const chunks = (stream as AsyncIterable<Uint8Array>)[Symbol.asyncIterator]();
-  const pieces: Uint8Array[] = [];
+  const headChunks: Uint8Array[] = [];
   for (let bytes = 0; bytes < HEAD_BYTES;) {
     const next = await chunks.next();
     if (next.done === true) break;
-    pieces.push(next.value);
+    headChunks.push(next.value);
     bytes += next.value.length;
   }
-  async function* all() {
-    yield* pieces;
+  async function* replayAll() {
+    yield* headChunks;
     for (let next = await chunks.next(); next.done !== true; next = await chunks.next()) {
       yield next.value;
     }
   }
-  const whole = Readable.from(all());
+  const whole = Readable.from(replayAll());
   whole.once('close', () => stream.destroy());
-  return { head: Buffer.concat(pieces), whole };
+  return { head: Buffer.concat(headChunks), whole };
 }

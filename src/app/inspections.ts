@@ -3,7 +3,7 @@ import { defined } from '../core/defined';
 import { coreErrors, isClusterBackupError } from '../core/errors';
 import { openPlain } from '../core/operations/source';
 import type { StoredSource } from '../core/operations/source';
-import { checkStored } from '../core/operations/verifySource';
+import { assertMatchesManifest } from '../core/operations/verifySource';
 import type {
   DecryptionSecrets,
   InspectedFile,
@@ -14,19 +14,19 @@ import type {
   TextForm,
   TextsReader,
 } from '../core/ports';
-import { FileByBytes } from '../systems/byBytes';
-import { formatById, formatOfFile, usualFormat } from '../systems/formats';
-import { damaged, verified } from '../systems/shared/sheetParts';
-import { encryptor, openKnown } from './parts';
+import { FileKindChecker } from '../systems/byBytes';
+import { formatById, formatOfFile, defaultFormatId } from '../systems/formats';
+import { damagedNotice, verifiedNotice } from '../systems/shared/sheetParts';
+import { loadEncryptor, openSourceWithManifest } from './parts';
 import type { SourceRef } from './parts';
-import { readThrough } from './readThrough';
+import { readToEnd } from './readThrough';
 
-interface Request {
+interface ReadRequest {
   source: SourceRef;
   decryption: DecryptionSecrets;
 }
 
-interface InspectRequest extends Request {
+interface InspectRequest extends ReadRequest {
   /** How to add up the keys. */
   keys?: KeysQuery | undefined;
   /** Set by the page: its editor's format, for a file whose bytes and name don't identify one. */
@@ -34,10 +34,10 @@ interface InspectRequest extends Request {
 }
 
 /** Operations that read a backup once. They throw `core.needsPassphrase`, `core.needsKey` and `openpgp.wrongPassphrase`. */
-export const inspections = { inspect, backupText };
-export type Inspections = typeof inspections;
+export const inspectOperations = { inspect, backupText };
+export type InspectOperations = typeof inspectOperations;
 
-function assumedFormat({ backup, name }: StoredSource, fallback = usualFormat) {
+function assumedFormat({ backup, name }: StoredSource, fallback = defaultFormatId) {
   return formatById(backup?.manifest.format ?? formatOfFile(name) ?? fallback);
 }
 
@@ -45,20 +45,20 @@ function assumedFormat({ backup, name }: StoredSource, fallback = usualFormat) {
 async function inspect(request: InspectRequest, context: RunContext): Promise<InspectedFile> {
   const { source, decryption, keys, editorFormat } = request;
   const forPage = editorFormat !== undefined;
-  const stored = await openKnown(source, context.log);
+  const stored = await openSourceWithManifest(source, context.log);
   const { name, backup } = stored;
   const plainPath = source.kind === 'file' ? source.path : undefined;
   const path = plainPath ?? backup?.path ?? name;
   let format = await assumedFormat(stored, editorFormat);
   type Reader = SnapshotChecker & Partial<Inspector>;
-  const reader = new FileByBytes<Reader>(format, basename(path), (detected, kind) => {
+  const reader = new FileKindChecker<Reader>(format, basename(path), (detected, kind) => {
     format = detected;
     if (keys !== undefined && !format.keyed) {
       throw coreErrors.unsupported({ message: `${name} has no keys (${format.title}).` });
     }
     return format.inspector?.({ kind, path: plainPath, forPage }, keys) ?? format.checker();
   });
-  const result = await readThrough(stored, decryption, reader, context);
+  const result = await readToEnd(stored, decryption, reader, context);
   const { encryption, verification, error } = result;
   const report = await reader.partial();
   const read = { manifest: backup?.manifest, error, now: context.clock.now() };
@@ -66,7 +66,9 @@ async function inspect(request: InspectRequest, context: RunContext): Promise<In
     browsable: format.reader !== undefined,
     sheet: {
       title: format.title,
-      verdict: error ? damaged(error) : verified('All data was read, and the backup is intact.'),
+      verdict: error
+        ? damagedNotice(error)
+        : verifiedNotice('All data was read, and the backup is intact.'),
       figures: Object.entries(report.counts).map(([noun, count]) => [count, noun] as const),
     },
   };
@@ -85,16 +87,16 @@ async function inspect(request: InspectRequest, context: RunContext): Promise<In
  * @throws the damage, if it comes before the texts
  */
 async function backupText(
-  { source, decryption, id, as }: Request & { id?: string | undefined; as: TextForm },
+  { source, decryption, id, as }: ReadRequest & { id?: string | undefined; as: TextForm },
   context: RunContext,
 ): Promise<{ text?: string; created?: string }> {
-  const stored = await openKnown(source, context.log);
+  const stored = await openSourceWithManifest(source, context.log);
   const { name } = stored;
-  const reader = new FileByBytes<TextsReader>(await assumedFormat(stored), name, (format) => {
+  const reader = new FileKindChecker<TextsReader>(await assumedFormat(stored), name, (format) => {
     if (format.texts !== undefined) return format.texts();
     throw coreErrors.unsupported({ message: `${name} has no texts to show (${format.title}).` });
   });
-  const plain = await openPlain(stored, await encryptor(), decryption, context, 'Reading');
+  const plain = await openPlain(stored, await loadEncryptor(), decryption, context, 'Reading');
   const hasAll = () => reader.chosen?.hasAll === true;
   try {
     for await (const chunk of plain.stream as AsyncIterable<Buffer>) {
@@ -103,7 +105,7 @@ async function backupText(
     }
     if (!hasAll()) {
       await reader.finish();
-      checkStored(stored, plain.storedSha256(), plain.storedBytes());
+      assertMatchesManifest(stored, plain.storedSha256(), plain.storedBytes());
     }
   } catch (error) {
     // The part before the damage is still shown, if it is useful.

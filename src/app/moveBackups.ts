@@ -6,7 +6,7 @@ import { errnoOf } from '../vault/errors';
 import { FOLDER_MODE } from '../vault/files';
 import { openFolderVault } from '../vault/folderVault';
 import type { FolderVault } from '../vault/folderVault';
-import { PARTIAL } from '../vault/names';
+import { PARTIAL_SUFFIX } from '../vault/names';
 import { rename } from '../vault/patient';
 
 /**
@@ -29,12 +29,12 @@ export async function moveBackups(
     log.warn(`A backup could not be moved to ${to}. ${error.message} ${error.next}`);
   }
   if (backups.length === 0) return;
-  const known = new Set((await vault.list()).map(({ manifest }) => manifest.id));
+  const existingIds = new Set((await vault.list()).map(({ manifest }) => manifest.id));
   for (const backup of backups) {
     const { id } = backup.manifest;
     try {
       // An update of a snap copies its data: each revision may contain the same backup.
-      if (!known.has(id)) await bring(backup, vault);
+      if (!existingIds.has(id)) await addToVault(backup, vault);
       await old.remove(id);
     } catch (error) {
       // Another process has already moved this backup, or is moving it.
@@ -46,34 +46,34 @@ export async function moveBackups(
 }
 
 /** Adds a backup to another vault. If this is interrupted, the backup is still complete in the old vault. */
-async function bring({ manifest, path }: Backup, vault: FolderVault): Promise<void> {
+async function addToVault({ manifest, path }: Backup, vault: FolderVault): Promise<void> {
   const { file, ...rest } = manifest;
   const folder = join(vault.location, manifest.cluster);
   await mkdir(folder, { recursive: true, mode: FOLDER_MODE });
   let target = join(folder, file);
-  if (!(await place(path, target))) {
+  if (!(await linkOrCopy(path, target))) {
     // Imported files keep their original names, so two may have the same name.
     target = join(folder, `${manifest.id.slice(-6).toLowerCase()}-${file}`);
-    await place(path, target);
+    await linkOrCopy(path, target);
   }
-  await vault.adopt(target, rest).catch((error: unknown) => {
+  await vault.importFile(target, rest).catch((error: unknown) => {
     // An interrupted run or another process has already added the file.
     if (errnoOf(error) !== 'vault.exists') throw error;
   });
 }
 
 /** @returns false if another file has that name */
-async function place(from: string, to: string): Promise<boolean> {
+async function linkOrCopy(from: string, to: string): Promise<boolean> {
   try {
     await link(from, to);
   } catch (error) {
     const { atime, dev, ino, mtime } = await lstat(from);
     if (errnoOf(error) === 'EEXIST') {
-      const there = await lstat(to);
-      return there.ino === ino && there.dev === dev;
+      const existing = await lstat(to);
+      return existing.ino === ino && existing.dev === dev;
     }
     // Another disk, or one without hard links.
-    const partial = `${to}.${process.pid}${PARTIAL}`;
+    const partial = `${to}.${process.pid}${PARTIAL_SUFFIX}`;
     await copyFile(from, partial);
     await utimes(partial, atime, mtime);
     await rename(partial, to);

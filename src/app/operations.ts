@@ -2,43 +2,43 @@ import { join } from 'node:path';
 import { isRemote } from '../core/copyAddress';
 import { throwIfCancelled } from '../core/errors';
 import type { HostedRef } from '../core/model';
-import { backUp, planBackup, fetchHosted } from '../core/operations/backup';
+import { backUp, planBackup, downloadHosted } from '../core/operations/backup';
 import type { BackupOptions } from '../core/operations/backup';
-import { hostedOf } from '../core/operations/context';
-import { noteCopy } from '../core/operations/copyNotes';
-import type { CopyNote } from '../core/operations/copyNotes';
+import { hostedBackupsOf } from '../core/operations/context';
+import { recordCopy } from '../core/operations/copyNotes';
+import type { CopyRecord } from '../core/operations/copyNotes';
 import type { RestoreOptions } from '../core/operations/itemisedRestore';
 import { planRestore } from '../core/operations/planRestore';
 import type { PlanOptions } from '../core/operations/planRestore';
-import { isStored, remove } from '../core/operations/remove';
-import { notingRestore, restore } from '../core/operations/restore';
+import { isInVault, deleteBackup } from '../core/operations/remove';
+import { withRestoreRecorded, restore } from '../core/operations/restore';
 import { verifyBackup } from '../core/operations/verify';
 import { verifySource } from '../core/operations/verifySource';
-import { isHosted } from '../core/plan';
+import { isHostedPlan } from '../core/plan';
 import type { AnyPlan, RemovePlan } from '../core/plan';
 import { isHostedMode } from '../core/policy/hosted';
-import type { DecryptionSecrets, RunContext, Scratch } from '../core/ports';
+import type { DecryptionSecrets, RunContext, EncryptedTempFile } from '../core/ports';
 import { openFolderVault } from '../vault/folderVault';
 import { openVault } from './anyVault';
 import { createClusterOperations } from './clusterOperations';
-import { createContents } from './contents';
+import { createContentsOperations } from './contents';
 import { createCopyOperations } from './copyOperations';
-import { inspections } from './inspections';
+import { inspectOperations } from './inspections';
 import type { OperationsOptions } from './messages/workerMessages';
-import { encryptor, formatOf, openSource, withParts } from './parts';
+import { loadEncryptor, formatOfSource, openSource, withClusterParts } from './parts';
 import type { SourceRef } from './parts';
 import { createPassphraseOperations } from './passphraseOperations';
-import { plainBytes } from './plainBytes';
+import { createPlainBytesReader } from './plainBytes';
 import { planWithDifferences } from './planWithDifferences';
 import { createPolicyOperations } from './policyOperations';
-import { createRehearsal } from './rehearsal';
+import { createRehearsalOperations } from './rehearsal';
 import type { ResolvedCluster } from './resolvedCluster';
 import { createRuntime } from './runtime';
-import type { Recorded } from './runtime';
+import type { ActivityParams } from './runtime';
 import { createVaultOperations } from './vaultOperations';
 import { vaultOptions } from './vaultOptions';
 
-export type { Recorded } from './runtime';
+export type { ActivityParams } from './runtime';
 export type { OperationsOptions } from './messages/workerMessages';
 
 /** All operations that a caller can request. Each can run in any process. */
@@ -58,11 +58,14 @@ interface RestoreSource {
 }
 
 type PlanParams = RestoreSource & Omit<PlanOptions, 'known'> & { known?: AnyPlan | undefined };
-type RestoreParams = Recorded & RestoreSource & RestoreOptions;
-type VerifyParams = Recorded & { source: SourceRef; decryption: DecryptionSecrets };
-type FetchParams = Pick<RestoreSource, 'decryption'> & { id: string; label?: string | undefined };
+type RestoreParams = ActivityParams & RestoreSource & RestoreOptions;
+type VerifyParams = ActivityParams & { source: SourceRef; decryption: DecryptionSecrets };
+type DownloadParams = Pick<RestoreSource, 'decryption'> & {
+  id: string;
+  label?: string | undefined;
+};
 
-interface RemoveParams extends Recorded {
+interface RemoveParams extends ActivityParams {
   plans: readonly RemovePlan[];
   /** For backups on a platform. */
   cluster?: ResolvedCluster | undefined;
@@ -79,10 +82,10 @@ export function createOperations(options: OperationsOptions) {
   return {
     ...createClusterOperations(runtime),
     ...createVaultOperations(runtime),
-    ...inspections,
-    ...createContents(runtime),
+    ...inspectOperations,
+    ...createContentsOperations(runtime),
     ...createCopyOperations(runtime),
-    ...createRehearsal(runtime),
+    ...createRehearsalOperations(runtime),
     ...createPassphraseOperations(),
     ...createPolicyOperations(runtime),
 
@@ -102,21 +105,21 @@ export function createOperations(options: OperationsOptions) {
 
     /** Downloads a backup from the platform to the vault. */
     fetchHosted: asActivity(
-      (parts, { id, label, decryption }: FetchParams, c) =>
-        fetchHosted(threaded(parts, decryption), { id, label }, c),
+      (parts, { id, label, decryption }: DownloadParams, c) =>
+        downloadHosted(threaded(parts, decryption), { id, label }, c),
       ({ id }) => ({ kind: 'fetch', subject: id }),
       ({ manifest }) => manifest.id,
     ),
 
     /** Plans the deletion of a backup on the platform. */
     planHostedRemove: onCluster((parts, p: { ref: HostedRef }, c) =>
-      hostedOf(parts, 'planRemove').planRemove(p.ref, c),
+      hostedBackupsOf(parts, 'planRemove').planRemove(p.ref, c),
     ),
 
     async verify({ activityId, source, decryption }: VerifyParams, context: RunContext) {
       const stored = await openSource(source, context.log);
-      const format = await formatOf(stored);
-      const parts = threaded({ encryptor: await encryptor(), decryption, format });
+      const format = await formatOfSource(stored);
+      const parts = threaded({ encryptor: await loadEncryptor(), decryption, format });
       const { backup, copy } = stored;
       if (source.kind !== 'backup' || backup === undefined || isRemote(source.vault)) {
         return verifySource(stored, parts, context);
@@ -126,11 +129,14 @@ export function createOperations(options: OperationsOptions) {
         const found = await verifySource(stored, parts, context);
         const vault = openFolderVault(vaultOptions(source.vault, context.log));
         if (found.error === undefined) {
-          const checked = (now: string, { unreadable: _, ...before }: Partial<CopyNote> = {}) => ({
+          const checked = (
+            now: string,
+            { unreadable: _, ...before }: Partial<CopyRecord> = {},
+          ) => ({
             ...before,
             checked: now,
           });
-          await noteCopy(vault, source.id, copy, checked, context);
+          await recordCopy(vault, source.id, copy, checked, context);
         }
         return found;
       }
@@ -148,20 +154,26 @@ export function createOperations(options: OperationsOptions) {
 
     /** Plans the restore of a backup in the vault, of a file, or of a backup on the platform. */
     async planRestore(params: PlanParams, context: RunContext): Promise<AnyPlan> {
-      const { source, cluster, decryption = cluster.decryption, known, ...wish } = params;
+      const { source, cluster, decryption = cluster.decryption, known, ...planOptions } = params;
       if (source.kind === 'hosted') {
         const { kind: _, ...ref } = source;
-        return withParts(cluster, options, context.log, (parts) =>
-          planRestore(ref, parts, wish, context),
+        return withClusterParts(cluster, options, context.log, (parts) =>
+          planRestore(ref, parts, planOptions, context),
         );
       }
-      const plan = { ...wish, known: known && !isHosted(known) ? known : undefined };
+      const plan = { ...planOptions, known: known && !isHostedPlan(known) ? known : undefined };
       const stored = await openSource(source, context.log);
-      const reads = (scratch: () => Scratch) =>
-        plainBytes(stored, source, decryption, scratch, context);
+      const createByteReader = (openTempFile: () => EncryptedTempFile) =>
+        createPlainBytesReader(stored, source, decryption, openTempFile, context);
       const folder = join(options.state, 'scratch');
-      return withParts(cluster, options, context.log, (parts) =>
-        planWithDifferences(stored, threaded(parts, decryption), plan, { reads, folder }, context),
+      return withClusterParts(cluster, options, context.log, (parts) =>
+        planWithDifferences(
+          stored,
+          threaded(parts, decryption),
+          plan,
+          { reads: createByteReader, folder },
+          context,
+        ),
       );
     },
 
@@ -175,38 +187,40 @@ export function createOperations(options: OperationsOptions) {
         throwIfCancelled(context.signal);
         context.progress({ phase: 'Deleting', done, total: plans.length });
         const { backup } = plan;
-        const [of, subject, backupId] = isStored(backup)
+        const [of, subject, backupId] = isInVault(backup)
           ? [backup.manifest.cluster, backup.manifest.file, backup.manifest.id]
           : [cluster, backup.name];
         if (of === undefined) throw new Error(`Whose platform keeps ${subject}?`);
         const run = (c: RunContext) =>
           typeof of === 'string'
-            ? remove({ vault, cluster: of }, plan, c, discard)
-            : withParts(of, options, c.log, (platform) =>
-                remove({ vault: platform.vault, cluster: platform.name, platform }, plan, c),
+            ? deleteBackup({ vault, cluster: of }, plan, c, discard)
+            : withClusterParts(of, options, c.log, (platform) =>
+                deleteBackup({ vault: platform.vault, cluster: platform.name, platform }, plan, c),
               );
         const id = done === 0 ? params.activityId : undefined;
         await record({ kind: 'delete', id, cluster: of, subject }, context, run, () => backupId);
       }
     },
 
-    async restore({ source, decryption, ...given }: RestoreParams, context: RunContext) {
-      const { plan } = given;
-      const from = isHosted(plan) ? plan.backup : await openSource(source, context.log);
-      const isHere = 'open' in from && source.kind === 'backup' && !isRemote(source.vault);
-      const isRehearsal = isHosted(plan) && plan.rehearsedIn !== undefined;
+    async restore({ source, decryption, ...restoreOptions }: RestoreParams, context: RunContext) {
+      const { plan } = restoreOptions;
+      const from = isHostedPlan(plan) ? plan.backup : await openSource(source, context.log);
+      const isInLocalVault = 'open' in from && source.kind === 'backup' && !isRemote(source.vault);
+      const isRehearsal = isHostedPlan(plan) && plan.rehearsedIn !== undefined;
       const run = asActivity(
         (parts, _, c) => {
-          const vault = isHere ? openFolderVault(vaultOptions(source.vault, c.log)) : parts.vault;
-          return notingRestore(isHere ? from.backup : undefined, vault, c, () =>
-            restore(from, threaded(parts, decryption), given, c),
+          const vault = isInLocalVault
+            ? openFolderVault(vaultOptions(source.vault, c.log))
+            : parts.vault;
+          return withRestoreRecorded(isInLocalVault ? from.backup : undefined, vault, c, () =>
+            restore(from, threaded(parts, decryption), restoreOptions, c),
           );
         },
         () => ({ kind: isRehearsal ? 'rehearse' : 'restore', subject: from.name }),
         // The activity log links only to backups in a vault.
         ({ hosted, safetyBackup }) => (hosted ? undefined : safetyBackup),
       );
-      return run(given, context);
+      return run(restoreOptions, context);
     },
   };
 }

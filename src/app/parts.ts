@@ -7,30 +7,30 @@ import { configErrors } from '../core/config/configErrors';
 import { coreErrors } from '../core/errors';
 import type { HostedRef } from '../core/model';
 import type { ClusterParts } from '../core/operations/context';
-import { placeText } from '../core/copyAddress';
+import { locationText } from '../core/copyAddress';
 import type { StoredSource } from '../core/operations/source';
 import type {
-  AdapterPlaces,
+  AdapterFolders,
   Encryptor,
   Log,
   SnapshotFormat,
   SystemDefinition,
 } from '../core/ports';
-import { formatById, formatOfFile, usualFormat } from '../systems/formats';
+import { formatById, formatOfFile, defaultFormatId } from '../systems/formats';
 import { openFolderVault } from '../vault/folderVault';
-import { manifestBeside } from '../vault/manifestReader';
+import { readManifestOfFile } from '../vault/manifestReader';
 import { STDIN, stdinSource } from './stdin';
-import { withFormerPassphrases } from './formerPassphrases';
+import { withPreviousPassphrases } from './formerPassphrases';
 import type { ResolvedCluster } from './resolvedCluster';
-import { findCopy, isLost, openVault } from './anyVault';
-import { openScratch } from './state/scratch';
+import { findCopy, isMissingOrDamaged, openVault } from './anyVault';
+import { openEncryptedTempFile } from './state/scratch';
 import { vaultOptions } from './vaultOptions';
-import { formatByBytes } from '../systems/byBytes';
-import { atMinimumRate } from '../vault/reader';
-import { whileResponding } from '../vault/smallFile';
+import { autoDetectingFormat } from '../systems/byBytes';
+import { enforceMinimumRate } from '../vault/reader';
+import { withFileTimeout } from '../vault/smallFile';
 
 /** Large reads need fewer turns of the event loop. */
-const READ_BYTES = 1 << 20;
+const READ_CHUNK_BYTES = 1 << 20;
 
 /** A reference to a backup: in a vault by ID, a file, or a backup on the platform. */
 export type SourceRef =
@@ -39,20 +39,20 @@ export type SourceRef =
   | ({ kind: 'hosted' } & HostedRef);
 
 /** Loads the encryptor on first use. It also decrypts with previous passphrases. */
-export async function encryptor(): Promise<Encryptor> {
+export async function loadEncryptor(): Promise<Encryptor> {
   const { createEncryptor } = await import('../openpgp/encryptor');
-  return withFormerPassphrases(createEncryptor());
+  return withPreviousPassphrases(createEncryptor());
 }
 
 /** The folders and environment variables that an adapter gets. */
-export interface Surroundings extends AdapterPlaces {
+export interface AdapterEnvironment extends AdapterFolders {
   env: Readonly<Record<string, string | undefined>>;
 }
 
 /** Runs work with a cluster's parts, and closes its connections afterwards. */
-export async function withParts<T>(
+export async function withClusterParts<T>(
   cluster: ResolvedCluster,
-  { env, state }: Surroundings,
+  { env, state }: AdapterEnvironment,
   log: Log,
   run: (parts: ClusterParts) => Promise<T>,
 ): Promise<T> {
@@ -64,8 +64,8 @@ export async function withParts<T>(
     });
   }
   const create = await definition.load();
-  const scratch = () => openScratch(join(state, 'scratch'));
-  const adapter = create(connected, env, { state, vault: cluster.vault, scratch });
+  const openTempFile = () => openEncryptedTempFile(join(state, 'scratch'));
+  const adapter = create(connected, env, { state, vault: cluster.vault, openTempFile });
   try {
     return await run({
       name: connected.name,
@@ -73,7 +73,7 @@ export async function withParts<T>(
       adapter,
       vault: openFolderVault(vaultOptions(cluster.vault, log)),
       format: await formatOfSystem(definition),
-      encryptor: await encryptor(),
+      encryptor: await loadEncryptor(),
       encryption: cluster.encryption,
       decryption: cluster.decryption,
     });
@@ -102,7 +102,7 @@ async function formatOfSystem({ title, format }: SystemDefinition): Promise<Snap
  * @throws `core.unknownBackup`, `config.unreadable`, `core.unsupported` for a backup on the platform
  */
 export async function openSource(ref: SourceRef, log: Log): Promise<StoredSource> {
-  if (ref.kind === 'file') return fileSource(ref.path);
+  if (ref.kind === 'file') return openFileSource(ref.path);
   if (ref.kind === 'hosted') {
     throw coreErrors.unsupported({
       message: `The backup ${ref.id} is stored on the platform and can't be read from here.`,
@@ -117,10 +117,12 @@ export async function openSource(ref: SourceRef, log: Log): Promise<StoredSource
     });
   }
   const { file, bytes } = backup.manifest;
-  const copy = isLost(backup) ? await findCopy(backup, log) : undefined;
+  const copy = isMissingOrDamaged(backup) ? await findCopy(backup, log) : undefined;
   if (copy === undefined)
     return { name: file, size: bytes, backup, open: () => vault.read(backup) };
-  log.warn(`${file} is missing or damaged in the vault. Using its copy at ${placeText(copy.at)}.`);
+  log.warn(
+    `${file} is missing or damaged in the vault. Using its copy at ${locationText(copy.at)}.`,
+  );
   return {
     name: file,
     size: bytes,
@@ -131,30 +133,33 @@ export async function openSource(ref: SourceRef, log: Log): Promise<StoredSource
 }
 
 /** As `openSource`, but a file in a vault is treated as that backup even if it is opened by its path. */
-export async function openKnown(ref: SourceRef, log: Log): Promise<StoredSource> {
+export async function openSourceWithManifest(ref: SourceRef, log: Log): Promise<StoredSource> {
   const stored = await openSource(ref, log);
   if (ref.kind !== 'file') return stored;
-  const manifest = await manifestBeside(ref.path);
+  const manifest = await readManifestOfFile(ref.path);
   return manifest === undefined
     ? stored
     : { ...stored, backup: { manifest, path: ref.path, state: 'present' } };
 }
 
 /** Opens any file as a source. */
-export async function fileSource(path: string): Promise<StoredSource> {
+export async function openFileSource(path: string): Promise<StoredSource> {
   if (path === STDIN) return stdinSource();
   let size: number;
   try {
-    const info = await whileResponding(path, () => stat(path));
+    const info = await withFileTimeout(path, () => stat(path));
     if (!info.isFile()) throw new Error('Not a regular file.');
     size = info.size;
   } catch (cause) {
     throw configErrors.unreadable({ message: `The file ${path} can't be read.`, cause });
   }
   async function* read() {
-    yield* atMinimumRate<Buffer>(path, createReadStream(path, { highWaterMark: READ_BYTES }));
+    yield* enforceMinimumRate<Buffer>(
+      path,
+      createReadStream(path, { highWaterMark: READ_CHUNK_BYTES }),
+    );
   }
-  const manifest = await manifestBeside(path);
+  const manifest = await readManifestOfFile(path);
   return {
     name: basename(path),
     size,
@@ -167,11 +172,11 @@ export async function fileSource(path: string): Promise<StoredSource> {
  * Returns the format of a source. The manifest decides; without one, the bytes, then the file name, then the `system`
  * parameter.
  */
-export async function formatOf(
+export async function formatOfSource(
   source: StoredSource,
-  system = usualFormat,
+  system = defaultFormatId,
 ): Promise<SnapshotFormat> {
   const stated = source.backup?.manifest.format;
   if (stated !== undefined) return formatById(stated);
-  return formatByBytes(await formatById(formatOfFile(source.name) ?? system));
+  return autoDetectingFormat(await formatById(formatOfFile(source.name) ?? system));
 }

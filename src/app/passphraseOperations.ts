@@ -1,8 +1,8 @@
 import { coreErrors, isCancellation, throwIfCancelled, toErrorInfo } from '../core/errors';
 import type { ErrorInfo } from '../core/errors';
 import type { Backup } from '../core/model';
-import { encryptAgain } from '../core/operations/encryptAgain';
-import { holding } from '../core/operations/whereWritable';
+import { reencryptBackup } from '../core/operations/encryptAgain';
+import { runWithLock } from '../core/operations/whereWritable';
 import type {
   DecryptionSecrets,
   EncryptionRequest,
@@ -12,14 +12,14 @@ import type {
 } from '../core/ports';
 import { systemById } from '../systems/registry';
 import { openFolderVault } from '../vault/folderVault';
-import { opensHead } from './formerPassphrases';
-import { encryptor } from './parts';
-import type { VaultPlace } from './policyOperations';
+import { canDecryptHead } from './formerPassphrases';
+import { loadEncryptor } from './parts';
+import type { VaultLocation } from './policyOperations';
 import type { ResolvedCluster } from './resolvedCluster';
 import { vaultOptions } from './vaultOptions';
 
 /** A backup with a passphrase, and which passphrase decrypts it. */
-export interface TriedBackup {
+export interface PassphraseTestResult {
   id: string;
   file: string;
   /** ISO 8601. */
@@ -27,7 +27,7 @@ export interface TriedBackup {
   opens: 'present' | 'former' | 'neither';
 }
 
-export interface EncryptedAgain {
+export interface ReencryptResult {
   /** The files that the current passphrase or key now decrypts. */
   done: string[];
   /** The files that were not changed, and why. */
@@ -39,7 +39,7 @@ export function createPassphraseOperations() {
   return {
     /** Returns current and upcoming problems with the keys that backups are encrypted for. */
     encryptionWarnings: async ({ encryption }: { encryption: EncryptionRequest }, _: RunContext) =>
-      (await (await encryptor()).warnings?.(encryption)) ?? [],
+      (await (await loadEncryptor()).warnings?.(encryption)) ?? [],
 
     /**
      * Tries passphrases on a cluster's backups, newest first. Only their first bytes are read.
@@ -47,20 +47,20 @@ export function createPassphraseOperations() {
      * @param params.newest tries only the newest backup
      */
     async tryPassphrases(
-      params: VaultPlace & { decryption: DecryptionSecrets; newest?: boolean },
+      params: VaultLocation & { decryption: DecryptionSecrets; newest?: boolean },
       context: RunContext,
     ) {
       const { vault: folder, cluster, decryption, newest } = params;
       const vault = openFolderVault(vaultOptions(folder, context.log));
-      const opener = await encryptor();
-      const sealed = (await vault.list(cluster)).filter(isSealed);
-      const tried: TriedBackup[] = [];
-      for (const backup of newest ? sealed.slice(0, 1) : sealed) {
+      const decryptor = await loadEncryptor();
+      const encrypted = (await vault.list(cluster)).filter(hasPassphrase);
+      const tried: PassphraseTestResult[] = [];
+      for (const backup of newest ? encrypted.slice(0, 1) : encrypted) {
         throwIfCancelled(context.signal);
         const { id, file, created } = backup.manifest;
-        const opens = await whatOpens(vault, backup, opener, decryption);
+        const opens = await whichPassphraseOpens(vault, backup, decryptor, decryption);
         tried.push({ id, file, created, opens });
-        const done = (100 * tried.length) / (newest ? 1 : sealed.length);
+        const done = (100 * tried.length) / (newest ? 1 : encrypted.length);
         context.progress({ phase: 'Testing the passphrase', done, unit: 'percent' });
       }
       return tried;
@@ -78,25 +78,29 @@ export function createPassphraseOperations() {
         });
       }
       const vault = openFolderVault(vaultOptions(cluster.vault, context.log));
-      const opener = await encryptor();
+      const decryptor = await loadEncryptor();
       const lock = await vault.lock(connected.name, 're-encrypting');
-      const result: EncryptedAgain = { done: [], left: [] };
-      return holding(lock, context, async (locked) => {
+      const result: ReencryptResult = { done: [], left: [] };
+      return runWithLock(lock, context, async (locked) => {
         const backups = await vault.list(connected.name);
-        for (const backup of backups.filter(isSealed)) {
+        for (const backup of backups.filter(hasPassphrase)) {
           throwIfCancelled(locked.signal);
           const { manifest } = backup;
-          if ((await whatOpens(vault, backup, opener, decryption)) === 'present') continue;
+          if ((await whichPassphraseOpens(vault, backup, decryptor, decryption)) === 'present')
+            continue;
           try {
-            const twin = backups.find((other) => isTwin(other, backup));
-            if (twin && (await whatOpens(vault, twin, opener, decryption)) === 'present') {
+            const duplicate = backups.find((other) => isDuplicate(other, backup));
+            if (
+              duplicate &&
+              (await whichPassphraseOpens(vault, duplicate, decryptor, decryption)) === 'present'
+            ) {
               // An earlier run was interrupted after it wrote the new file and before it deleted the old one.
               await vault.remove(manifest.id);
             } else {
               const plain = systemById(manifest.system.kind)?.format?.ending ?? '.snap';
               const ending = `${plain}.gpg`;
-              const parts = { vault, encryptor: opener, decryption, encryption, ending };
-              await encryptAgain(backup, parts, locked);
+              const parts = { vault, encryptor: decryptor, decryption, encryption, ending };
+              await reencryptBackup(backup, parts, locked);
             }
             result.done.push(manifest.file);
           } catch (error) {
@@ -113,12 +117,12 @@ export function createPassphraseOperations() {
   };
 }
 
-function isSealed({ manifest, state }: Backup): boolean {
+function hasPassphrase({ manifest, state }: Backup): boolean {
   return manifest.encryption.kind === 'passphrase' && state === 'present';
 }
 
 /** Whether two backups have the same content and creation time. */
-function isTwin({ manifest: a }: Backup, { manifest: b }: Backup): boolean {
+function isDuplicate({ manifest: a }: Backup, { manifest: b }: Backup): boolean {
   const { content } = b.sha256;
   return (
     a.id !== b.id &&
@@ -128,31 +132,31 @@ function isTwin({ manifest: a }: Backup, { manifest: b }: Backup): boolean {
   );
 }
 
-async function whatOpens(
+async function whichPassphraseOpens(
   vault: Vault,
   backup: Backup,
-  opener: Encryptor,
-  { formerPassphrases = [], ...present }: DecryptionSecrets,
-): Promise<TriedBackup['opens']> {
-  const head = await headOf(vault, backup);
-  if (await opensHead(opener, head, present)) return 'present';
-  for (const passphrase of formerPassphrases) {
-    if (await opensHead(opener, head, { passphrase })) return 'former';
+  decryptor: Encryptor,
+  { previousPassphrases = [], ...present }: DecryptionSecrets,
+): Promise<PassphraseTestResult['opens']> {
+  const head = await readBackupHead(vault, backup);
+  if (await canDecryptHead(decryptor, head, present)) return 'present';
+  for (const passphrase of previousPassphrases) {
+    if (await canDecryptHead(decryptor, head, { passphrase })) return 'former';
   }
   return 'neither';
 }
 
-async function headOf(vault: Vault, backup: Backup): Promise<Buffer> {
+async function readBackupHead(vault: Vault, backup: Backup): Promise<Buffer> {
   const stream = await vault.read(backup);
   try {
-    const pieces: Uint8Array[] = [];
+    const chunks: Uint8Array[] = [];
     let bytes = 0;
-    for await (const piece of stream as AsyncIterable<Uint8Array>) {
-      pieces.push(piece);
-      bytes += piece.length;
+    for await (const chunk of stream as AsyncIterable<Uint8Array>) {
+      chunks.push(chunk);
+      bytes += chunk.length;
       if (bytes >= 64 * 1024) break;
     }
-    return Buffer.concat(pieces);
+    return Buffer.concat(chunks);
   } finally {
     stream.destroy();
   }

@@ -3,10 +3,15 @@ import { isRemote } from '../core/copyAddress';
 import { throwIfCancelled } from '../core/errors';
 import { openPlain } from '../core/operations/source';
 import type { StoredSource } from '../core/operations/source';
-import type { DecryptionSecrets, PlainBytes, RunContext, Scratch } from '../core/ports';
+import type {
+  DecryptionSecrets,
+  ReadPlainRanges,
+  RunContext,
+  EncryptedTempFile,
+} from '../core/ports';
 import { snapshotErrors } from '../systems/shared/snapshotErrors';
 import { open } from '../vault/patient';
-import { encryptor } from './parts';
+import { loadEncryptor } from './parts';
 import type { SourceRef } from './parts';
 import { STDIN } from './stdin';
 
@@ -17,13 +22,13 @@ import { STDIN } from './stdin';
  *
  * @param createTempFile its files are closed with the contents
  */
-export function plainBytes(
+export function createPlainBytesReader(
   stored: StoredSource,
   source: SourceRef,
   decryption: DecryptionSecrets,
-  scratch: () => Scratch,
+  createTempFile: () => EncryptedTempFile,
   context: RunContext,
-): PlainBytes {
+): ReadPlainRanges {
   const path = source.kind === 'file' ? source.path : (stored.backup?.path ?? '');
   // A remote copy or standard input has no local file to seek in.
   const isFile =
@@ -31,25 +36,26 @@ export function plainBytes(
       ? stored.copy === undefined && !isRemote(source.vault)
       : path !== STDIN;
   const quiet = { ...context, progress: () => undefined };
-  let times = 0;
-  let copy: Promise<Scratch> | undefined;
-  const open = async () => openPlain(stored, await encryptor(), decryption, quiet, 'Reading');
-  return async (stretches, through) => {
-    const step = stepOf(through, stored.size);
+  let requestCount = 0;
+  let copy: Promise<EncryptedTempFile> | undefined;
+  const open = async () => openPlain(stored, await loadEncryptor(), decryption, quiet, 'Reading');
+  return async (ranges, fullPass) => {
+    const reportProgress = createProgressReporter(fullPass, stored.size);
     if (copy !== undefined) {
-      await readFrom(await copy, stretches, step);
+      await readRangesFromTempFile(await copy, ranges, reportProgress);
       return;
     }
     const plain = await open();
     const bytes = plain.stream as AsyncIterable<Buffer>;
     try {
-      if (plain.encryption.kind === 'none' && isFile) await readInPlace(path, stretches, step);
-      else if (through !== undefined || times++ === 0) {
-        await fill(stretches, onTheWay(bytes, step));
+      if (plain.encryption.kind === 'none' && isFile)
+        await readRangesFromFile(path, ranges, reportProgress);
+      else if (fullPass !== undefined || requestCount++ === 0) {
+        await fillRanges(ranges, streamWindows(bytes, reportProgress));
       } else {
-        copy = copied(bytes, scratch());
+        copy = copyToTempFile(bytes, createTempFile());
         copy.catch(() => (copy = undefined));
-        await readFrom(await copy, stretches, step);
+        await readRangesFromTempFile(await copy, ranges, reportProgress);
       }
     } finally {
       plain.stream.destroy();
@@ -58,28 +64,31 @@ export function plainBytes(
 }
 
 /** How often to yield to the event loop, so that reading can be cancelled. */
-const TURN_MS = 50;
+const YIELD_INTERVAL_MS = 50;
 
 /** Receives the number of bytes read so far. */
-type Step = (done: number) => Promise<void>;
+type ReportProgress = (done: number) => Promise<void>;
 
-function stepOf(through: Parameters<PlainBytes>[1], total: number): Step {
+function createProgressReporter(
+  fullPass: Parameters<ReadPlainRanges>[1],
+  total: number,
+): ReportProgress {
   let due = 0;
   return async (done) => {
-    if (through === undefined || performance.now() < due) return;
-    throwIfCancelled(through.signal);
+    if (fullPass === undefined || performance.now() < due) return;
+    throwIfCancelled(fullPass.signal);
     // The size of standard input is not known in advance.
     const amount = total === 0 ? { done } : { done: Math.min(done, total), total };
-    through.progress({ phase: 'Reading files', ...amount, unit: 'bytes' });
+    fullPass.progress({ phase: 'Reading files', ...amount, unit: 'bytes' });
     await turn();
-    due = performance.now() + TURN_MS;
+    due = performance.now() + YIELD_INTERVAL_MS;
   };
 }
 
 /** The size of one read from a file. */
-const WINDOW = 256 * 1024;
+const WINDOW_BYTES = 256 * 1024;
 
-type Stretches = Parameters<PlainBytes>[0];
+type ByteRanges = Parameters<ReadPlainRanges>[0];
 
 /** Bytes of the backup, and their offset. */
 interface Window {
@@ -87,24 +96,35 @@ interface Window {
   bytes: Buffer;
 }
 
-async function copied(bytes: AsyncIterable<Buffer>, scratch: Scratch): Promise<Scratch> {
-  for await (const chunk of bytes) scratch.write(chunk);
-  return scratch;
+async function copyToTempFile(
+  bytes: AsyncIterable<Buffer>,
+  tempFile: EncryptedTempFile,
+): Promise<EncryptedTempFile> {
+  for await (const chunk of bytes) tempFile.write(chunk);
+  return tempFile;
 }
 
-async function readFrom(scratch: Scratch, stretches: Stretches, step: Step): Promise<void> {
-  for await (const { from, into } of stretches) {
-    await step(from);
-    scratch.read(from, into.length).copy(into);
+async function readRangesFromTempFile(
+  tempFile: EncryptedTempFile,
+  ranges: ByteRanges,
+  reportProgress: ReportProgress,
+): Promise<void> {
+  for await (const { from, into } of ranges) {
+    await reportProgress(from);
+    tempFile.read(from, into.length).copy(into);
   }
 }
 
-async function readInPlace(path: string, stretches: Stretches, step: Step): Promise<void> {
+async function readRangesFromFile(
+  path: string,
+  ranges: ByteRanges,
+  reportProgress: ReportProgress,
+): Promise<void> {
   const file = await open(path);
-  const window = Buffer.allocUnsafe(WINDOW);
+  const window = Buffer.allocUnsafe(WINDOW_BYTES);
   try {
-    await fill(stretches, async (start) => {
-      await step(start);
+    await fillRanges(ranges, async (start) => {
+      await reportProgress(start);
       const { bytesRead } = await file.read(window, 0, window.length, start);
       return { start, bytes: window.subarray(0, bytesRead) };
     });
@@ -114,12 +134,15 @@ async function readInPlace(path: string, stretches: Stretches, step: Step): Prom
 }
 
 /** Returns a function that reads windows from a stream, forward only. */
-function onTheWay(stream: AsyncIterable<Buffer>, step: Step): (at: number) => Promise<Window> {
+function streamWindows(
+  stream: AsyncIterable<Buffer>,
+  reportProgress: ReportProgress,
+): (at: number) => Promise<Window> {
   const chunks = stream[Symbol.asyncIterator]();
   let end = 0;
   return async (at) => {
     for (;;) {
-      await step(end);
+      await reportProgress(end);
       const next = await chunks.next();
       if (next.done) return { start: at, bytes: Buffer.alloc(0) };
       const start = end;
@@ -130,12 +153,12 @@ function onTheWay(stream: AsyncIterable<Buffer>, step: Step): (at: number) => Pr
 }
 
 /** @param windowAt returns a window that contains the byte at this offset, or an empty one at the end of the backup */
-async function fill(
-  stretches: Stretches,
+async function fillRanges(
+  ranges: ByteRanges,
   windowAt: (at: number) => Promise<Window>,
 ): Promise<void> {
   let window: Window = { start: 0, bytes: Buffer.alloc(0) };
-  for await (const { from, into } of stretches) {
+  for await (const { from, into } of ranges) {
     for (let done = 0; done < into.length;) {
       const at = from + done;
       if (at < window.start || at >= window.start + window.bytes.length) {

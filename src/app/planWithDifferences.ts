@@ -1,6 +1,6 @@
 import { countDifferences } from '../core/contents/compare';
-import { liveContents } from '../core/contents/liveContents';
-import { openReader } from '../core/contents/openReader';
+import { readLiveContents } from '../core/contents/liveContents';
+import { openContentsReader } from '../core/contents/openReader';
 import { fromErrorInfo, isClusterBackupError, throwIfCancelled, toErrorInfo } from '../core/errors';
 import type { ClusterParts } from '../core/operations/context';
 import { planRestore } from '../core/operations/planRestore';
@@ -9,10 +9,10 @@ import type { StoredSource } from '../core/operations/source';
 import { isDamageCode } from '../core/operations/verifySource';
 import type { RestorePlan } from '../core/plan';
 import { isItemised } from '../core/ports';
-import type { Contents, PlainBytes, RunContext, Scratch } from '../core/ports';
-import { plainBytes } from './plainBytes';
-import { readThrough } from './readThrough';
-import { scratchFiles } from './state/scratch';
+import type { Contents, ReadPlainRanges, RunContext, EncryptedTempFile } from '../core/ports';
+import { createPlainBytesReader } from './plainBytes';
+import { readToEnd } from './readThrough';
+import { createTempFileSet } from './state/scratch';
 
 /**
  * Plans a restore. If it replaces a whole cluster whose contents can be listed, the plan also counts the differences by
@@ -25,15 +25,19 @@ export async function planWithDifferences(
   source: StoredSource,
   parts: ClusterParts,
   options: PlanOptions,
-  { reads, folder }: { reads: (scratch: () => Scratch) => PlainBytes; folder: string },
+  {
+    reads,
+    folder,
+  }: { reads: (openTempFile: () => EncryptedTempFile) => ReadPlainRanges; folder: string },
   context: RunContext,
 ): Promise<RestorePlan> {
   const { adapter, definition, format } = parts;
   const { choices, known } = options;
-  const isAsked = definition.capabilities.inside?.live !== undefined;
-  const isWhole = known === undefined && !isItemised(adapter, choices);
-  const newest = isWhole && !isAsked ? await newestOther(parts, source) : undefined;
-  if (!isWhole || !format.reader || (!isAsked && newest === undefined)) {
+  const canReadLive = definition.capabilities.inside?.live !== undefined;
+  const isFullRestore = known === undefined && !isItemised(adapter, choices);
+  const newest =
+    isFullRestore && !canReadLive ? await findNewestOtherBackup(parts, source) : undefined;
+  if (!isFullRestore || !format.reader || (!canReadLive && newest === undefined)) {
     const plan = await planRestore(source, parts, options, context);
     const { differences, comparedWith } = known ?? {};
     return {
@@ -42,17 +46,17 @@ export async function planWithDifferences(
       ...(comparedWith && { comparedWith }),
     };
   }
-  const { scratch, close } = scratchFiles(folder);
+  const { openTempFile, close } = createTempFileSet(folder);
   try {
-    const reader = await format.reader(scratch(), reads(scratch));
+    const reader = await format.reader(openTempFile(), reads(openTempFile));
     const reading = { ...parts, format: { ...format, checker: () => reader } };
     const plan = await planRestore(source, reading, options, context);
     if (plan.items.some(({ code }) => isDamageCode(code))) return plan;
     context.progress({ phase: 'Comparing the cluster with the backup' });
-    const held = newest
-      ? contentsOf(newest, parts, scratch, context)
-      : liveContents(parts, scratch, context);
-    const live = await held.catch((error: unknown) => {
+    const currentContents = newest
+      ? readBackupContents(newest, parts, openTempFile, context)
+      : readLiveContents(parts, openTempFile, context);
+    const live = await currentContents.catch((error: unknown) => {
       throwIfCancelled(context.signal);
       // The plan is valid without the comparison, for example for a cluster that has lost its leader.
       context.log.info(`The cluster could not be compared: ${toErrorInfo(error).message}`);
@@ -70,13 +74,13 @@ export async function planWithDifferences(
 }
 
 /** Comparing a larger backup would keep the user waiting. */
-const MOST_COMPARED = 1e9;
+const MAX_COMPARED_BYTES = 1e9;
 
 /**
  * Returns the cluster's newest verified backup, unless that is the source. It represents a cluster whose live contents
  * can't be read.
  */
-async function newestOther(
+async function findNewestOtherBackup(
   { vault, name }: ClusterParts,
   { backup }: StoredSource,
 ): Promise<StoredSource | undefined> {
@@ -86,14 +90,14 @@ async function newestOther(
   );
   if (newest === undefined || newest.manifest.id === backup?.manifest.id) return undefined;
   const { file, bytes } = newest.manifest;
-  if (bytes > MOST_COMPARED) return undefined;
+  if (bytes > MAX_COMPARED_BYTES) return undefined;
   return { name: file, size: bytes, backup: newest, open: () => vault.read(newest) };
 }
 
-async function contentsOf(
+async function readBackupContents(
   source: StoredSource,
   { format, decryption, vault }: ClusterParts,
-  scratch: () => Scratch,
+  openTempFile: () => EncryptedTempFile,
   context: RunContext,
 ): Promise<Contents> {
   const ref = {
@@ -101,9 +105,9 @@ async function contentsOf(
     vault: vault.location,
     id: source.backup?.manifest.id ?? '',
   } as const;
-  const reads = plainBytes(source, ref, decryption, scratch, context);
-  const reader = await openReader(format, scratch(), reads);
-  const { error } = await readThrough(source, decryption, reader, context);
+  const reads = createPlainBytesReader(source, ref, decryption, openTempFile, context);
+  const reader = await openContentsReader(format, openTempFile(), reads);
+  const { error } = await readToEnd(source, decryption, reader, context);
   if (error !== undefined) throw fromErrorInfo(error);
   return reader.contents();
 }

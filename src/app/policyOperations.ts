@@ -2,26 +2,30 @@ import type { VaultRetention } from '../core/config/policy';
 import { defined } from '../core/defined';
 import { toErrorInfo } from '../core/errors';
 import type { Backup } from '../core/model';
-import { sideOf } from '../core/operations/context';
-import type { Side } from '../core/operations/context';
-import { isHeldUp, planPrune, prune, pruneStopped } from '../core/operations/prune';
+import { backupStorageOf } from '../core/operations/context';
+import type { BackupStorage } from '../core/operations/context';
+import { isStoppedByGuard, planPrune, prune, pruneStoppedError } from '../core/operations/prune';
 import type { PrunePlan, PruneResult, RecordPrune } from '../core/operations/prune';
-import { policyBackups, scheduledBackup, scheduledCheck } from '../core/operations/scheduled';
-import type { CheckRun, ScheduledRun, RecordRun } from '../core/operations/scheduled';
-import { paced } from '../core/operations/streams';
-import { checkBackup } from '../core/operations/verify';
+import {
+  listPolicyBackups,
+  scheduledBackup,
+  scheduledVerification,
+} from '../core/operations/scheduled';
+import type { VerificationRun, ScheduledRun, RecordRun } from '../core/operations/scheduled';
+import { throttleSource } from '../core/operations/streams';
+import { verifyUnattended } from '../core/operations/verify';
 import type { CheckResult } from '../core/operations/verify';
 import type { DecryptionSecrets, RunContext } from '../core/ports';
 import type { RetentionStop } from '../core/retention/guards';
-import { rhythmText } from '../core/retention/interval';
+import { formatIntervalText } from '../core/retention/interval';
 import { openFolderVault } from '../vault/folderVault';
-import { encryptor, formatOf, openSource, withParts } from './parts';
+import { loadEncryptor, formatOfSource, openSource, withClusterParts } from './parts';
 import type { ResolvedCluster } from './resolvedCluster';
-import type { Runtime, Recorded } from './runtime';
+import type { Runtime, ActivityParams } from './runtime';
 import { vaultOptions } from './vaultOptions';
 
 /** A cluster's folder in a vault. Using it needs no connection and no secret. */
-export interface VaultPlace {
+export interface VaultLocation {
   /** Absolute folder of the vault. */
   vault: string;
   /** The cluster's name. */
@@ -32,16 +36,18 @@ export interface VaultPlace {
  * Where a policy's backups are: a cluster's folder in a vault, or wherever the policy's mode stores them, which may
  * need a connection to the cluster.
  */
-export type PolicyPlace = VaultPlace | { cluster: ResolvedCluster; mode?: string | undefined };
+export type PolicyLocation =
+  VaultLocation | { cluster: ResolvedCluster; mode?: string | undefined };
 
-type PruneParams = Recorded &
-  PolicyPlace & {
+type PruneParams = ActivityParams &
+  PolicyLocation & {
     policy: VaultRetention;
     plan?: PrunePlan | undefined;
     known?: RetentionStop['code'] | undefined;
   };
 
-interface CheckParams extends Recorded, VaultPlace, Pick<CheckRun, 'id' | 'rhythm'> {
+interface CheckParams
+  extends ActivityParams, VaultLocation, Pick<VerificationRun, 'id' | 'schedule'> {
   decryption: DecryptionSecrets;
   /** Bytes per second. */
   rate?: number | undefined;
@@ -49,17 +55,22 @@ interface CheckParams extends Recorded, VaultPlace, Pick<CheckRun, 'id' | 'rhyth
 
 /** Operations that apply a policy, for a user or for the agent. */
 export function createPolicyOperations({ options, record, onCluster, threaded }: Runtime) {
-  const vaultOf = ({ vault }: Pick<VaultPlace, 'vault'>, { log }: RunContext) =>
+  const vaultOf = ({ vault }: Pick<VaultLocation, 'vault'>, { log }: RunContext) =>
     openFolderVault(vaultOptions(vault, log));
 
-  function onSide<T>(place: PolicyPlace, context: RunContext, run: (side: Side) => Promise<T>) {
-    if ('vault' in place) return run({ vault: vaultOf(place, context), cluster: place.cluster });
-    return withParts(place.cluster, options, context.log, (parts) =>
-      run(sideOf(parts, place.mode)),
+  function onSide<T>(
+    location: PolicyLocation,
+    context: RunContext,
+    run: (side: BackupStorage) => Promise<T>,
+  ) {
+    if ('vault' in location)
+      return run({ vault: vaultOf(location, context), cluster: location.cluster });
+    return withClusterParts(location.cluster, options, context.log, (parts) =>
+      run(backupStorageOf(parts, location.mode)),
     );
   }
 
-  const plan = (p: PolicyPlace & { policy: VaultRetention }, context: RunContext) =>
+  const plan = (p: PolicyLocation & { policy: VaultRetention }, context: RunContext) =>
     onSide(p, context, (side) => planPrune({ ...side, policy: p.policy }, context));
 
   return {
@@ -73,30 +84,31 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
      * @param p `known`: the code that blocked pruning before, which is not recorded again
      */
     async prune({ activityId, ...p }: PruneParams, context: RunContext): Promise<PruneResult> {
-      const now = await plan(p, context);
-      const going = now.items.filter(({ keep }) => !keep).length;
-      const { stopped } = now;
-      if (going === 0 && (!isHeldUp(now) || stopped?.code === p.known)) {
+      const currentPlan = await plan(p, context);
+      const deleteCount = currentPlan.items.filter(({ keep }) => !keep).length;
+      const { stopped } = currentPlan;
+      if (deleteCount === 0 && (!isStoppedByGuard(currentPlan) || stopped?.code === p.known)) {
         return { removed: [], frees: 0, ...defined({ stopped }) };
       }
-      const { policy, plan: shown } = p;
+      const { policy, plan: shownPlan } = p;
       const activity = {
         kind: 'prune' as const,
         id: activityId,
         cluster: p.cluster,
-        subject: going === 1 ? '1 backup' : `${going === 0 ? 'no' : going} backups`,
+        subject:
+          deleteCount === 1 ? '1 backup' : `${deleteCount === 0 ? 'no' : deleteCount} backups`,
         // A plan means that a user started this.
-        scheduled: shown === undefined,
+        scheduled: shownPlan === undefined,
       };
-      const failure = ({ stopped: by }: PruneResult) => by && toErrorInfo(pruneStopped(by));
+      const failure = ({ stopped: by }: PruneResult) => by && toErrorInfo(pruneStoppedError(by));
       const recorded: RecordPrune = (c, run) => record(activity, c, run, undefined, failure);
       return onSide(p, context, (side) =>
-        prune({ ...side, policy, plan: shown }, context, recorded),
+        prune({ ...side, policy, plan: shownPlan }, context, recorded),
       );
     },
 
     /** Pins or unpins a backup. */
-    pin: (p: VaultPlace & { id: string; pin: boolean }, context: RunContext) =>
+    pin: (p: VaultLocation & { id: string; pin: boolean }, context: RunContext) =>
       vaultOf(p, context).update(p.id, ({ pin: _, ...manifest }) =>
         p.pin ? { ...manifest, pin: true } : manifest,
       ),
@@ -106,9 +118,9 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
      * lock that one was started in the meantime, it returns undefined and records no activity.
      */
     scheduledBackup: onCluster(
-      (parts, run: Recorded & ScheduledRun & { cluster: ResolvedCluster }, context) => {
+      (parts, run: ActivityParams & ScheduledRun & { cluster: ResolvedCluster }, context) => {
         const { activityId: id, cluster } = run;
-        const subject = rhythmText(run.schedule);
+        const subject = formatIntervalText(run.schedule);
         const about = { kind: 'backup', id, cluster, subject, scheduled: true } as const;
         const recorded: RecordRun = (c, make) => record(about, c, make, (made) => made.id);
         return scheduledBackup(threaded(parts), run, recorded, context);
@@ -119,8 +131,8 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
      * Lists the backups that a policy applies to. With a cluster, its mode decides between vault and platform. With a
      * vault, no secret is needed.
      */
-    policyBackups: (p: PolicyPlace, context: RunContext) =>
-      onSide(p, context, (side) => policyBackups(side, context)),
+    policyBackups: (p: PolicyLocation, context: RunContext) =>
+      onSide(p, context, (side) => listPolicyBackups(side, context)),
 
     /**
      * Verifies a backup at a limited rate and saves the result in its manifest. If the private key is not on this
@@ -130,12 +142,12 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
     async scheduledCheck({ activityId, decryption, rate, ...p }: CheckParams, context: RunContext) {
       const check = async (backup: Backup, c: RunContext) => {
         const ref = { kind: 'backup', vault: p.vault, id: p.id } as const;
-        const whole = { ...(await openSource(ref, c.log)), backup };
+        const unthrottled = { ...(await openSource(ref, c.log)), backup };
         const activity = {
           kind: 'verify' as const,
           id: activityId,
           cluster: p.cluster,
-          subject: whole.name,
+          subject: unthrottled.name,
           scheduled: true,
         };
         return record(
@@ -143,20 +155,26 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
           c,
           async (inner): Promise<CheckResult> => {
             const stored =
-              rate === undefined ? whole : { ...whole, ...paced(whole, rate, inner.signal) };
+              rate === undefined
+                ? unthrottled
+                : { ...unthrottled, ...throttleSource(unthrottled, rate, inner.signal) };
             const vault = vaultOf(p, inner);
             const parts = {
-              encryptor: await encryptor(),
+              encryptor: await loadEncryptor(),
               decryption,
-              format: await formatOf(whole),
+              format: await formatOfSource(unthrottled),
             };
-            return checkBackup({ ...stored, backup }, { ...threaded(parts), vault }, inner);
+            return verifyUnattended({ ...stored, backup }, { ...threaded(parts), vault }, inner);
           },
           () => p.id,
           ({ error }) => error,
         );
       };
-      const result = await scheduledCheck({ ...p, vault: vaultOf(p, context) }, check, context);
+      const result = await scheduledVerification(
+        { ...p, vault: vaultOf(p, context) },
+        check,
+        context,
+      );
       return result?.verification;
     },
   };

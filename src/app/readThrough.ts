@@ -3,13 +3,13 @@ import type { ErrorInfo } from '../core/errors';
 import type { Verification } from '../core/model';
 import { openPlain } from '../core/operations/source';
 import type { PlainSource, StoredSource } from '../core/operations/source';
-import { checkStored } from '../core/operations/verifySource';
+import { assertMatchesManifest } from '../core/operations/verifySource';
 import type { DecryptionSecrets, RunContext, SnapshotChecker } from '../core/ports';
 import { VERSION } from '../core/version';
-import { encryptor } from './parts';
+import { loadEncryptor } from './parts';
 
 /** The result of reading a backup to its end. */
-export interface ReadThrough {
+export interface ReadToEndResult {
   encryption: PlainSource['encryption'];
   verification: Verification;
   /** The damage, if the backup is damaged. */
@@ -21,13 +21,13 @@ export interface ReadThrough {
  *
  * @throws `core.needsPassphrase`, `core.needsKey`, `openpgp.*` except `openpgp.damaged`, and file system errors
  */
-export async function readThrough(
+export async function readToEnd(
   stored: StoredSource,
   decryption: DecryptionSecrets,
   checker: SnapshotChecker,
   context: RunContext,
-): Promise<ReadThrough> {
-  const plain = await openPlain(stored, await encryptor(), decryption, context, 'Reading');
+): Promise<ReadToEndResult> {
+  const plain = await openPlain(stored, await loadEncryptor(), decryption, context, 'Reading');
   let error: ErrorInfo | undefined;
   try {
     for await (const chunk of plain.stream as AsyncIterable<Uint8Array>) {
@@ -35,7 +35,7 @@ export async function readThrough(
       await checker.push(chunk);
     }
     await checker.finish();
-    checkStored(stored, plain.storedSha256(), plain.storedBytes());
+    assertMatchesManifest(stored, plain.storedSha256(), plain.storedBytes());
   } catch (problem) {
     throwIfCancelled(context.signal);
     const isDamage =

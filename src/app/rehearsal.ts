@@ -2,9 +2,9 @@ import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ClusterConfig } from '../core/config/parse';
-import { compare } from '../core/contents/compare';
-import { liveContents } from '../core/contents/liveContents';
-import { openReader } from '../core/contents/openReader';
+import { compareContents } from '../core/contents/compare';
+import { readLiveContents } from '../core/contents/liveContents';
+import { openContentsReader } from '../core/contents/openReader';
 import { isRemote } from '../core/copyAddress';
 import { defined } from '../core/defined';
 import {
@@ -19,34 +19,34 @@ import type { ClusterParts } from '../core/operations/context';
 import { planRestore } from '../core/operations/planRestore';
 import { restore } from '../core/operations/restore';
 import type { StoredSource } from '../core/operations/source';
-import { whereWritable } from '../core/operations/whereWritable';
+import { writeIfPossible } from '../core/operations/whereWritable';
 import type { PlannedChange } from '../core/plan';
 import type {
   Contents,
   DecryptionSecrets,
   RunContext,
-  ScratchPlace,
-  ScratchSystem,
+  RehearsalHost,
+  RehearsalSystem,
   SystemDefinition,
 } from '../core/ports';
-import { isActive } from '../core/restoreChoices';
+import { isActiveChange } from '../core/restoreChoices';
 import { VERSION } from '../core/version';
 import { systemById } from '../systems/registry';
-import { someText } from '../text/figures';
+import { truncatedListText } from '../text/figures';
 import { openFolderVault } from '../vault/folderVault';
 import { rm } from '../vault/patient';
-import { formatOf, openSource, withParts } from './parts';
+import { formatOfSource, openSource, withClusterParts } from './parts';
 import type { SourceRef } from './parts';
-import { plainBytes } from './plainBytes';
-import { readThrough } from './readThrough';
-import type { Runtime, Recorded } from './runtime';
-import { scratchFiles } from './state/scratch';
+import { createPlainBytesReader } from './plainBytes';
+import { readToEnd } from './readThrough';
+import type { Runtime, ActivityParams } from './runtime';
+import { createTempFileSet } from './state/scratch';
 import { vaultOptions } from './vaultOptions';
 
 /** Replaces the values of secrets, in base64. A rehearsal's engine never gets the real ones. */
-const PAYLOAD = Buffer.from('rehearsal').toString('base64');
+const PLACEHOLDER_SECRET = Buffer.from('rehearsal').toString('base64');
 
-interface RehearseParams extends Recorded {
+interface RehearseParams extends ActivityParams {
   source: SourceRef;
   decryption: DecryptionSecrets;
   /** The cluster's configuration, which may name a host for rehearsals. */
@@ -55,13 +55,19 @@ interface RehearseParams extends Recorded {
 }
 
 /** Operations that restore a backup into a temporary system, to prove that it can be restored. */
-export function createRehearsal({ options, record, onCluster, asActivity, threaded }: Runtime) {
-  async function run(
+export function createRehearsalOperations({
+  options,
+  record,
+  onCluster,
+  asActivity,
+  threaded,
+}: Runtime) {
+  async function restoreIntoTemporarySystem(
     stored: StoredSource,
     source: SourceRef,
     decryption: DecryptionSecrets,
     definition: SystemDefinition,
-    on: ScratchPlace | undefined,
+    on: RehearsalHost | undefined,
     context: RunContext,
   ): Promise<{ notes: string[]; restored: Record<string, number> }> {
     const { clock, log, signal } = context;
@@ -69,16 +75,16 @@ export function createRehearsal({ options, record, onCluster, asActivity, thread
     const notes: string[] = [];
     const restored: Record<string, number> = {};
     const count = (kind: string) => (restored[kind] = (restored[kind] ?? 0) + 1);
-    const { scratch, close } = scratchFiles(join(options.state, 'scratch'));
-    const start = await definition.scratch?.();
+    const { openTempFile, close } = createTempFileSet(join(options.state, 'scratch'));
+    const start = await definition.loadRehearsal?.();
     try {
       context.progress({ phase: 'Reading the backup' });
-      const reader = await openReader(
-        await formatOf(stored),
-        scratch(),
-        plainBytes(stored, source, decryption, scratch, context),
+      const reader = await openContentsReader(
+        await formatOfSource(stored),
+        openTempFile(),
+        createPlainBytesReader(stored, source, decryption, openTempFile, context),
       );
-      const { error } = await readThrough(stored, decryption, reader, context);
+      const { error } = await readToEnd(stored, decryption, reader, context);
       if (error !== undefined) throw fromErrorInfo(error);
       const report = await reader.partial();
       context.progress({ phase: 'Starting a temporary system' });
@@ -90,7 +96,7 @@ export function createRehearsal({ options, record, onCluster, asActivity, thread
         },
         context,
       );
-      if (system === undefined) throw unsupported(definition);
+      if (system === undefined) throw cannotRehearseError(definition);
       try {
         log.info(`Rehearsing the restore of ${stored.name} into ${system.title}.`);
         const cluster = {
@@ -100,43 +106,58 @@ export function createRehearsal({ options, record, onCluster, asActivity, thread
           decryption,
         } as const;
         // This machine's environment variables are left out, so that they can't redirect the connection.
-        await withParts(cluster, { ...options, env: system.env ?? {} }, log, async (parts) => {
-          const all = threaded({ ...parts, decryption });
-          const backup = reader.contents();
-          const open = new Map<string, PlannedChange>();
-          const done = new Set<string>();
-          for (const choices of system.rounds ?? [{}]) {
-            const { plan, payloads } = await answeredPlan(stored, all, system, choices, context);
-            const { changes } = plan;
-            if (changes?.some(isActive) !== false)
-              await restore(stored, all, { plan, payloads }, context);
-            context.progress({ phase: 'Comparing the result with the backup' });
-            const live = await liveContents(parts, scratch, context);
-            const there = new Set(changes?.filter(isThere).map(({ id }) => id));
-            const differing =
-              changes === undefined
-                ? await differencesOf(backup, live, system, signal)
-                : await missingFrom(live, backup, there, system, signal);
-            if (differing.length > 0) throw different(differing);
-            for (const id of there) done.add(id);
-            for (const { kind } of changes?.filter(isActive) ?? []) count(kind);
-            if (changes === undefined) {
-              for await (const { kind } of backup.walk()) {
-                if (!system.moving.includes(kind)) count(kind);
+        await withClusterParts(
+          cluster,
+          { ...options, env: system.env ?? {} },
+          log,
+          async (parts) => {
+            const all = threaded({ ...parts, decryption });
+            const backup = reader.contents();
+            const plannedChanges = new Map<string, PlannedChange>();
+            const done = new Set<string>();
+            for (const choices of system.rounds ?? [{}]) {
+              const { plan, payloads } = await planAcceptingAll(
+                stored,
+                all,
+                system,
+                choices,
+                context,
+              );
+              const { changes } = plan;
+              if (changes?.some(isActiveChange) !== false)
+                await restore(stored, all, { plan, payloads }, context);
+              context.progress({ phase: 'Comparing the result with the backup' });
+              const live = await readLiveContents(parts, openTempFile, context);
+              const expectedIds = new Set(changes?.filter(existsAfterRestore).map(({ id }) => id));
+              const differing =
+                changes === undefined
+                  ? await listDifferences(backup, live, system, signal)
+                  : await listMissingOrChanged(live, backup, expectedIds, system, signal);
+              if (differing.length > 0) throw dataDiffersError(differing);
+              for (const id of expectedIds) done.add(id);
+              for (const { kind } of changes?.filter(isActiveChange) ?? []) count(kind);
+              if (changes === undefined) {
+                for await (const { kind } of backup.walk()) {
+                  if (!system.volatileKinds.includes(kind)) count(kind);
+                }
               }
+              for (const change of changes ?? []) plannedChanges.set(change.id, change);
             }
-            for (const change of changes ?? []) open.set(change.id, change);
-          }
-          const left = [...open.values()].filter(
-            ({ id, kind, chosen, action }) =>
-              !done.has(id) && !system.moving.includes(kind) && (!chosen || action === 'cannot'),
-          );
-          if (left.length > 0) {
-            const named = left.map(({ id, reason }) => (reason ? `${id} (${reason})` : id));
-            notes.push(`Not rehearsed: ${someText(named)}.`);
-          }
-          if (Object.keys(restored).length === 0) throw nothingRestored(stored, notes);
-        });
+            const notRehearsed = [...plannedChanges.values()].filter(
+              ({ id, kind, chosen, action }) =>
+                !done.has(id) &&
+                !system.volatileKinds.includes(kind) &&
+                (!chosen || action === 'cannot'),
+            );
+            if (notRehearsed.length > 0) {
+              const named = notRehearsed.map(({ id, reason }) =>
+                reason ? `${id} (${reason})` : id,
+              );
+              notes.push(`Not rehearsed: ${truncatedListText(named)}.`);
+            }
+            if (Object.keys(restored).length === 0) throw nothingRestoredError(stored, notes);
+          },
+        );
       } finally {
         await system.stop();
       }
@@ -167,20 +188,33 @@ export function createRehearsal({ options, record, onCluster, asActivity, thread
           next: 'Choose a backup from "cluster-backup list".',
         });
       }
-      if (definition.scratch === undefined) throw unsupported(definition);
-      const rehearsed = async (c: RunContext): Promise<Rehearsal> => {
-        const took = stopwatch();
+      if (definition.loadRehearsal === undefined) throw cannotRehearseError(definition);
+      const runRehearsal = async (c: RunContext): Promise<Rehearsal> => {
+        const elapsedSeconds = startStopwatch();
         const found = { at: c.clock.now().toISOString(), by: VERSION };
         try {
-          const all = await run(stored, source, decryption, definition, placeOf(config), c);
+          const all = await restoreIntoTemporarySystem(
+            stored,
+            source,
+            decryption,
+            definition,
+            rehearsalHostOf(config),
+            c,
+          );
           const { notes, restored } = all;
           const message = notes.join(' ') || undefined;
-          return { ...found, result: 'ok', seconds: took(), restored, ...defined({ message }) };
+          return {
+            ...found,
+            result: 'ok',
+            seconds: elapsedSeconds(),
+            restored,
+            ...defined({ message }),
+          };
         } catch (error) {
           throwIfCancelled(c.signal);
-          if (!isFinding(error)) throw error;
+          if (!isBackupFault(error)) throw error;
           const { code, message } = toErrorInfo(error);
-          return { ...found, result: 'damaged', seconds: took(), code, message };
+          return { ...found, result: 'damaged', seconds: elapsedSeconds(), code, message };
         }
       };
       const subject = stored.name;
@@ -189,13 +223,16 @@ export function createRehearsal({ options, record, onCluster, asActivity, thread
         { kind: 'rehearse', id: activityId, cluster, subject, scheduled },
         context,
         async (c) => {
-          const drill = await rehearsed(c);
+          const rehearsal = await runRehearsal(c);
           if (source.kind === 'backup' && !isRemote(source.vault)) {
             const vault = openFolderVault(vaultOptions(source.vault, c.log));
-            const noting = vault.update(source.id, (manifest) => ({ ...manifest, drill }));
-            await whereWritable(noting, 'The result could not be saved.', c.log);
+            const saving = vault.update(source.id, (manifest) => ({
+              ...manifest,
+              drill: rehearsal,
+            }));
+            await writeIfPossible(saving, 'The result could not be saved.', c.log);
           }
-          return drill;
+          return rehearsal;
         },
         () => backup.manifest.id,
         ({ result, message = '' }) =>
@@ -212,33 +249,33 @@ export function createRehearsal({ options, record, onCluster, asActivity, thread
      */
     planHostedRehearsal: onCluster(async (parts, p: { ref?: HostedRef | undefined }, context) => {
       const rehearsal = await parts.adapter.hosted?.().rehearsal?.(p.ref, context);
-      if (rehearsal === undefined) throw unsupported(parts.definition);
-      const { ref, place, answers } = rehearsal;
+      if (rehearsal === undefined) throw cannotRehearseError(parts.definition);
+      const { ref, place: livePath, answers } = rehearsal;
       const choices = { answers };
       const plan = await planRestore(ref, parts, { choices, safetyBackup: false }, context);
-      return { ...plan, rehearsedIn: place };
+      return { ...plan, rehearsedIn: livePath };
     }),
 
     /** Removes an environment that a rehearsal created. */
     removeRehearsal: asActivity(
-      async (parts, { place }: { place: string }, c) => {
+      async (parts, { place: livePath }: { place: string }, c) => {
         const hosted = parts.adapter.hosted?.();
-        if (hosted?.removeRehearsal === undefined) throw unsupported(parts.definition);
-        await hosted.removeRehearsal(place, c);
+        if (hosted?.removeRehearsal === undefined) throw cannotRehearseError(parts.definition);
+        await hosted.removeRehearsal(livePath, c);
       },
-      ({ place }) => ({ kind: 'delete', subject: place }),
+      ({ place: livePath }) => ({ kind: 'delete', subject: livePath }),
     ),
   };
 }
 
 /** Returns a function that gives the elapsed seconds, rounded to a tenth. */
-function stopwatch(): () => number {
+function startStopwatch(): () => number {
   const begun = performance.now();
   return () => Math.round((performance.now() - begun) / 100) / 10;
 }
 
 /** Returns the configured host for rehearsals, with the cluster's connection but without its secrets. */
-function placeOf(config: RehearseParams['cluster']): ScratchPlace | undefined {
+function rehearsalHostOf(config: RehearseParams['cluster']): RehearsalHost | undefined {
   const host = config?.policy?.drill?.host;
   if (config === undefined || host === undefined) return undefined;
   const { name, system, connection } = config;
@@ -246,7 +283,7 @@ function placeOf(config: RehearseParams['cluster']): ScratchPlace | undefined {
 }
 
 /** An empty backup proves nothing about a restore, and is not damaged either. */
-function nothingRestored({ name }: StoredSource, notes: readonly string[]) {
+function nothingRestoredError({ name }: StoredSource, notes: readonly string[]) {
   return coreErrors.unsupported({
     message: [`Nothing was rehearsed: ${name} has no data for a temporary system.`, ...notes].join(
       ' ',
@@ -256,28 +293,28 @@ function nothingRestored({ name }: StoredSource, notes: readonly string[]) {
 }
 
 /** Whether an error is caused by the backup, and not by the temporary system. */
-function isFinding(error: unknown): boolean {
+function isBackupFault(error: unknown): boolean {
   const codes =
     /^(snapshot|verify)\.|^openpgp\.damaged$|^core\.(notRestorable|checkAfterRestore|restoreIncomplete)$/;
   return isClusterBackupError(error) && codes.test(error.code);
 }
 
 /** Plans a restore with all warnings accepted, because the system is temporary. Secrets get a placeholder value. */
-async function answeredPlan(
+async function planAcceptingAll(
   stored: StoredSource,
   parts: ClusterParts,
-  { bounds = [] }: ScratchSystem,
-  wanted: RestoreChoices,
+  { bounds = [] }: RehearsalSystem,
+  initialChoices: RestoreChoices,
   context: RunContext,
 ) {
   const payloads: Record<string, string> = {};
   const accept = new Set<string>();
-  const first = { safetyBackup: false, choices: wanted };
+  const first = { safetyBackup: false, choices: initialChoices };
   let plan = await planRestore(stored, parts, first, context);
   for (let rounds = 0; plan.changes !== undefined && rounds < 3; rounds++) {
     const { changes, items } = plan;
     for (const { id, asks } of changes) {
-      if (asks?.given === false || asks?.stored === true) payloads[id] = PAYLOAD;
+      if (asks?.given === false || asks?.stored === true) payloads[id] = PLACEHOLDER_SECRET;
     }
     for (const { acceptable, code } of [...changes, ...items]) {
       if (acceptable === true && code !== undefined && !bounds.includes(code)) accept.add(code);
@@ -285,9 +322,12 @@ async function answeredPlan(
     // Changes that are impossible here are left out, and listed in the result.
     const impossible = changes.filter(({ chosen, action }) => chosen && action === 'cannot');
     const choices = {
-      ...wanted,
+      ...initialChoices,
       accept: [...accept],
-      except: [...(wanted.except ?? []), ...(rounds < 2 ? [] : impossible.map(({ id }) => id))],
+      except: [
+        ...(initialChoices.except ?? []),
+        ...(rounds < 2 ? [] : impossible.map(({ id }) => id)),
+      ],
     };
     plan = await planRestore(
       stored,
@@ -300,19 +340,19 @@ async function answeredPlan(
 }
 
 /** Whether the object is in the system after the plan has run. */
-const isThere = (change: PlannedChange): boolean =>
-  isActive(change) || (change.chosen && change.action === 'leave');
+const existsAfterRestore = (change: PlannedChange): boolean =>
+  isActiveChange(change) || (change.chosen && change.action === 'leave');
 
 /** Returns the differences between a fully restored system and the backup. */
-async function differencesOf(
+async function listDifferences(
   backup: Contents,
   live: Contents,
-  { moving }: ScratchSystem,
+  { volatileKinds }: RehearsalSystem,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const { differences } = await compare(backup, live, { limit: Infinity }, signal);
+  const { differences } = await compareContents(backup, live, { limit: Infinity }, signal);
   return differences
-    .filter(({ kind }) => !moving.includes(kind))
+    .filter(({ kind }) => !volatileKinds.includes(kind))
     .map(({ change, path }) => `${path} (${change})`);
 }
 
@@ -320,43 +360,43 @@ async function differencesOf(
  * Returns the restored objects that are missing or changed in the system. The system's own additional objects are
  * ignored.
  */
-async function missingFrom(
+async function listMissingOrChanged(
   live: Contents,
   backup: Contents,
   restored: ReadonlySet<string>,
-  { moving, placeOf = (path) => path }: ScratchSystem,
+  { volatileKinds, mapPath: livePathOf = (path) => path }: RehearsalSystem,
   signal: AbortSignal,
 ): Promise<string[]> {
   const found: string[] = [];
   for await (const { path, kind, fingerprint } of backup.walk()) {
     throwIfCancelled(signal);
-    if (moving.includes(kind) || !isOf(path, restored)) continue;
-    const place = placeOf(path);
-    if (place === undefined) continue;
-    const there = live.find(place);
-    if (there?.fingerprint === fingerprint) continue;
-    found.push(`${path} (${there === undefined ? 'removed' : 'changed'})`);
+    if (volatileKinds.includes(kind) || !isWithinObjects(path, restored)) continue;
+    const livePath = livePathOf(path);
+    if (livePath === undefined) continue;
+    const liveObject = live.find(livePath);
+    if (liveObject?.fingerprint === fingerprint) continue;
+    found.push(`${path} (${liveObject === undefined ? 'removed' : 'changed'})`);
   }
   return found;
 }
 
 /** Whether a path is one of these objects, or is inside one. */
-function isOf(path: string, ids: ReadonlySet<string>): boolean {
+function isWithinObjects(path: string, ids: ReadonlySet<string>): boolean {
   for (let end = path.indexOf('/'); end >= 0; end = path.indexOf('/', end + 1)) {
     if (ids.has(path.slice(0, end))) return true;
   }
   return ids.has(path);
 }
 
-function different(paths: readonly string[]) {
+function dataDiffersError(paths: readonly string[]) {
   return coreErrors.checkAfterRestore({
-    message: `The restored data differs from the backup: ${someText(paths)}.`,
+    message: `The restored data differs from the backup: ${truncatedListText(paths)}.`,
   });
 }
 
-function unsupported({ title, unrehearsed }: SystemDefinition) {
+function cannotRehearseError({ title, noRehearsalAdvice }: SystemDefinition) {
   return coreErrors.unsupported({
     message: `Restores of ${title} can't be rehearsed here: no temporary system can be started.`,
-    next: `Verify the backup. ${unrehearsed ?? 'From time to time, restore it into your own test system.'}`,
+    next: `Verify the backup. ${noRehearsalAdvice ?? 'From time to time, restore it into your own test system.'}`,
   });
 }

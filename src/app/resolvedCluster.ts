@@ -10,7 +10,7 @@ import type {
   KeyFile,
   SystemDefinition,
 } from '../core/ports';
-import { readSmallFile, whyUnreadable } from '../vault/smallFile';
+import { readSmallFile, unreadableReasonText } from '../vault/smallFile';
 
 /** A cluster with its secrets looked up, as operations need it. It is plain data, and is never stored or logged. */
 export interface ResolvedCluster {
@@ -32,10 +32,10 @@ export async function resolveCluster(
   lookup: SecretLookup,
 ): Promise<ResolvedCluster> {
   const secrets: Record<string, string> = {};
-  let former: string[] = [];
+  let previous: string[] = [];
   for (const need of secretNeeds(config, system)) {
     const value = await lookup(need);
-    if (need.opens !== undefined) former = (await lookup.former?.(need)) ?? [];
+    if (need.opens !== undefined) previous = (await lookup.previous?.(need)) ?? [];
     if (value === undefined || value === '') {
       const { reference } = need;
       const where =
@@ -54,7 +54,7 @@ export async function resolveCluster(
       secrets,
     },
     vault: config.vault,
-    ...(await resolveEncryption(config, secrets, former)),
+    ...(await resolveEncryption(config, secrets, previous)),
   };
 }
 
@@ -64,7 +64,7 @@ export function secretValues(cluster: ResolvedCluster): string[] {
   return [
     ...Object.values(cluster.connected.secrets),
     ...(encryption.kind === 'passphrase' ? [encryption.passphrase] : []),
-    ...(decryption.formerPassphrases ?? []),
+    ...(decryption.previousPassphrases ?? []),
     ...[decryption.passphrase, decryption.keyPassphrase].filter((s) => s !== undefined),
   ];
 }
@@ -78,21 +78,22 @@ async function resolveEncryption(
   if (encryption === 'none') return { encryption: { kind: 'none' }, decryption: {} };
   if ('passphrase' in encryption) {
     const passphrase = secrets['encryption.passphrase'] ?? '';
-    const former = formerPassphrases.length === 0 ? {} : { formerPassphrases };
+    const previous =
+      formerPassphrases.length === 0 ? {} : { previousPassphrases: formerPassphrases };
     return {
       encryption: { kind: 'passphrase', passphrase },
-      decryption: { passphrase, ...former },
+      decryption: { passphrase, ...previous },
     };
   }
   const keyPassphrase = secrets['encryption.privateKeyPassphrase'];
   return {
     encryption: {
       kind: 'openpgp',
-      publicKeys: await Promise.all(encryption.publicKeys.map(readKey)),
+      publicKeys: await Promise.all(encryption.publicKeys.map(readKeyFile)),
     },
     decryption: {
       ...(encryption.privateKeyFile !== undefined && {
-        privateKeys: [await readKey(encryption.privateKeyFile)],
+        privateKeys: [await readKeyFile(encryption.privateKeyFile)],
       }),
       ...defined({ keyPassphrase }),
     },
@@ -104,12 +105,12 @@ async function resolveEncryption(
  *
  * @throws `config.unreadable`
  */
-export async function readKey(path: string): Promise<KeyFile> {
+export async function readKeyFile(path: string): Promise<KeyFile> {
   try {
     return { path, bytes: await readSmallFile(path) };
   } catch (cause) {
     throw configErrors.unreadable({
-      message: `The key file ${path} ${whyUnreadable(cause)}.`,
+      message: `The key file ${path} ${unreadableReasonText(cause)}.`,
       cause,
     });
   }

@@ -1,23 +1,23 @@
 import { defined } from '../core/defined';
 import type { ErrorInfo } from '../core/errors';
-import { recorded } from '../core/operations/activity';
+import { recordActivity } from '../core/operations/activity';
 import type { Activity } from '../core/operations/activity';
 import type { ClusterParts } from '../core/operations/context';
 import type { RunContext, SnapshotFormat, DecryptionSecrets } from '../core/ports';
 import type { OperationsOptions } from './messages/workerMessages';
-import { withParts } from './parts';
+import { withClusterParts } from './parts';
 import { secretValues } from './resolvedCluster';
 import type { ResolvedCluster } from './resolvedCluster';
 import { openActivityFolder } from './state/activityFolder';
 import { threadedFormat } from './workers/threadedFormat';
 
 /** A caller that wants to cancel a recorded operation passes the ID for its activity. */
-export interface Recorded {
+export interface ActivityParams {
   activityId?: string | undefined;
 }
 
 /** The description of an operation in the activity log. */
-interface Recording extends Pick<Activity, 'kind'> {
+interface ActivityDescription extends Pick<Activity, 'kind'> {
   subject?: string | undefined;
   /** A policy started it. */
   scheduled?: boolean | undefined;
@@ -35,7 +35,7 @@ export function createRuntime(options: OperationsOptions) {
 
   /** Runs work as an activity. If it is given a cluster instead of a name, that cluster's secrets are masked. */
   function record<T>(
-    about: Recording & { id?: string | undefined; cluster: ResolvedCluster | string },
+    about: ActivityDescription & { id?: string | undefined; cluster: ResolvedCluster | string },
     context: RunContext,
     run: (context: RunContext) => Promise<T>,
     backupId?: (result: T) => string | undefined,
@@ -46,22 +46,24 @@ export function createRuntime(options: OperationsOptions) {
       typeof cluster === 'string' ? [cluster, []] : [cluster.connected.name, secretValues(cluster)];
     const more = { ...defined({ subject }), ...(scheduled === true && { scheduled }) };
     const activity = { kind, id, cluster: name, by: options.by, ...more };
-    return recorded(activities, activity, secrets, context, run, backupId, failure);
+    return recordActivity(activities, activity, secrets, context, run, backupId, failure);
   }
 
   /** An operation that works with the parts of a cluster. */
   function onCluster<P, T>(work: ClusterWork<P, T>) {
     return (params: P & { cluster: ResolvedCluster }, context: RunContext) =>
-      withParts(params.cluster, options, context.log, (parts) => work(parts, params, context));
+      withClusterParts(params.cluster, options, context.log, (parts) =>
+        work(parts, params, context),
+      );
   }
 
   /** As `onCluster`, and recorded as an activity. */
   function asActivity<P, T>(
     work: ClusterWork<P, T>,
-    describe: (params: P) => Recording,
+    describe: (params: P) => ActivityDescription,
     backupId?: (result: T) => string | undefined,
   ) {
-    return (params: P & Recorded & { cluster: ResolvedCluster }, context: RunContext) => {
+    return (params: P & ActivityParams & { cluster: ResolvedCluster }, context: RunContext) => {
       const about = { ...describe(params), id: params.activityId, cluster: params.cluster };
       return record(about, context, (c) => onCluster(work)(params, c), backupId);
     };

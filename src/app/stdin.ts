@@ -1,57 +1,57 @@
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import type { StoredSource } from '../core/operations/source';
-import type { Scratch } from '../core/ports';
-import { openScratch } from './state/scratch';
+import type { EncryptedTempFile } from '../core/ports';
+import { openEncryptedTempFile } from './state/scratch';
 import { userFolders } from './userFolders';
-import { atMinimumRate } from '../vault/reader';
+import { enforceMinimumRate } from '../vault/reader';
 
 /** The file name that means standard input, on the command line and in a `SourceRef`. */
 export const STDIN = '-';
 
-const PIECE = 1 << 18;
+const REPLAY_CHUNK_BYTES = 1 << 18;
 
 /** The input so far. Standard input can be read only once, but a restore reads its backup twice. */
-interface Kept {
-  scratch: Scratch;
+interface BufferedStdin {
+  tempFile: EncryptedTempFile;
   size: number;
   ended: boolean;
   rest: AsyncIterator<Uint8Array>;
 }
 
-let known: Kept | undefined;
+let bufferedStdin: BufferedStdin | undefined;
 
 /** Returns standard input as a source. Its size is known only after it was read completely. */
 export function stdinSource(): StoredSource {
-  const kept = (known ??= {
-    scratch: openScratch(join(userFolders(process.env).state, 'scratch')),
+  const input = (bufferedStdin ??= {
+    tempFile: openEncryptedTempFile(join(userFolders(process.env).state, 'scratch')),
     size: 0,
     ended: false,
-    rest: atMinimumRate('standard input', process.stdin as AsyncIterable<Uint8Array>),
+    rest: enforceMinimumRate('standard input', process.stdin as AsyncIterable<Uint8Array>),
   });
   return {
     name: 'standard input',
     get size() {
-      return kept.ended ? kept.size : 0;
+      return input.ended ? input.size : 0;
     },
-    open: () => Promise.resolve(Readable.from(fromBeginning(kept))),
+    open: () => Promise.resolve(Readable.from(readFromStart(input))),
   };
 }
 
-async function* fromBeginning(kept: Kept): AsyncGenerator<Buffer, undefined> {
+async function* readFromStart(input: BufferedStdin): AsyncGenerator<Buffer, undefined> {
   for (let at = 0; ;) {
-    if (at < kept.size) {
-      const length = Math.min(PIECE, kept.size - at);
-      yield kept.scratch.read(at, length);
+    if (at < input.size) {
+      const length = Math.min(REPLAY_CHUNK_BYTES, input.size - at);
+      yield input.tempFile.read(at, length);
       at += length;
-    } else if (kept.ended) return;
+    } else if (input.ended) return;
     else {
-      const next = await kept.rest.next();
-      if (next.done === true) kept.ended = true;
+      const next = await input.rest.next();
+      if (next.done === true) input.ended = true;
       else {
         const bytes = Buffer.from(next.value);
-        kept.scratch.write(bytes);
-        kept.size += bytes.length;
+        input.tempFile.write(bytes);
+        input.size += bytes.length;
       }
     }
   }

@@ -35,7 +35,7 @@ export function userFolders(env: Environment): UserFolders {
     };
   }
   const paths = envPaths('cluster-backup', { suffix: '' });
-  const data = process.platform === 'linux' ? linuxData(env, homeFolder()) : paths.data;
+  const data = process.platform === 'linux' ? linuxDataFolder(env, homeFolder()) : paths.data;
   return {
     configFile: join(paths.config, CONFIG_FILE),
     vault: join(data, 'vault'),
@@ -45,7 +45,7 @@ export function userFolders(env: Environment): UserFolders {
 }
 
 /** Matches folders like `~/snap/code/227/…`, which belong to one revision of a snap and are deleted with it. */
-const OF_SNAP = /\/(snap|\.snap\/data)\/[^/]+\/(x?\d+|common|current)(\/|$)/;
+const SNAP_FOLDER = /\/(snap|\.snap\/data)\/[^/]+\/(x?\d+|common|current)(\/|$)/;
 
 /**
  * The VS Code snap sets `XDG_DATA_HOME` to a folder of its revision, and keeps the user's value in another variable
@@ -54,9 +54,9 @@ const OF_SNAP = /\/(snap|\.snap\/data)\/[^/]+\/(x?\d+|common|current)(\/|$)/;
  *
  * @param home absolute
  */
-export function linuxData(env: Environment, home: string): string {
-  const own = [env['XDG_DATA_HOME'], env['XDG_DATA_HOME_VSCODE_SNAP_ORIG']].find(
-    (folder) => folder !== undefined && isAbsolute(folder) && !OF_SNAP.test(folder),
+export function linuxDataFolder(env: Environment, home: string): string {
+  const dataHome = [env['XDG_DATA_HOME'], env['XDG_DATA_HOME_VSCODE_SNAP_ORIG']].find(
+    (folder) => folder !== undefined && isAbsolute(folder) && !SNAP_FOLDER.test(folder),
   );
-  return join(own ?? join(home, '.local', 'share'), 'cluster-backup');
+  return join(dataHome ?? join(home, '.local', 'share'), 'cluster-backup');
 }

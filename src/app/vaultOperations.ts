@@ -1,29 +1,29 @@
 import { join } from 'node:path';
 import { createHash } from 'node:crypto';
-import { adoptFile } from '../core/operations/adopt';
-import type { AdoptOptions } from '../core/operations/adopt';
+import { importFile } from '../core/operations/adopt';
+import type { ImportOptions } from '../core/operations/adopt';
 import type { StoredSource } from '../core/operations/source';
-import { holding } from '../core/operations/whereWritable';
+import { runWithLock } from '../core/operations/whereWritable';
 import { clusterOfFolder } from '../core/paths';
 import type { RunContext } from '../core/ports';
 import { formatOfFile } from '../systems/formats';
 import { systemById } from '../systems/registry';
 import { vaultError, vaultErrors } from '../vault/errors';
 import { openFolderVault } from '../vault/folderVault';
-import { isPlainName, MANIFEST } from '../vault/names';
+import { isPlainName, MANIFEST_SUFFIX } from '../vault/names';
 import { rm, open, rename } from '../vault/patient';
 import { exists } from '../vault/writer';
-import { encryptor, fileSource, formatOf, openSource } from './parts';
-import type { Runtime, Recorded } from './runtime';
-import { isLoose, vaultOptions } from './vaultOptions';
+import { loadEncryptor, openFileSource, formatOfSource, openSource } from './parts';
+import type { Runtime, ActivityParams } from './runtime';
+import { isBackupWithGenericEnding, vaultOptions } from './vaultOptions';
 import { throwIfCancelled } from '../core/errors';
 import type { Backup } from '../core/model';
 import { verifyErrors } from '../core/operations/verifySource';
 
-type InVault = Recorded & { vault: string };
+type VaultParams = ActivityParams & { vault: string };
 
 /** A cluster that has its backups in a vault. */
-interface Owner {
+interface OwningCluster {
   name: string;
   system: string;
 }
@@ -32,31 +32,36 @@ interface Owner {
 export function createVaultOperations({ record }: Runtime) {
   return {
     /** Imports files that were put into a vault by hand, and cleans up after crashed writers. */
-    async tidyVault(params: { vault: string; clusters: Owner[] }, context: RunContext) {
+    async cleanUpVault(params: { vault: string; clusters: OwningCluster[] }, context: RunContext) {
       const { vault: folder, clusters } = params;
       const vault = openFolderVault(vaultOptions(folder, context.log));
-      const removed = await vault.recover();
+      const removed = await vault.cleanUp();
       const adopted: string[] = [];
-      for (const stray of await vault.strays()) {
+      for (const unmanaged of await vault.findUnmanagedFiles()) {
         const only = clusters.length === 1 ? clusters[0] : undefined;
         // A file that belongs to no known cluster is left alone.
-        const owner = stray.cluster === undefined ? only : clusterOfFolder(clusters, stray.cluster);
+        const owner =
+          unmanaged.cluster === undefined ? only : clusterOfFolder(clusters, unmanaged.cluster);
         if (owner === undefined) continue;
         const definition = systemById(owner.system);
         if (definition === undefined) continue;
         // A file with a generic name is imported only if its content is a backup.
-        const isTold = formatOfFile(stray.path) !== undefined;
-        if (!isTold && !(await isLoose(stray.path, definition))) continue;
-        const source = await fileSource(stray.path);
-        const adoption = { ...(await adoptionOf(source, owner)), former: stray.former };
+        const hasKnownEnding = formatOfFile(unmanaged.path) !== undefined;
+        if (!hasKnownEnding && !(await isBackupWithGenericEnding(unmanaged.path, definition)))
+          continue;
+        const source = await openFileSource(unmanaged.path);
+        const importOptions = {
+          ...(await importOptionsOf(source, owner)),
+          previous: unmanaged.previous,
+        };
         const { manifest } = await record(
           { kind: 'adopt', cluster: owner.name, subject: source.name },
           context,
-          (c) => adoptFile(source, stray.path, vault, adoption, c),
+          (c) => importFile(source, unmanaged.path, vault, importOptions, c),
           (backup) => backup.manifest.id,
         );
         // A file that was only touched keeps its ID, and is not reported as imported.
-        if (manifest.id !== stray.former?.id) adopted.push(stray.path);
+        if (manifest.id !== unmanaged.previous?.id) adopted.push(unmanaged.path);
       }
       return { adopted, removed };
     },
@@ -66,28 +71,37 @@ export function createVaultOperations({ record }: Runtime) {
      *
      * @throws `vault.exists`, `vault.locked`
      */
-    async takeFile(params: InVault & { cluster: Owner; path: string }, context: RunContext) {
+    async importFile(
+      params: VaultParams & { cluster: OwningCluster; path: string },
+      context: RunContext,
+    ) {
       const { activityId, vault: folder, cluster, path } = params;
       const { name } = cluster;
       const vault = openFolderVault(vaultOptions(folder, context.log));
-      const source = await fileSource(path);
+      const source = await openFileSource(path);
       if (!isPlainName(source.name)) {
         const message = `${JSON.stringify(source.name)} can't be used as a file name in a vault.`;
         throw vaultErrors.badRequest({ message, next: 'Rename the file first.' });
       }
       const target = join(vault.location, name, source.name);
-      const adopt = async (c: RunContext) => {
+      const copyAndImport = async (c: RunContext) => {
         try {
           if (await exists(target)) {
             const message = `The vault of "${name}" already has a file ${source.name}.`;
             const next = 'If this is a different backup, rename the file first.';
             throw vaultErrors.exists({ message, next });
           }
-          await copyWhole(source, target, c);
-          const taken = await fileSource(target);
-          const adopting = adoptFile(taken, target, vault, await adoptionOf(taken, cluster), c);
-          return await adopting.catch(async (error: unknown) => {
-            if (!(await exists(target + MANIFEST))) await rm(target, { force: true });
+          await copyAtomically(source, target, c);
+          const copied = await openFileSource(target);
+          const importing = importFile(
+            copied,
+            target,
+            vault,
+            await importOptionsOf(copied, cluster),
+            c,
+          );
+          return await importing.catch(async (error: unknown) => {
+            if (!(await exists(target + MANIFEST_SUFFIX))) await rm(target, { force: true });
             throw error;
           });
         } catch (error) {
@@ -95,31 +109,35 @@ export function createVaultOperations({ record }: Runtime) {
         }
       };
       // Without the lock, the partial copy would be deleted as the leftover of a crash.
-      const run = async (c: RunContext) => holding(await vault.lock(name, 'adopt'), c, adopt);
+      const run = async (c: RunContext) =>
+        runWithLock(await vault.lock(name, 'adopt'), c, copyAndImport);
       const about = { kind: 'adopt', id: activityId, cluster: name, subject: source.name } as const;
       return record(about, context, run, ({ manifest }) => manifest.id);
     },
 
     /** Copies a backup's file out of the vault, as it is stored. */
-    async exportBackup(params: InVault & { id: string; to: string }, context: RunContext) {
+    async exportBackup(params: VaultParams & { id: string; to: string }, context: RunContext) {
       const { activityId, vault: folder, id, to } = params;
       const stored = await openSource({ kind: 'backup', vault: folder, id }, context.log);
       const { backup } = stored;
       if (backup === undefined) return;
       const { cluster, file: subject } = backup.manifest;
-      const run = (c: RunContext) => copyOut({ ...stored, backup }, to, c);
+      const run = (c: RunContext) => exportVerified({ ...stored, backup }, to, c);
       await record({ kind: 'export', id: activityId, cluster, subject }, context, run, () => id);
     },
   };
 }
 
 /** Returns the options for importing a file as a backup of this cluster. */
-async function adoptionOf(source: StoredSource, { name, system }: Owner): Promise<AdoptOptions> {
+async function importOptionsOf(
+  source: StoredSource,
+  { name, system }: OwningCluster,
+): Promise<ImportOptions> {
   return {
     system,
     cluster: name,
-    format: await formatOf(source, systemById(system)?.format?.id),
-    encryptor: await encryptor(),
+    format: await formatOfSource(source, systemById(system)?.format?.id),
+    encryptor: await loadEncryptor(),
   };
 }
 
@@ -128,13 +146,13 @@ async function adoptionOf(source: StoredSource, { name, system }: Owner): Promis
  *
  * @throws `verify.storedHash` if the bytes don't match; no file is left behind
  */
-async function copyOut(
+async function exportVerified(
   source: StoredSource & { backup: Backup },
   to: string,
   context: RunContext,
 ): Promise<void> {
   const { file, sha256 } = source.backup.manifest;
-  await copyWhole(source, to, context, (stored) => {
+  await copyAtomically(source, to, context, (stored) => {
     if (stored === sha256.stored) return;
     throw verifyErrors.storedHash({
       message: `The SHA-256 of ${file} does not match its manifest. Nothing was copied.`,
@@ -147,7 +165,7 @@ async function copyOut(
  *
  * @param check receives the SHA-256 before the rename; if it throws, no file is left behind
  */
-async function copyWhole(
+async function copyAtomically(
   source: StoredSource,
   to: string,
   context: RunContext,

@@ -7,7 +7,7 @@ import type { FolderVaultOptions } from '../vault/folderVault';
 import { userFolders } from './userFolders';
 
 /** The suffixes of plain and encrypted files. */
-const SEALED = ['', '.gpg', '.pgp'];
+const ENCRYPTION_SUFFIXES = ['', '.gpg', '.pgp'];
 
 /**
  * Returns the file endings that a vault accepts as backups: each system's own, plain and encrypted, and the generic
@@ -16,12 +16,17 @@ const SEALED = ['', '.gpg', '.pgp'];
 export function backupEndings(): string[] {
   return systems.flatMap(({ format, capabilities: { looseEndings = [] } }) => [
     ...(format === undefined ? [] : [format.ending, `${format.ending}.gpg`]),
-    ...looseEndings.flatMap((ending) => (ending === '' ? '' : SEALED.map((s) => ending + s))),
+    ...looseEndings.flatMap((ending) =>
+      ending === '' ? '' : ENCRYPTION_SUFFIXES.map((s) => ending + s),
+    ),
   ]);
 }
 
 /** Whether a file with a generic ending is a backup of this system, judged by its content. */
-export async function isLoose(path: string, { format, capabilities }: SystemDefinition) {
+export async function isBackupWithGenericEnding(
+  path: string,
+  { format, capabilities }: SystemDefinition,
+) {
   const plain = basename(path).replace(/\.(gpg|pgp)$/, '');
   const ending = /\.[^.]*$/.exec(plain)?.[0] ?? '';
   if (capabilities.looseEndings?.includes(ending) !== true) return false;

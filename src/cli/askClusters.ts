@@ -8,29 +8,29 @@ import type { ErrorInfo } from '../core/errors';
 import type { ClusterStatus } from '../core/model';
 import type { Cli } from './cli';
 import { cliErrors } from './cliErrors';
-import { resolved } from './secrets';
+import { resolveClusterSecrets } from './secrets';
 
 /** How many clusters are queried at once, as long as servers respond. */
-const AT_ONCE = 32;
+const INITIAL_CONCURRENCY = 32;
 /**
  * If no server responds for this long, more clusters are queried at once. Waiting for a dead cluster costs only a
  * socket.
  */
-const SILENCE = 250;
+const IDLE_MS = 250;
 /**
  * A timeout is split into this many sleeps, so that time in which a busy machine could not read responses does not
  * count.
  */
-const STEPS = 20;
+const SLEEP_STEPS = 20;
 
 /**
  * The channels that report each HTTP response: undici's, used for most systems (its docs/api/DiagnosticsChannel.md),
  * and that of Node's own client, used for Docker (nodejs.org/api/diagnostics_channel.html, "Built-in Channels").
  */
-const ANSWERS = ['undici:request:headers', 'http.client.response.finish'];
+const RESPONSE_CHANNELS = ['undici:request:headers', 'http.client.response.finish'];
 
 /** A cluster's status, or the error that prevented reading it. */
-export interface Answer {
+export interface StatusResult {
   status?: ClusterStatus;
   error?: Omit<ErrorInfo, 'detail'>;
 }
@@ -42,69 +42,77 @@ export interface Answer {
  * @param timeoutSeconds for each cluster, counted from the start of its query
  * @throws `core.cancelled`
  */
-export async function askClusters(
+export async function queryClusterStatuses(
   cli: Cli,
   clusters: readonly ClusterConfig[],
-  seconds: number,
-): Promise<Answer[]> {
-  const limit = pLimit(AT_ONCE);
+  timeoutSeconds: number,
+): Promise<StatusResult[]> {
+  const limit = pLimit(INITIAL_CONCURRENCY);
   const total = clusters.length;
   let done = 0;
-  const tell = () => cli.context.progress({ phase: 'Checking the clusters', done, total });
-  tell();
-  const over = new AbortController();
-  void widenInSilence(limit, over.signal);
+  const reportProgress = () =>
+    cli.context.progress({ phase: 'Checking the clusters', done, total });
+  reportProgress();
+  const finished = new AbortController();
+  void raiseConcurrencyWhenIdle(limit, finished.signal);
   try {
     return await limit.map(clusters, async (cluster) => {
-      const answer = await ask(cli, cluster, seconds);
+      const result = await queryClusterStatus(cli, cluster, timeoutSeconds);
       done += 1;
-      tell();
-      return answer;
+      reportProgress();
+      return result;
     });
   } finally {
-    over.abort();
+    finished.abort();
   }
 }
 
 /** Doubles the concurrency whenever no server has responded for a while. */
-async function widenInSilence(limit: LimitFunction, over: AbortSignal): Promise<void> {
-  let answers = 0;
-  const count = () => void (answers += 1);
-  for (const channel of ANSWERS) subscribe(channel, count);
-  while (!over.aborted) {
-    const before = answers;
-    await patience(SILENCE, over);
-    if (answers === before) limit.concurrency *= 2;
+async function raiseConcurrencyWhenIdle(
+  limit: LimitFunction,
+  finished: AbortSignal,
+): Promise<void> {
+  let responses = 0;
+  const count = () => void (responses += 1);
+  for (const channel of RESPONSE_CHANNELS) subscribe(channel, count);
+  while (!finished.aborted) {
+    const before = responses;
+    await sleepInSteps(IDLE_MS, finished);
+    if (responses === before) limit.concurrency *= 2;
   }
-  for (const channel of ANSWERS) unsubscribe(channel, count);
+  for (const channel of RESPONSE_CHANNELS) unsubscribe(channel, count);
 }
 
-async function patience(milliseconds: number, over: AbortSignal): Promise<void> {
-  for (let step = 0; step < STEPS && !over.aborted; step += 1) {
-    await delay(milliseconds / STEPS, undefined, { signal: over }).catch(() => undefined);
+async function sleepInSteps(milliseconds: number, finished: AbortSignal): Promise<void> {
+  for (let step = 0; step < SLEEP_STEPS && !finished.aborted; step += 1) {
+    await delay(milliseconds / SLEEP_STEPS, undefined, { signal: finished }).catch(() => undefined);
   }
 }
 
-async function ask(cli: Cli, cluster: ClusterConfig, seconds: number): Promise<Answer> {
+async function queryClusterStatus(
+  cli: Cli,
+  cluster: ClusterConfig,
+  timeoutSeconds: number,
+): Promise<StatusResult> {
   const { context } = cli;
   throwIfCancelled(context.signal);
-  const late = new AbortController();
+  const timeout = new AbortController();
   const answered = new AbortController();
-  const expired = async (): Promise<never> => {
-    await patience(seconds * 1000, answered.signal);
-    late.abort();
-    const message = `Cluster "${cluster.name}" did not respond within ${seconds} s.`;
+  const failOnTimeout = async (): Promise<never> => {
+    await sleepInSteps(timeoutSeconds * 1000, answered.signal);
+    timeout.abort();
+    const message = `Cluster "${cluster.name}" did not respond within ${timeoutSeconds} s.`;
     throw cliErrors.noAnswer({ message });
   };
-  const signal = AbortSignal.any([context.signal, late.signal]);
+  const signal = AbortSignal.any([context.signal, timeout.signal]);
   try {
-    const ready = await resolved(cli, cluster, { ask: false });
+    const resolvedCluster = await resolveClusterSecrets(cli, cluster, { ask: false });
     const operations = await cli.operations();
-    const asked = operations.status(
-      { cluster: ready },
+    const request = operations.status(
+      { cluster: resolvedCluster },
       { ...context, progress: () => undefined, signal },
     );
-    return { status: await Promise.race([asked, expired()]) };
+    return { status: await Promise.race([request, failOnTimeout()]) };
   } catch (error) {
     throwIfCancelled(context.signal);
     const { detail, ...info } = toErrorInfo(error);

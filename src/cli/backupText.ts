@@ -39,9 +39,9 @@ export function unreadableDocument(problems: readonly VaultProblem[]) {
  * Prints the facts and the path of a backup that was added to the vault. If it is incomplete or less consistent than
  * requested, prints a warning even with --json and --quiet, and sets the exit code to `EXIT.incomplete`.
  */
-export function tellBackup(cli: Cli, done: string, backup: Backup, vault: string): void {
+export function printNewBackup(cli: Cli, title: string, backup: Backup, vault: string): void {
   const { out } = cli;
-  const sheet = newBackupSheet(done, backup);
+  const sheet = newBackupSheet(title, backup);
   for (const warning of warningsOf(sheet)) {
     cli.outcome.exit = EXIT.incomplete;
     out.alert(warning);

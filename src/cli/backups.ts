@@ -3,13 +3,13 @@ import { basename, dirname, resolve } from 'node:path';
 import { coreErrors, fromErrorInfo, toErrorInfo } from '../core/errors';
 import type { Backup } from '../core/model';
 import type { Vault, VaultProblem } from '../core/ports';
-import { isRemote, placeText } from '../core/copyAddress';
+import { isRemote, locationText } from '../core/copyAddress';
 import { clusterOfFolder, samePath } from '../core/paths';
 import type { Cli } from './cli';
 import { cliErrors } from './cliErrors';
-import { invalid, vaultsOf } from './configuration';
+import { invalidConfigError, configuredVaults } from './configuration';
 import type { ConfiguredVault } from './configuration';
-import { findHosted, hostedHint } from './hosted';
+import { findHostedBackup, hostedHint } from './hosted';
 import type { FoundHosted } from './hosted';
 
 /** A backup and the vault that contains it. */
@@ -30,7 +30,7 @@ export interface BackupList {
 }
 
 /** The minimum length of a partial ID. */
-const SHORTEST_PIECE = 6;
+const MIN_PARTIAL_ID_LENGTH = 6;
 
 /**
  * Lists the backups of all configured vaults, newest first.
@@ -42,20 +42,21 @@ export async function listBackups(
   options: { cluster?: string | undefined; adopt: boolean },
 ): Promise<BackupList> {
   const result: BackupList = { found: [], failures: [], problems: [] };
-  for (const configured of vaultsOf(await cli.configuration())) {
-    if (options.adopt) await tidy(cli, configured);
+  for (const configured of configuredVaults(await cli.configuration())) {
+    if (options.adopt) await cleanUpAndImport(cli, configured);
     let failure: unknown;
     try {
       const vault = await cli.services.openVault(configured.folder, cli.context.log);
       const backups = await vault.list(options.cluster);
-      const named = options.cluster === undefined ? asConfigured(backups, configured) : backups;
+      const named =
+        options.cluster === undefined ? withConfiguredNames(backups, configured) : backups;
       for (const backup of named) result.found.push({ vault: configured.folder, backup });
-      const problems = problemsOf(vault, options.cluster);
+      const problems = listingProblems(vault, options.cluster);
       result.problems.push(...problems);
       // A whole cluster folder is unreadable, not just a manifest, so the number of missing backups is unknown.
-      const folders = problems.filter(({ path }) => dirname(path) === configured.folder);
+      const folderProblems = problems.filter(({ path }) => dirname(path) === configured.folder);
       if (backups.length > 0) {
-        result.failures.push(...folders.map(({ error }) => fromErrorInfo(error)));
+        result.failures.push(...folderProblems.map(({ error }) => fromErrorInfo(error)));
       }
       if (backups.length > 0) continue;
       // A vault in which nothing can be read is not empty.
@@ -63,17 +64,19 @@ export async function listBackups(
     } catch (error) {
       failure = error;
     }
-    const copies = await copiesInstead(cli, configured, options.cluster, failure);
+    const copies = await listFallbackCopies(cli, configured, options.cluster, failure);
     result.found.push(...copies.found);
     if (copies.isUnknown) result.copiesUnknown = true;
     if (failure !== undefined && !copies.isComplete) result.failures.push(failure);
   }
-  result.found.sort((a, b) => (created(a) < created(b) ? 1 : created(a) > created(b) ? -1 : 0));
+  result.found.sort((a, b) =>
+    createdTime(a) < createdTime(b) ? 1 : createdTime(a) > createdTime(b) ? -1 : 0,
+  );
   return result;
 }
 
 /** Returns what the vault's last listing could not read, for one cluster or for all. */
-function problemsOf(vault: Vault, cluster: string | undefined): VaultProblem[] {
+function listingProblems(vault: Vault, cluster: string | undefined): VaultProblem[] {
   return vault
     .problems()
     .filter(({ path }) => cluster === undefined || basename(dirname(path)) === cluster);
@@ -85,7 +88,7 @@ function problemsOf(vault: Vault, cluster: string | undefined): VaultProblem[] {
  * @param failure the error from reading the vault
  * @returns `isComplete`: every cluster has a location that could be read
  */
-async function copiesInstead(
+async function listFallbackCopies(
   cli: Cli,
   { folder, clusters }: ConfiguredVault,
   cluster: string | undefined,
@@ -101,18 +104,18 @@ async function copiesInstead(
     if (copies === 'unknown') isUnknown = true;
     if (copies === 'unknown' || locations.length === 0) isComplete = false;
     if (typeof copies === 'string') continue;
-    const why =
+    const reason =
       failure === undefined
         ? `The vault ${folder} has no backups of "${name}".`
         : toErrorInfo(failure).message;
-    cli.out.warn(`${why} Using the copies at ${placeText(copies.at)}.`);
+    cli.out.warn(`${reason} Using the copies at ${locationText(copies.at)}.`);
     found.push(...copies.backups.map((backup) => ({ vault: copies.at, backup })));
   }
   return { found, isComplete, isUnknown };
 }
 
 /** The locations that a command failed to list, so that it waits only once for each. */
-const givenUp = new WeakMap<Cli, Set<string>>();
+const failedLocations = new WeakMap<Cli, Set<string>>();
 
 /** Returns a cluster's copies at the first location that has any. */
 async function searchLocations(
@@ -120,16 +123,16 @@ async function searchLocations(
   cluster: string,
   locations: readonly string[],
 ): Promise<{ at: string; backups: Backup[] } | 'none' | 'unknown'> {
-  const skipped = givenUp.get(cli) ?? new Set<string>();
-  givenUp.set(cli, skipped);
+  const skipped = failedLocations.get(cli) ?? new Set<string>();
+  failedLocations.set(cli, skipped);
   let isKnown = true;
   for (const at of locations) {
     if (isRemote(at) && !skipped.has(at)) {
-      const { whyNotListed } = await import('../app/anyVault');
-      const why = await whyNotListed(at, cluster, cli.context.signal);
-      if (why !== undefined) {
+      const { findListingProblem } = await import('../app/anyVault');
+      const reason = await findListingProblem(at, cluster, cli.context.signal);
+      if (reason !== undefined) {
         skipped.add(at);
-        cli.out.warn(`Whether ${placeText(at)} has copies is not known, because ${why}`);
+        cli.out.warn(`Whether ${locationText(at)} has copies is not known, because ${reason}`);
       }
     }
     const copies = skipped.has(at)
@@ -142,7 +145,7 @@ async function searchLocations(
 }
 
 /** Returns the backups with the cluster names that the configuration uses. */
-function asConfigured(backups: readonly Backup[], { clusters }: ConfiguredVault): Backup[] {
+function withConfiguredNames(backups: readonly Backup[], { clusters }: ConfiguredVault): Backup[] {
   const names = new Map<string, string>();
   return backups.map((backup) => {
     const { cluster } = backup.manifest;
@@ -160,11 +163,12 @@ function asConfigured(backups: readonly Backup[], { clusters }: ConfiguredVault)
  * @throws `core.unknownBackup`, `cli.ambiguousBackup`, or the error of an unreadable vault
  */
 export async function findBackup(cli: Cli, text: string): Promise<FoundBackup> {
-  const found = await lookForBackup(cli, text, { adopt: true });
+  const found = await tryFindBackup(cli, text, { adopt: true });
   if (found !== undefined) return found;
   const { file, problems } = await cli.configuration();
   // The backup may be in the vault of a cluster with an invalid configuration.
-  for (const problem of problems) cli.out.warn(`Not searched: ${invalid(file, problem).message}`);
+  for (const problem of problems)
+    cli.out.warn(`Not searched: ${invalidConfigError(file, problem).message}`);
   const hint = await hostedHint(cli);
   throw coreErrors.unknownBackup({
     message: `There is no backup "${text}" in the vaults of ${file}.`,
@@ -181,8 +185,8 @@ export async function findBackup(cli: Cli, text: string): Promise<FoundBackup> {
  * @throws `core.unknownBackup`, `cli.ambiguousBackup`, or the error of an unreadable vault
  */
 export async function findAnyBackup(cli: Cli, text: string): Promise<FoundBackup | FoundHosted> {
-  const found = await lookForBackup(cli, text, { adopt: true });
-  return found ?? (await findHosted(cli, text)) ?? (await findBackup(cli, text));
+  const found = await tryFindBackup(cli, text, { adopt: true });
+  return found ?? (await findHostedBackup(cli, text)) ?? (await findBackup(cli, text));
 }
 
 /**
@@ -190,7 +194,7 @@ export async function findAnyBackup(cli: Cli, text: string): Promise<FoundBackup
  *
  * @param options.adopt searches again after importing the files that were put into the vaults by hand
  */
-export async function lookForBackup(
+export async function tryFindBackup(
   cli: Cli,
   text: string,
   options: { adopt: boolean },
@@ -202,18 +206,18 @@ export async function lookForBackup(
     const exact = matches[0]?.backup.manifest.id === text.toUpperCase();
     // An unreadable vault may contain another backup with the same prefix.
     if (failures.length > 0 && !exact) throw failures[0];
-    if (matches.length > 1) throw ambiguous(text, matches);
+    if (matches.length > 1) throw ambiguousBackupError(text, matches);
     if (matches[0] !== undefined) return matches[0];
-    unreadable = problems.find(({ path }) => isNamed(path, text));
+    unreadable = problems.find(({ path }) => matchesFileName(path, text));
   }
   if (!options.adopt) return undefined;
-  const copy = await amongCopies(cli, text);
+  const copy = await findBackupInCopies(cli, text);
   if (copy === undefined && unreadable !== undefined) throw fromErrorInfo(unreadable.error);
   return copy;
 }
 
 /** Whether a text matches a file in the vault: by its name, or by the end of the ID, which is part of the name. */
-function isNamed(path: string, text: string): boolean {
+function matchesFileName(path: string, text: string): boolean {
   const file = basename(path).toLowerCase();
   const name = text.toLowerCase();
   return (
@@ -222,20 +226,20 @@ function isNamed(path: string, text: string): boolean {
 }
 
 /** Searches the copies, for users who have lost the vault or never had it on this machine. */
-async function amongCopies(cli: Cli, text: string): Promise<FoundBackup | undefined> {
+async function findBackupInCopies(cli: Cli, text: string): Promise<FoundBackup | undefined> {
   const { clusters } = await cli.configuration();
-  const places = new Set(
+  const locations = new Set(
     clusters.flatMap(({ policy }) => policy?.copies?.map(({ to }) => to) ?? []),
   );
-  for (const place of places) {
+  for (const location of locations) {
     try {
-      const vault = await cli.services.openVault(place, cli.context.log);
-      const found = (await vault.list()).map((backup) => ({ vault: place, backup }));
+      const vault = await cli.services.openVault(location, cli.context.log);
+      const found = (await vault.list()).map((backup) => ({ vault: location, backup }));
       const matches = matchBackups(found, text, cli.terminal.cwd);
-      if (matches.length > 1) throw ambiguous(text, matches);
+      if (matches.length > 1) throw ambiguousBackupError(text, matches);
       if (matches[0] === undefined) continue;
       cli.out.note(
-        `The vault does not contain this backup. Using its copy at ${placeText(place)}.`,
+        `The vault does not contain this backup. Using its copy at ${locationText(location)}.`,
       );
       return matches[0];
     } catch (error) {
@@ -258,22 +262,23 @@ export function matchBackups(
   folder: string,
 ): FoundBackup[] {
   const id = text.toUpperCase();
-  const kinds: ((b: Backup) => boolean)[] = [
+  const matchers: ((b: Backup) => boolean)[] = [
     ({ manifest }) => manifest.id === id,
     ({ manifest }) => manifest.file === text,
     // The path, as `create` prints it.
     ({ path }) => samePath(path, resolve(folder, text)),
     ({ manifest }) =>
-      id.length >= SHORTEST_PIECE && (manifest.id.startsWith(id) || manifest.id.endsWith(id)),
+      id.length >= MIN_PARTIAL_ID_LENGTH &&
+      (manifest.id.startsWith(id) || manifest.id.endsWith(id)),
   ];
-  for (const matches of kinds) {
+  for (const matches of matchers) {
     const hits = found.filter(({ backup }) => matches(backup));
     if (hits.length > 0) return hits;
   }
   return [];
 }
 
-function ambiguous(text: string, matches: readonly FoundBackup[]) {
+function ambiguousBackupError(text: string, matches: readonly FoundBackup[]) {
   const list = matches
     .slice(0, 10)
     .map(({ backup: { manifest } }) => `${manifest.id} (${manifest.file})`)
@@ -285,16 +290,16 @@ function ambiguous(text: string, matches: readonly FoundBackup[]) {
 }
 
 /** A failed cleanup is only a warning, because the vault can still be listed. */
-async function tidy(cli: Cli, { folder, clusters }: ConfiguredVault): Promise<void> {
+async function cleanUpAndImport(cli: Cli, { folder, clusters }: ConfiguredVault): Promise<void> {
   if (!existsSync(folder)) return;
   try {
     const { adopted } = await (
       await cli.operations()
-    ).tidyVault(
+    ).cleanUpVault(
       { vault: folder, clusters: clusters.map(({ name, system }) => ({ name, system })) },
       cli.context,
     );
-    cli.out.clear();
+    cli.out.clearProgress();
     for (const path of adopted) cli.out.note(`Imported ${path}.`);
   } catch (error) {
     const info = toErrorInfo(error);
@@ -303,6 +308,6 @@ async function tidy(cli: Cli, { folder, clusters }: ConfiguredVault): Promise<vo
   }
 }
 
-function created({ backup }: FoundBackup): string {
+function createdTime({ backup }: FoundBackup): string {
   return backup.manifest.created;
 }

@@ -31,4 +31,4 @@ export interface Check {
   runner?: RunnerKind | 'none' | undefined;
 }
 
-export type Finding = Omit<Check, 'of' | 'what'>;
+export type CheckFinding = Omit<Check, 'of' | 'what'>;

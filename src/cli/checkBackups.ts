@@ -4,29 +4,29 @@ import type { ClusterConfig } from '../core/config/parse';
 import { readLiveText, type Backup } from '../core/model';
 import { policyKey } from '../core/policy/effective';
 import { isHostedMode } from '../core/policy/hosted';
-import { policyBackup, type PolicyBackup } from '../core/policy/policyBackup';
+import { toPolicyBackup, type PolicyBackup } from '../core/policy/policyBackup';
 import { rehearsalState } from '../core/policy/rehearsalDue';
-import { isComplete, isGood } from '../core/recoverySheet';
-import { dueOf } from '../core/schedule/planned';
+import { isFullyRestorable, isPresentAndIntact } from '../core/recoverySheet';
+import { backupDueOf } from '../core/schedule/planned';
 import { ageText, counted, spanText } from '../text/figures';
 import { checkCopies } from './checkCopies';
 import type { Cli } from './cli';
-import { resolved } from './secrets';
-import { sheetOf } from './sheetOf';
+import { resolveClusterSecrets } from './secrets';
+import { loadRecoverySheetCluster } from './sheetOf';
 import type { SystemDefinition } from '../core/ports';
-import type { Answer } from './askClusters';
+import type { StatusResult } from './askClusters';
 import { checkRestore } from './checkRestore';
-import { checkInterrupted, checkSchedules, checkUnfinished } from './checkRuns';
-import type { Check, Finding } from './check';
+import { checkInterruptedRuns, checkSchedules, checkUnfinishedFiles } from './checkRuns';
+import type { Check, CheckFinding } from './check';
 
 /**
  * Checks whether a cluster could be restored today, and what would prevent it. Used by `doctor`, the metrics and
  * `/healthz`.
  */
-export async function checkBackups(
+export async function checkCluster(
   cli: Cli,
   cluster: ClusterConfig,
-  answer: Answer,
+  statusResult: StatusResult,
 ): Promise<Check[]> {
   const { name, system, policy } = cluster;
   const definition = (await cli.services.systems()).find(({ id }) => id === system);
@@ -35,9 +35,9 @@ export async function checkBackups(
     (policy === undefined
       ? definition.capabilities.storage === 'hosted'
       : isHostedMode({ definition }, policy.mode));
-  const checks = [ofConnection(name, answer, definition)];
-  const add = async (what: Check['what'], finding: Promise<Finding | Finding[]>) => {
-    const found = await finding.catch((error: unknown): Finding => {
+  const checks = [checkConnection(name, statusResult, definition)];
+  const addCheck = async (what: Check['what'], finding: Promise<CheckFinding | CheckFinding[]>) => {
+    const found = await finding.catch((error: unknown): CheckFinding => {
       const { message, next } = toErrorInfo(error);
       return {
         state: what === 'backups' ? 'bad' : 'warning',
@@ -48,54 +48,65 @@ export async function checkBackups(
     throwIfCancelled(cli.context.signal);
     checks.push(...[found].flat().map((one) => ({ of: name, what, ...one })));
   };
-  const listed = isHosted
-    ? onPlatform(cli, cluster, answer)
-    : inVault(cli, cluster).then((all) => all.map(policyBackup));
+  const backupList = isHosted
+    ? listPlatformBackups(cli, cluster, statusResult)
+    : listVaultBackups(cli, cluster).then((all) => all.map(toPolicyBackup));
   // The checks that need the list report its failure.
-  await listed.catch(() => undefined);
-  await add('encryption', ofEncryption(cli, cluster));
-  await add(
+  await backupList.catch(() => undefined);
+  await addCheck('encryption', checkEncryption(cli, cluster));
+  await addCheck(
     'backups',
-    isHosted ? listed.then((all) => ofHosted(cli, cluster, all)) : ofBackups(cli, cluster),
+    isHosted
+      ? backupList.then((all) => checkHostedBackups(cli, cluster, all))
+      : checkVaultBackups(cli, cluster),
   );
-  if (!isHosted) await add('restore', checkRestore(cli, cluster));
-  await add('copies', checkCopies(cli, cluster));
-  await add('rehearsal', ofRehearsals(cli, cluster, definition));
-  await add('schedules', checkSchedules(cli, cluster, listed));
-  await add('leftovers', checkInterrupted(cli, cluster, answer.error === undefined));
-  await add('leftovers', checkUnfinished(cluster));
-  await add('sheet', ofSheet(cli, cluster));
+  if (!isHosted) await addCheck('restore', checkRestore(cli, cluster));
+  await addCheck('copies', checkCopies(cli, cluster));
+  await addCheck('rehearsal', checkRehearsals(cli, cluster, definition));
+  await addCheck('schedules', checkSchedules(cli, cluster, backupList));
+  await addCheck('leftovers', checkInterruptedRuns(cli, cluster, statusResult.error === undefined));
+  await addCheck('leftovers', checkUnfinishedFiles(cluster));
+  await addCheck('sheet', checkRecoverySheet(cli, cluster));
   return checks;
 }
 
-function ofConnection(of: string, { status, error }: Answer, definition?: SystemDefinition): Check {
-  const check = { of, what: 'connection' as const };
+function checkConnection(
+  clusterName: string,
+  { status, error }: StatusResult,
+  definition?: SystemDefinition,
+): Check {
+  const check = { of: clusterName, what: 'connection' as const };
   if (error) return { ...check, state: 'bad', message: error.message, next: error.next };
   const { health = 'healthy', reason, warnings = [] } = status ?? {};
-  const words = [...(reason === undefined ? [] : [reason]), ...warnings];
-  const message = words.length === 0 ? 'The cluster responds and is healthy.' : words.join(' ');
+  const messages = [...(reason === undefined ? [] : [reason]), ...warnings];
+  const message =
+    messages.length === 0 ? 'The cluster responds and is healthy.' : messages.join(' ');
   if (health === 'healthy')
     return { ...check, state: warnings.length === 0 ? 'ok' : 'warning', message };
   const next = definition?.capabilities.recovery
-    ? `Run "cluster-backup recover ${of}".`
+    ? `Run "cluster-backup recover ${clusterName}".`
     : 'Check the cluster in the console of its platform.';
   return { ...check, state: health === 'noLeader' ? 'bad' : 'warning', message, next };
 }
 
-async function inVault({ services, context }: Cli, { vault, name }: ClusterConfig) {
+async function listVaultBackups({ services, context }: Cli, { vault, name }: ClusterConfig) {
   return (await services.openVault(vault, context.log)).list(name);
 }
 
-async function onPlatform(cli: Cli, config: ClusterConfig, { error }: Answer) {
+async function listPlatformBackups(cli: Cli, config: ClusterConfig, { error }: StatusResult) {
   if (error) throw fromErrorInfo(error);
-  const cluster = await resolved(cli, config, { ask: false });
+  const cluster = await resolveClusterSecrets(cli, config, { ask: false });
   return (await cli.operations()).policyBackups(
     { cluster, mode: config.policy?.mode },
     cli.context,
   );
 }
 
-function ofHosted(cli: Cli, cluster: ClusterConfig, backups: PolicyBackup[]): Finding {
+function checkHostedBackups(
+  cli: Cli,
+  cluster: ClusterConfig,
+  backups: PolicyBackup[],
+): CheckFinding {
   const { name, policy = {} } = cluster;
   const next = `Run "cluster-backup create ${name}${policy.mode === undefined ? '' : ` --mode ${policy.mode}`}".`;
   const [newest] = backups
@@ -106,7 +117,7 @@ function ofHosted(cli: Cli, cluster: ClusterConfig, backups: PolicyBackup[]): Fi
   const now = cli.services.clock.now();
   const facts = { backup: newest.id, at: new Date(newest.created).toISOString() };
   const message = `The newest usable backup on the platform, ${newest.id}, was made ${ageText(newest.created, now)}.`;
-  const missed = dueOf(policy, policyKey(cluster), backups, now)?.missedSince;
+  const missed = backupDueOf(policy, policyKey(cluster), backups, now)?.missedSince;
   if (missed === undefined) return { state: 'ok', message, ...facts };
   return {
     state: 'bad',
@@ -116,19 +127,19 @@ function ofHosted(cli: Cli, cluster: ClusterConfig, backups: PolicyBackup[]): Fi
   };
 }
 
-async function ofEncryption(cli: Cli, cluster: ClusterConfig): Promise<Check> {
+async function checkEncryption(cli: Cli, cluster: ClusterConfig): Promise<Check> {
   const check = { of: cluster.name, what: 'encryption' as const };
   try {
-    const { encryption, decryption } = await resolved(cli, cluster, { ask: false });
+    const { encryption, decryption } = await resolveClusterSecrets(cli, cluster, { ask: false });
     if (encryption.kind === 'none') {
       const next =
         'Add "encryption" to the configuration, or make sure that only you can read the vault.';
       return { ...check, state: 'warning', message: 'Backups are not encrypted.', next };
     }
     if (encryption.kind === 'passphrase') {
-      const of = { vault: cluster.vault, cluster: cluster.name, decryption, newest: true };
-      const [newest] = await (await cli.operations()).tryPassphrases(of, cli.context);
-      cli.out.clear();
+      const request = { vault: cluster.vault, cluster: cluster.name, decryption, newest: true };
+      const [newest] = await (await cli.operations()).tryPassphrases(request, cli.context);
+      cli.out.clearProgress();
       const message = 'Backups are encrypted with a passphrase, and the passphrase is available.';
       if (newest?.opens !== 'neither') return { ...check, state: 'ok', message };
       return {
@@ -138,8 +149,8 @@ async function ofEncryption(cli: Cli, cluster: ClusterConfig): Promise<Check> {
         next: `Correct the passphrase. To see which passphrase opens which backup, run "cluster-backup passphrase ${cluster.name}".`,
       };
     }
-    const { encryptor } = await import('../app/parts');
-    const [warning] = (await (await encryptor()).warnings?.(encryption)) ?? [];
+    const { loadEncryptor } = await import('../app/parts');
+    const [warning] = (await (await loadEncryptor()).warnings?.(encryption)) ?? [];
     return warning === undefined
       ? {
           ...check,
@@ -153,14 +164,14 @@ async function ofEncryption(cli: Cli, cluster: ClusterConfig): Promise<Check> {
   }
 }
 
-async function ofBackups(cli: Cli, cluster: ClusterConfig): Promise<Check> {
+async function checkVaultBackups(cli: Cli, cluster: ClusterConfig): Promise<Check> {
   const { name, vault: folder, policy } = cluster;
   const check = { of: name, what: 'backups' as const };
   try {
     const vault = await cli.services.openVault(folder, cli.context.log);
     const backups = await vault.list(name);
     const now = cli.services.clock.now();
-    const newest = latest(backups.filter(isComplete));
+    const newest = newestManifest(backups.filter(isFullyRestorable));
     if (newest === undefined) {
       const [problem] = vault.problems().filter(({ path }) => basename(dirname(path)) === name);
       if (problem !== undefined) throw fromErrorInfo(problem.error);
@@ -175,9 +186,11 @@ async function ofBackups(cli: Cli, cluster: ClusterConfig): Promise<Check> {
       };
     }
     const isLater = ({ manifest }: Backup) => manifest.created > newest.created;
-    const lost = backups.filter((one) => isLater(one) && !isGood(one)).length;
+    const unusableCount = backups.filter((one) => isLater(one) && !isPresentAndIntact(one)).length;
     const unusable =
-      lost === 0 ? '' : `; ${counted(lost, 'newer one')} can't be used (damaged or missing)`;
+      unusableCount === 0
+        ? ''
+        : `; ${counted(unusableCount, 'newer one')} can't be used (damaged or missing)`;
     const age = `The newest complete backup was made ${ageText(newest.created, now)}${unusable}`;
     // A backup with data that was read live still counts as complete.
     const live = newest.readLive === undefined ? '' : ` ${readLiveText(newest.readLive)}`;
@@ -190,7 +203,12 @@ async function ofBackups(cli: Cli, cluster: ClusterConfig): Promise<Check> {
         next,
       };
     }
-    const due = dueOf(policy, policyKey({ vault: folder, name }), backups.map(policyBackup), now);
+    const due = backupDueOf(
+      policy,
+      policyKey({ vault: folder, name }),
+      backups.map(toPolicyBackup),
+      now,
+    );
     const missed = due?.missedSince;
     return missed !== undefined
       ? {
@@ -206,22 +224,22 @@ async function ofBackups(cli: Cli, cluster: ClusterConfig): Promise<Check> {
   }
 }
 
-function latest(backups: readonly Backup[]): Backup['manifest'] | undefined {
+function newestManifest(backups: readonly Backup[]): Backup['manifest'] | undefined {
   const manifests = backups.map(({ manifest }) => manifest);
   return manifests.sort((a, b) => (a.created < b.created ? 1 : -1))[0];
 }
 
-async function ofRehearsals(
+async function checkRehearsals(
   cli: Cli,
   cluster: ClusterConfig,
   definition?: SystemDefinition,
-): Promise<Finding[]> {
+): Promise<CheckFinding[]> {
   const { name, policy } = cluster;
-  if (definition?.unrehearsed !== undefined) {
+  if (definition?.noRehearsalAdvice !== undefined) {
     return [
       {
         state: 'ok',
-        message: `This cluster type can't be rehearsed here. ${definition.unrehearsed}`,
+        message: `This cluster type can't be rehearsed here. ${definition.noRehearsalAdvice}`,
       },
     ];
   }
@@ -236,7 +254,7 @@ async function ofRehearsals(
       },
     ];
   }
-  const backups = await inVault(cli, cluster);
+  const backups = await listVaultBackups(cli, cluster);
   const last = backups
     .flatMap(({ manifest }) => manifest.drill ?? [])
     .sort((one, other) => (one.at < other.at ? 1 : -1))[0];
@@ -256,17 +274,17 @@ async function ofRehearsals(
   const message = `The last restore rehearsal succeeded ${when}${took}.`;
   const isOverdue =
     policy?.drill !== undefined &&
-    rehearsalState(policy.drill, backups.map(policyBackup), now)?.isOverdue === true;
+    rehearsalState(policy.drill, backups.map(toPolicyBackup), now)?.isOverdue === true;
   return [
     isOverdue ? { ...check, state: 'warning', message, next } : { ...check, state: 'ok', message },
   ];
 }
 
 /** Checks whether the recovery sheet is up to date, if one was printed. */
-async function ofSheet(cli: Cli, cluster: ClusterConfig): Promise<Check[]> {
-  const { printedSheet } = await import('../app/state/printedSheets');
+async function checkRecoverySheet(cli: Cli, cluster: ClusterConfig): Promise<Check[]> {
+  const { printedSheetStatus } = await import('../app/state/printedSheets');
   const { state } = await cli.services.folders();
-  const sheet = await printedSheet(state, await sheetOf(cli, cluster));
+  const sheet = await printedSheetStatus(state, await loadRecoverySheetCluster(cli, cluster));
   if (sheet === undefined) return [];
   const check = { of: cluster.name, what: 'sheet' as const };
   const page = `The recovery sheet of ${sheet.printed.slice(0, 10)}`;

@@ -1,8 +1,8 @@
 import { toErrorInfo } from '../core/errors';
 import type { ClusterConfig } from '../core/config/parse';
-import { placeText } from '../core/copyAddress';
+import { locationText } from '../core/copyAddress';
 import { whyNotCopied } from '../core/policy/hosted';
-import { isComplete, isGood } from '../core/recoverySheet';
+import { isFullyRestorable, isPresentAndIntact } from '../core/recoverySheet';
 import { ageText, counted } from '../text/figures';
 import type { Check } from './check';
 import type { Cli } from './cli';
@@ -23,45 +23,47 @@ export async function checkCopies(
     .then((one) => one.list(name))
     // `checkVault` reports this error.
     .catch((): Backup[] => []);
-  const newest = backups.find(isGood);
+  const newest = backups.find(isPresentAndIntact);
   const definition = (await services.systems()).find(({ id }) => id === system);
-  const onPlatform = definition && whyNotCopied(definition, policy?.mode);
-  if (newest === undefined && onPlatform !== undefined) {
-    return [{ ...check, state: 'warning', message: 'There are no copies.', next: onPlatform }];
+  const notCopiedReason = definition && whyNotCopied(definition, policy?.mode);
+  if (newest === undefined && notCopiedReason !== undefined) {
+    return [{ ...check, state: 'warning', message: 'There are no copies.', next: notCopiedReason }];
   }
   return Promise.all(
     locations.map(async ({ to }): Promise<Check> => {
-      const place = placeText(to);
+      const location = locationText(to);
       try {
-        const { copyAt } = await import('../app/anyVault');
-        const found = await copyAt(to, name, newest, context.signal);
+        const { copyStatusAt } = await import('../app/anyVault');
+        const copyStatus = await copyStatusAt(to, name, newest, context.signal);
         if (newest === undefined) {
-          const copy = (await withCopies(cli, to, (copies) => copies.list(name))).find(isComplete);
+          const copy = (await withCopyVault(cli, to, (copies) => copies.list(name))).find(
+            isFullyRestorable,
+          );
           if (copy !== undefined) {
             const { id, created } = copy.manifest;
-            const message = `${place} has the backup ${id}, made ${ageText(created, services.clock.now())}, which is not available in the vault.`;
+            const message = `${location} has the backup ${id}, made ${ageText(created, services.clock.now())}, which is not available in the vault.`;
             return { ...check, state: 'ok', message };
           }
           return {
             ...check,
             state: 'warning',
-            message: `${place} responds, but has no complete backup, and there is nothing to copy.`,
+            message: `${location} responds, but has no complete backup, and there is nothing to copy.`,
             next: `Run "cluster-backup create ${name}".`,
           };
         }
-        if (found === 'missing') {
-          const message = `${place} responds, but does not have the newest backup.`;
+        if (copyStatus === 'missing') {
+          const message = `${location} responds, but does not have the newest backup.`;
           const next = `Run "cluster-backup copy ${name}", or start the agent.`;
           return { ...check, state: 'warning', message, next };
         }
-        if (found !== 'present') {
-          const message = `${place} has the newest backup, but its copy can't be read: ${found.message}`;
-          return { ...check, state: 'warning', message, next: found.next };
+        if (copyStatus !== 'present') {
+          const message = `${location} has the newest backup, but its copy can't be read: ${copyStatus.message}`;
+          return { ...check, state: 'warning', message, next: copyStatus.next };
         }
         const unreadable = backups.filter(({ manifest: { copies = [] } }) =>
           copies.some((copy) => copy.at === to && copy.unreadable !== undefined),
         ).length;
-        const message = `${place} has the newest backup.`;
+        const message = `${location} has the newest backup.`;
         if (unreadable === 0) return { ...check, state: 'ok', message };
         return {
           ...check,
@@ -74,7 +76,7 @@ export async function checkCopies(
         return {
           ...check,
           state: 'bad',
-          message: `The copies at ${place} are not known: ${message}`,
+          message: `The copies at ${location} are not known: ${message}`,
           next,
         };
       }
@@ -83,15 +85,15 @@ export async function checkCopies(
 }
 
 /** Reads the copies at a location without the vault. */
-export async function withCopies<T>(
+export async function withCopyVault<T>(
   cli: Cli,
   to: string,
   read: (copies: Vault) => Promise<T>,
 ): Promise<T> {
-  const { copyVault } = await import('../vault/copies/copyVault');
-  const store = await (await import('../app/anyVault')).openPlace(to);
+  const { openCopiesAsVault } = await import('../vault/copies/copyVault');
+  const store = await (await import('../app/anyVault')).openCopyLocation(to);
   try {
-    return await read(copyVault(store, to, cli.context.log));
+    return await read(openCopiesAsVault(store, to, cli.context.log));
   } finally {
     store.close();
   }

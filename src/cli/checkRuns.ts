@@ -2,28 +2,29 @@ import { dirname, join } from 'node:path';
 import type { ClusterConfig } from '../core/config/parse';
 import { policyKey } from '../core/policy/effective';
 import type { PolicyBackup } from '../core/policy/policyBackup';
-import { dueOf } from '../core/schedule/planned';
+import { backupDueOf } from '../core/schedule/planned';
 import { ageText, counted } from '../text/figures';
-import type { Finding } from './check';
+import type { CheckFinding } from './check';
 import type { Cli } from './cli';
-import { resolved } from './secrets';
+import { resolveClusterSecrets } from './secrets';
 
-const RUNNERS = { agent: 'the agent', editor: 'the editor', once: '"agent --once"' };
+const RUNNER_NAMES = { agent: 'the agent', editor: 'the editor', once: '"agent --once"' };
 
 /** Checks that something runs the schedules, on any machine that shares the vault. */
 export async function checkSchedules(
   cli: Cli,
   cluster: ClusterConfig,
-  listed: Promise<PolicyBackup[]>,
-): Promise<Finding[]> {
+  backupList: Promise<PolicyBackup[]>,
+): Promise<CheckFinding[]> {
   const { vault, name, policy } = cluster;
   if (policy?.schedules === undefined) return [];
-  const backups = await listed;
+  const backups = await backupList;
   const now = cli.services.clock.now();
   const runners = await (await import('../vault/runners')).readRunners(join(vault, name), now);
   const scheduled = backups.filter((one) => one.scheduled);
-  const isOnTime = (some: PolicyBackup[]) =>
-    some.length > 0 && dueOf(policy, policyKey(cluster), some, now)?.missedSince === undefined;
+  const isOnTime = (candidates: PolicyBackup[]) =>
+    candidates.length > 0 &&
+    backupDueOf(policy, policyKey(cluster), candidates, now)?.missedSince === undefined;
   // Cron counts as active for as long as a backup made at its last run would be on time.
   const isRecent = (created: number) =>
     isOnTime(backups.slice(0, 1).map((one) => ({ ...one, created })));
@@ -31,11 +32,13 @@ export async function checkSchedules(
     ({ kind, at, isRunning }) => isRunning || (kind === 'once' && isRecent(at)),
   );
   const last = active ?? runners[0];
-  const who = last
-    ? `${RUNNERS[last.kind]} on ${last.host}, last seen ${ageText(last.at, now)}`
+  const runnerText = last
+    ? `${RUNNER_NAMES[last.kind]} on ${last.host}, last seen ${ageText(last.at, now)}`
     : '';
   if (active)
-    return [{ state: 'ok', message: `The schedules are run by ${who}.`, runner: active.kind }];
+    return [
+      { state: 'ok', message: `The schedules are run by ${runnerText}.`, runner: active.kind },
+    ];
   const next =
     'Run "cluster-backup agent". To keep it running, install the service that "cluster-backup agent unit systemd" prints.';
   // A runner can make backups for up to a minute after it last recorded itself in the vault.
@@ -46,23 +49,23 @@ export async function checkSchedules(
       { state: 'warning', message, next: `Update the agent, if there is one. Otherwise: ${next}` },
     ];
   }
-  const message = `Nothing runs the schedules.${last ? ` They were run by ${who}.` : ''}`;
+  const message = `Nothing runs the schedules.${last ? ` They were run by ${runnerText}.` : ''}`;
   return [{ state: 'warning', message, next, runner: 'none' }];
 }
 
 /** Checks what interrupted runs have left in the cluster. Changes nothing. */
-export async function checkInterrupted(
+export async function checkInterruptedRuns(
   cli: Cli,
   cluster: ClusterConfig,
-  isReached: boolean,
-): Promise<Finding> {
-  if (!isReached) {
+  isReachable: boolean,
+): Promise<CheckFinding> {
+  if (!isReachable) {
     const message =
       "It is not known whether a crash left something in the cluster, because the cluster can't be reached.";
     return { state: 'warning', message, next: 'Fix the connection first.' };
   }
   const { services, context, terminal } = cli;
-  const { withParts } = await import('../app/parts');
+  const { withClusterParts } = await import('../app/parts');
   const { activities, state } = await services.folders();
   const options = {
     activities,
@@ -71,21 +74,24 @@ export async function checkInterrupted(
     from: dirname(cluster.file),
     env: terminal.env,
   };
-  const ready = await resolved(cli, cluster, { ask: false });
-  const left = await withParts(
-    ready,
+  const resolvedCluster = await resolveClusterSecrets(cli, cluster, { ask: false });
+  const leftovers = await withClusterParts(
+    resolvedCluster,
     options,
     context.log,
     async ({ adapter }) => (await adapter.interrupted?.()) ?? [],
   );
-  if (left.length === 0) return { state: 'ok', message: 'No interrupted run was found.' };
-  const message = `An interrupted run left: ${left.join('; ')}`;
+  if (leftovers.length === 0) return { state: 'ok', message: 'No interrupted run was found.' };
+  const message = `An interrupted run left: ${leftovers.join('; ')}`;
   return { state: 'bad', message, next: `Run "cluster-backup resume ${cluster.name}".` };
 }
 
 /** Checks what interrupted runs have left in the vault. Changes nothing. */
-export async function checkUnfinished({ vault, name }: ClusterConfig): Promise<Finding[]> {
-  const files = await (await import('../vault/recover')).unfinishedFiles(join(vault, name));
+export async function checkUnfinishedFiles({
+  vault,
+  name,
+}: ClusterConfig): Promise<CheckFinding[]> {
+  const files = await (await import('../vault/recover')).listUnfinishedFiles(join(vault, name));
   if (files.length === 0) return [];
   const message = `A crash left ${counted(files.length, 'unfinished file')} in the vault.`;
   return [

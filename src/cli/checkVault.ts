@@ -6,7 +6,7 @@ import type { Backup } from '../core/model';
 import { bytesText, counted } from '../text/figures';
 import type { Check } from './check';
 import type { Cli } from './cli';
-import { containerVault } from './containerVault';
+import { containerVaultWarning } from './containerVault';
 
 /** Checks that a vault can be read and written, and has free space. */
 export async function checkVault(
@@ -15,15 +15,17 @@ export async function checkVault(
   clusters: readonly ClusterConfig[],
 ): Promise<Check[]> {
   const checks: Check[] = [];
-  const lost = await Promise.all(clusters.map((one) => containerVault(cli.terminal, one)));
-  for (const one of lost.filter((found) => found !== undefined).slice(0, 1)) {
+  const containerWarnings = await Promise.all(
+    clusters.map((one) => containerVaultWarning(cli.terminal, one)),
+  );
+  for (const one of containerWarnings.filter((found) => found !== undefined).slice(0, 1)) {
     checks.push({ of: folder, what: 'vault', state: 'warning', ...one });
   }
   try {
     const vault = await cli.services.openVault(folder, cli.context.log);
     const backups = await vault.list();
-    checks.push(await roomFor(folder, backups));
-    await vault.mustBeWritable();
+    checks.push(await checkFreeSpace(folder, backups));
+    await vault.assertWritable();
     const missing = backups.filter(({ state }) => state === 'missing').length;
     const problems = vault.problems();
     const facts = [
@@ -54,23 +56,27 @@ export async function checkVault(
 }
 
 /** Checks that the disk has room for one more backup of each cluster. */
-async function roomFor(folder: string, backups: readonly Backup[]): Promise<Check> {
-  const newest = new Map<string, number>();
+async function checkFreeSpace(folder: string, backups: readonly Backup[]): Promise<Check> {
+  const newestSizes = new Map<string, number>();
   for (const { manifest } of backups) {
-    if (!newest.has(manifest.cluster)) newest.set(manifest.cluster, manifest.bytes);
+    if (!newestSizes.has(manifest.cluster)) newestSizes.set(manifest.cluster, manifest.bytes);
   }
-  const needed = [...newest.values()].reduce((sum, bytes) => sum + bytes, 0);
+  const neededBytes = [...newestSizes.values()].reduce((sum, bytes) => sum + bytes, 0);
   const disk = await statfs(folder).catch(() => undefined);
   const check = { of: folder, what: 'space' as const };
   if (disk === undefined || disk.blocks === 0) {
-    const why = disk
+    const reason = disk
       ? 'the share does not report its size'
       : "the folder does not exist yet or can't be read";
-    return { ...check, state: 'warning', message: `The free space is not known, because ${why}.` };
+    return {
+      ...check,
+      state: 'warning',
+      message: `The free space is not known, because ${reason}.`,
+    };
   }
   const freeBytes = disk.bavail * disk.bsize;
-  const message = `The disk has ${bytesText(freeBytes)} left, and the next backups need about ${bytesText(needed)}.`;
-  if (freeBytes > needed) return { ...check, state: 'ok', message, freeBytes };
+  const message = `The disk has ${bytesText(freeBytes)} left, and the next backups need about ${bytesText(neededBytes)}.`;
+  if (freeBytes > neededBytes) return { ...check, state: 'ok', message, freeBytes };
   const next =
     'Free up space there, or keep fewer backups ("policy") and run "cluster-backup prune --all".';
   return { ...check, state: 'bad', message, next, freeBytes };

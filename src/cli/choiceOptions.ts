@@ -4,7 +4,7 @@ import { defined } from '../core/defined';
 import { parseSelector } from '../core/model';
 import type { ConflictPolicy, ItemSelector, RestoreChoices } from '../core/model';
 import type { AnyPlan, PlanLine } from '../core/plan';
-import { selects } from '../core/restoreChoices';
+import { selectorMatches } from '../core/restoreChoices';
 import { cliErrors } from './cliErrors';
 
 type Pair = [name: string, value: string];
@@ -21,7 +21,7 @@ export interface ChoiceOptions {
   initSwarm?: string;
 }
 
-const POLICIES = ['skip', 'replace', 'rename'] as const;
+const CONFLICT_POLICIES = ['skip', 'replace', 'rename'] as const;
 
 /** Adds the options for restoring individual objects. */
 export function withChoiceOptions(command: Command): Command {
@@ -29,24 +29,28 @@ export function withChoiceOptions(command: Command): Command {
     .option(
       '--only <kind:name>',
       'restore only this: an object, stack:NAME, or a path shown by "ls"; repeatable',
-      selectors,
+      collectSelectors,
     )
-    .option('--except <id>', 'do not restore this object; repeatable', texts)
+    .option('--except <id>', 'do not restore this object; repeatable', collectValues)
     .addOption(
       new Option(
         '--conflict <policy>',
         'what to do if an object exists and differs (default: skip)',
-      ).choices([...POLICIES]),
+      ).choices([...CONFLICT_POLICIES]),
     )
-    .option('--conflict-of <id=policy>', 'the same for one object; repeatable', policies)
-    .option('--rename <id=name>', 'new name of an object; repeatable', pairs)
-    .option('--accept <code>', 'continue despite this blocker; repeatable', texts)
-    .option('--answer <key=value>', 'answer to a question in the plan; repeatable', pairs)
+    .option(
+      '--conflict-of <id=policy>',
+      'the same for one object; repeatable',
+      collectConflictPolicies,
+    )
+    .option('--rename <id=name>', 'new name of an object; repeatable', collectPairs)
+    .option('--accept <code>', 'continue despite this blocker; repeatable', collectValues)
+    .option('--answer <key=value>', 'answer to a question in the plan; repeatable', collectPairs)
     .option('--init-swarm <address>', 'create a new swarm with this advertise address');
 }
 
 /** Converts the options to restore choices, omitting those that were not given. */
-export function choicesOf(options: ChoiceOptions): RestoreChoices {
+export function toRestoreChoices(options: ChoiceOptions): RestoreChoices {
   const { only, except, conflict, conflictOf, rename, accept, answer, initSwarm } = options;
   const answers: Pair[] = [
     ...(answer ?? []),
@@ -69,29 +73,29 @@ export function choicesOf(options: ChoiceOptions): RestoreChoices {
  *
  * @throws `cli.unknownItem`; `core.unsupported` if the system can't restore individual objects
  */
-export function refuseUnknown(
+export function assertChoicesMatchPlan(
   choices: RestoreChoices,
-  payloads: readonly string[],
+  secretIds: readonly string[],
   { changes, items }: AnyPlan,
 ): void {
   const ids = [
     ...(choices.except ?? []),
     ...Object.keys(choices.conflicts ?? {}),
     ...Object.keys(choices.rename ?? {}),
-    ...payloads,
+    ...secretIds,
   ];
   if (changes === undefined) {
-    refuseUnasked(choices, payloads, items);
+    assertNoObjectChoices(choices, secretIds, items);
     return;
   }
-  const known = new Set(changes.map(({ id }) => id));
-  const stranger =
-    ids.find((id) => !known.has(id)) ??
+  const knownIds = new Set(changes.map(({ id }) => id));
+  const unknownName =
+    ids.find((id) => !knownIds.has(id)) ??
     choices.only
-      ?.filter((selector) => !changes.some((change) => selects(selector, change)))
+      ?.filter((selector) => !changes.some((change) => selectorMatches(selector, change)))
       .map(({ kind, name }) => `${kind}:${name}`)[0];
-  if (stranger !== undefined) throw unknownItem(stranger);
-  const unasked = payloads.find((id) => !changes.some((c) => c.id === id && c.asks !== undefined));
+  if (unknownName !== undefined) throw unknownItemError(unknownName);
+  const unasked = secretIds.find((id) => !changes.some((c) => c.id === id && c.asks !== undefined));
   if (unasked !== undefined) {
     throw cliErrors.usage({
       message: `${unasked} does not need a value.`,
@@ -101,9 +105,9 @@ export function refuseUnknown(
 }
 
 /** For a system that is only restored completely: rejects everything except answers to the plan's questions. */
-function refuseUnasked(
+function assertNoObjectChoices(
   { answers = {}, accept = [], ...objects }: RestoreChoices,
-  payloads: readonly string[],
+  secretIds: readonly string[],
   items: readonly PlanLine[],
 ): void {
   if (Object.keys(objects).length > 0) {
@@ -112,7 +116,7 @@ function refuseUnasked(
       next: 'Remove the options that select objects.',
     });
   }
-  refuseUnaskedAnswers('restore', { answers, accept, payloads }, items);
+  assertAnswersMatchPlan('restore', { answers, accept, payloads: secretIds }, items);
 }
 
 /**
@@ -121,8 +125,8 @@ function refuseUnasked(
  * @param operation for the error message, e.g. "restore"
  * @throws `cli.usage`
  */
-export function refuseUnaskedAnswers(
-  what: string,
+export function assertAnswersMatchPlan(
+  operation: string,
   {
     answers = {},
     accept = [],
@@ -130,18 +134,18 @@ export function refuseUnaskedAnswers(
   }: Pick<RestoreChoices, 'answers' | 'accept'> & { payloads?: readonly string[] },
   items: readonly PlanLine[],
 ): void {
-  const known = {
+  const expected = {
     '--answer': items.flatMap(({ questions = [] }) => questions.map(({ answer }) => answer)),
     '--accept': items.flatMap(({ code, acceptable }) => (acceptable === true ? [code] : [])),
     '--secret': items.flatMap(({ asks }) => (asks === undefined ? [] : [asks.id])),
   };
   const given = { '--answer': Object.keys(answers), '--accept': accept, '--secret': payloads };
   for (const option of ['--answer', '--accept', '--secret'] as const) {
-    const stranger = given[option].find((name) => !known[option].includes(name));
-    if (stranger === undefined) continue;
-    const asked = known[option].map(secretName).join(', ');
+    const unknownName = given[option].find((name) => !expected[option].includes(name));
+    if (unknownName === undefined) continue;
+    const asked = expected[option].map(secretName).join(', ');
     throw cliErrors.usage({
-      message: `The plan of this ${what} does not ask for ${option} ${secretName(stranger)}.`,
+      message: `The plan of this ${operation} does not ask for ${option} ${secretName(unknownName)}.`,
       next: asked === '' ? 'Remove this option.' : `Use one of: ${asked}.`,
     });
   }
@@ -152,7 +156,7 @@ export function secretName(id: string): string {
   return id.startsWith('secret/') ? id.slice('secret/'.length) : id;
 }
 
-export function unknownItem(text: string, next?: string) {
+export function unknownItemError(text: string, next?: string) {
   return cliErrors.unknownItem({
     message: `The backup does not contain "${text}".`,
     ...defined({ next }),
@@ -160,32 +164,34 @@ export function unknownItem(text: string, next?: string) {
 }
 
 /** Parses a repeatable `kind:name` option. */
-export function selectors(text: string, before: ItemSelector[] = []): ItemSelector[] {
+export function collectSelectors(text: string, previous: ItemSelector[] = []): ItemSelector[] {
   const selector = parseSelector(text);
   if (selector === undefined) throw new InvalidArgumentError('Write KIND:NAME, e.g. stack:web.');
-  return [...before, selector];
+  return [...previous, selector];
 }
 
 /** Collects the values of a repeatable option. */
-export function texts(text: string, before: string[] = []): string[] {
-  return [...before, text];
+export function collectValues(text: string, previous: string[] = []): string[] {
+  return [...previous, text];
 }
 
 /** Parses a repeatable `name=value` option. Only the value may contain "=". */
-export function pairs(text: string, before: Pair[] = []): Pair[] {
+export function collectPairs(text: string, previous: Pair[] = []): Pair[] {
   const at = text.indexOf('=');
   if (at < 1 || at === text.length - 1) throw new InvalidArgumentError('Write NAME=VALUE.');
   const pair: Pair = [text.slice(0, at), text.slice(at + 1)];
-  if (before.some(([name]) => name === pair[0])) {
+  if (previous.some(([name]) => name === pair[0])) {
     throw new InvalidArgumentError(`"${pair[0]}" is given twice.`);
   }
-  return [...before, pair];
+  return [...previous, pair];
 }
 
-function policies(text: string, before: Pair[] = []): Pair[] {
-  const all = pairs(text, before);
-  if (all.some(([, policy]) => !POLICIES.some((known) => known === policy))) {
-    throw new InvalidArgumentError(`Write ID=POLICY; policies are ${POLICIES.join(', ')}.`);
+function collectConflictPolicies(text: string, previous: Pair[] = []): Pair[] {
+  const all = collectPairs(text, previous);
+  if (all.some(([, policy]) => !CONFLICT_POLICIES.some((known) => known === policy))) {
+    throw new InvalidArgumentError(
+      `Write ID=POLICY; policies are ${CONFLICT_POLICIES.join(', ')}.`,
+    );
   }
   return all;
 }

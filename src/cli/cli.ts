@@ -24,7 +24,7 @@ export interface Cli {
   /** Whether the user can be prompted. Never true with --json. */
   readonly interactive: boolean;
   /** The secrets that the user typed, by purpose, so that each is asked for only once. */
-  readonly answers: Map<string, string>;
+  readonly typedSecrets: Map<string, string>;
   /** The exit code if nothing throws: `EXIT.done`, unless a command changes it. */
   readonly outcome: { exit: number };
   /** Reads the configuration once, and caches it. */
@@ -57,7 +57,7 @@ export function createCli(
       clock: services.clock,
     },
     interactive: terminal.isTerminal.stdin && terminal.isTerminal.stderr && !json,
-    answers: new Map(),
+    typedSecrets: new Map(),
     outcome: { exit: EXIT.done },
     configuration: () =>
       (configuration ??= untilCancelled(
@@ -72,19 +72,19 @@ export function createCli(
 }
 
 /** The body of a command, called with the parsed arguments. It throws on any failure. */
-export type Action<O> = (cli: Cli, args: string[], options: O) => Promise<void>;
+export type CommandAction<O> = (cli: Cli, args: string[], options: O) => Promise<void>;
 
 /** Wraps an action as a handler for commander. */
-export type WithCli = <O>(action: Action<O>) => (...params: unknown[]) => Promise<void>;
+export type WithCli = <O>(action: CommandAction<O>) => (...params: unknown[]) => Promise<void>;
 
 /** Returns a `Cli` that prints the configuration's warnings when the configuration is first read. */
-export function withWarnings(cli: Cli): Cli {
-  let read: Promise<Configuration> | undefined;
-  const readAndTell = async () => {
+export function withConfigWarnings(cli: Cli): Cli {
+  let loading: Promise<Configuration> | undefined;
+  const loadAndWarn = async () => {
     const configuration = await cli.configuration();
     const { file, warnings } = configuration;
     for (const { line, message } of warnings) cli.out.warn(`${file}:${line}: ${message}`);
     return configuration;
   };
-  return { ...cli, configuration: () => (read ??= readAndTell()) };
+  return { ...cli, configuration: () => (loading ??= loadAndWarn()) };
 }

@@ -1,7 +1,7 @@
 import type { ClusterConfig } from '../core/config/parse';
 import type { Cli } from './cli';
 import { cliErrors } from './cliErrors';
-import { clusterNamed, invalid } from './configuration';
+import { requireCluster, invalidConfigError } from './configuration';
 
 /**
  * Returns the named cluster, or with `all` every cluster with a policy.
@@ -9,7 +9,7 @@ import { clusterNamed, invalid } from './configuration';
  * @param options.without also accepts a named cluster without a policy
  * @throws `cli.usage`, `core.unknownCluster`, `config.invalid` if the policy is invalid
  */
-export async function clustersWithPolicy(
+export async function selectClustersWithPolicy(
   cli: Cli,
   name: string | undefined,
   { all, without = false }: { all: boolean; without?: boolean },
@@ -23,7 +23,7 @@ export async function clustersWithPolicy(
   const configuration = await cli.configuration();
   const { file, clusters, problems } = configuration;
   const broken = problems.find(({ cluster }) => all || cluster === name);
-  if (broken !== undefined) throw invalid(file, broken);
+  if (broken !== undefined) throw invalidConfigError(file, broken);
   if (name === undefined) {
     const found = clusters.filter(({ policy }) => policy !== undefined);
     if (found.length > 0) return found;
@@ -32,7 +32,7 @@ export async function clustersWithPolicy(
       next: 'Add "policy" to the file, or to a cluster.',
     });
   }
-  const cluster = clusterNamed(configuration, name);
+  const cluster = requireCluster(configuration, name);
   if (cluster.policy !== undefined || without) return [cluster];
   throw cliErrors.usage({
     message: `Cluster "${name}" has no policy.`,

@@ -35,8 +35,8 @@ export async function configurationFile(
   terminal: Terminal,
   option: string | undefined,
 ): Promise<string> {
-  const named = option ?? (terminal.env.CLUSTER_BACKUP_CONFIG || undefined);
-  return named === undefined ? (await services.folders()).configFile : resolve(terminal.cwd, named);
+  const path = option ?? (terminal.env.CLUSTER_BACKUP_CONFIG || undefined);
+  return path === undefined ? (await services.folders()).configFile : resolve(terminal.cwd, path);
 }
 
 /**
@@ -53,7 +53,7 @@ export async function loadConfiguration(
   log: Log,
 ): Promise<Configuration> {
   const file = await configurationFile(services, terminal, option);
-  const hint = hereHint(terminal, file);
+  const hint = localConfigHint(terminal, file);
   const parsed = await services.readConfig(file, log);
   if (parsed === undefined) {
     throw cliErrors.noConfiguration({
@@ -61,27 +61,27 @@ export async function loadConfiguration(
       ...(hint !== '' && { next: hint }),
     });
   }
-  const ofFile = parsed.problems.find((p) => p.cluster === undefined);
-  if (ofFile !== undefined) throw invalid(file, ofFile);
+  const fileProblem = parsed.problems.find((p) => p.cluster === undefined);
+  if (fileProblem !== undefined) throw invalidConfigError(file, fileProblem);
   const { clusters, problems, warnings = [] } = parsed;
   return { file, clusters, problems, warnings, hint };
 }
 
 /** @throws `core.unknownCluster`, `config.invalid` */
-export function clusterNamed(configuration: Configuration, name: string): ClusterConfig {
+export function requireCluster(configuration: Configuration, name: string): ClusterConfig {
   const found = configuration.clusters.find((c) => c.name === name);
   if (found !== undefined) return found;
   const { file, problems } = configuration;
   const problem = problems.find((p) => p.cluster === name);
-  if (problem !== undefined) throw invalid(file, problem);
+  if (problem !== undefined) throw invalidConfigError(file, problem);
   throw coreErrors.unknownCluster({
     message: `There is no cluster "${name}" in ${file}.`,
-    next: [known(configuration), configuration.hint].filter(Boolean).join(' '),
+    next: [knownClustersText(configuration), configuration.hint].filter(Boolean).join(' '),
   });
 }
 
 /** Returns the vaults of all clusters, without duplicates. */
-export function vaultsOf(configuration: Configuration): ConfiguredVault[] {
+export function configuredVaults(configuration: Configuration): ConfiguredVault[] {
   const folders = new Set(configuration.clusters.map((c) => c.vault));
   return [...folders].map((folder) => ({
     folder,
@@ -95,26 +95,26 @@ export function vaultsOf(configuration: Configuration): ConfiguredVault[] {
  *
  * @throws `config.invalid` if there is such a cluster
  */
-export function refuseLeftOut(out: Output, { file, problems }: LeftOut): void {
+export function assertAllClustersValid(out: Output, { file, problems }: ConfigProblems): void {
   const [first, ...others] = problems;
-  for (const problem of others) out.warn(invalid(file, problem).message);
-  if (first !== undefined) throw invalid(file, first);
+  for (const problem of others) out.warn(invalidConfigError(file, problem).message);
+  if (first !== undefined) throw invalidConfigError(file, first);
 }
 
-type LeftOut = Pick<Configuration, 'file' | 'problems'>;
+type ConfigProblems = Pick<Configuration, 'file' | 'problems'>;
 
-export function invalid(file: string, problem: ConfigProblem): ClusterBackupError {
+export function invalidConfigError(file: string, problem: ConfigProblem): ClusterBackupError {
   return configErrors.invalid({ message: `${file}:${problem.line}: ${problem.message}` });
 }
 
-function known({ clusters }: Configuration): string {
+function knownClustersText({ clusters }: Configuration): string {
   return clusters.length === 0
     ? 'Add a cluster to the file.'
     : `Known clusters: ${clusters.map((c) => c.name).join(', ')}.`;
 }
 
-function hereHint(terminal: Terminal, file: string): string {
-  const here = join(terminal.cwd, CONFIG_FILE);
-  if (here === file || !existsSync(here)) return '';
+function localConfigHint(terminal: Terminal, file: string): string {
+  const localFile = join(terminal.cwd, CONFIG_FILE);
+  if (localFile === file || !existsSync(localFile)) return '';
   return `There is a ${CONFIG_FILE} in this folder. It is not used automatically. If you trust it, add --config ${CONFIG_FILE}.`;
 }

@@ -3,7 +3,7 @@ import type { ClusterConfig } from '../core/config/parse';
 import type { Terminal } from './terminal';
 
 /** Returns a warning if the cluster uses the default vault, and that vault will be deleted with its container. */
-export async function containerVault(
+export async function containerVaultWarning(
   { env }: Pick<Terminal, 'env'>,
   { isDefaultVault, vault, file }: ClusterConfig,
 ): Promise<{ message: string; next: string } | undefined> {

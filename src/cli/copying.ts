@@ -1,4 +1,4 @@
-import { placeText } from '../core/copyAddress';
+import { locationText } from '../core/copyAddress';
 import { coreErrors, toErrorInfo } from '../core/errors';
 import type { ClusterConfig } from '../core/config/parse';
 import type { ErrorInfo } from '../core/errors';
@@ -16,7 +16,11 @@ export interface CopyJob {
 }
 
 /** @param report undefined if another process is copying to that location */
-type Tell<J> = (job: J, to: string, report: CopyReport | undefined) => Promise<void> | void;
+type ResultListener<J> = (
+  job: J,
+  to: string,
+  report: CopyReport | undefined,
+) => Promise<void> | void;
 
 /**
  * Copies the missing backups of clusters to all locations in parallel, and to each location one cluster at a time. A
@@ -29,7 +33,7 @@ type Tell<J> = (job: J, to: string, report: CopyReport | undefined) => Promise<v
 export async function copyToLocations<J extends CopyJob>(
   cli: Cli,
   jobs: readonly J[],
-  tell: Tell<J>,
+  onResult: ResultListener<J>,
 ): Promise<CopyReport[][]> {
   const { context } = cli;
   const operations = await cli.operations();
@@ -37,25 +41,25 @@ export async function copyToLocations<J extends CopyJob>(
   const locations = new Set(jobs.flatMap(({ targets }) => targets.map(({ to }) => to)));
   const progress = sharedProgress(locations.size, context.progress);
   const copying = [...locations].map(async (to) => {
-    const own = { ...context, progress: progress() };
-    let silence: ErrorInfo | undefined;
+    const locationContext = { ...context, progress: progress() };
+    let unreachableError: ErrorInfo | undefined;
     for (const { job, reports } of results) {
       const target = job.targets.find((one) => one.to === to);
       if (target === undefined) continue;
       // An unreachable location is not tried again, because each attempt could take minutes.
       const report =
-        silence === undefined
-          ? await copyOne(operations, job, target, own)
-          : { to, copied: [], removed: [], error: silence };
+        unreachableError === undefined
+          ? await copyToLocation(operations, job, target, locationContext)
+          : { to, copied: [], removed: [], error: unreachableError };
       if (context.signal.aborted) return;
       if (report !== undefined) reports.set(to, report);
-      if (report?.error?.code === 'copies.unreachable') silence = report.error;
-      await tell(job, to, report);
+      if (report?.error?.code === 'copies.unreachable') unreachableError = report.error;
+      await onResult(job, to, report);
     }
   });
   // Waits even after a cancellation, because each copy has to clean up and release its locks.
   await Promise.all(copying);
-  cli.out.clear();
+  cli.out.clearProgress();
   if (context.signal.aborted) {
     throw coreErrors.cancelled({
       message: 'Cancelled. Finished copies are kept.',
@@ -65,12 +69,12 @@ export async function copyToLocations<J extends CopyJob>(
   return results.map(({ job, reports }) => job.targets.flatMap(({ to }) => reports.get(to) ?? []));
 }
 
-export function busyText(cluster: string, to: string): string {
-  return `Another process is copying backups of "${cluster}" to ${placeText(to)}.`;
+export function copyBusyText(cluster: string, to: string): string {
+  return `Another process is copying backups of "${cluster}" to ${locationText(to)}.`;
 }
 
 /** Never throws. */
-async function copyOne(
+async function copyToLocation(
   operations: Operations,
   { config: { name, vault, policy }, targets }: CopyJob,
   target: CopyTarget,

@@ -5,9 +5,9 @@ import type { HostedBackup, HostedListing, HostedRef } from '../core/model';
 import type { Capabilities, SystemDefinition } from '../core/ports';
 import type { Cli } from './cli';
 import { cliErrors } from './cliErrors';
-import { clusterNamed } from './configuration';
-import { resolved } from './secrets';
-import { listed } from '../core/sheet';
+import { requireCluster } from './configuration';
+import { resolveClusterSecrets } from './secrets';
+import { applicableEntries } from '../core/sheet';
 import type { ErrorInfo } from '../core/errors';
 
 /** A cluster whose platform stores backups. */
@@ -15,19 +15,19 @@ export interface HostedCluster {
   config: ClusterConfig;
   system: SystemDefinition;
   /** What the system can do with backups on the platform. */
-  abilities: NonNullable<Capabilities['hosted']>;
+  capabilities: NonNullable<Capabilities['hosted']>;
   cluster: ResolvedCluster;
 }
 
 /** Narrows the search for a backup. */
-export interface WhichOptions {
+export interface GroupOptions {
   group?: string;
 }
 
 /** The minimum length of a partial ID. */
-const SHORTEST_PIECE = 6;
+const MIN_PARTIAL_ID_LENGTH = 6;
 
-const NOT_ABLE = {
+const UNSUPPORTED_TEXT = {
   fetch: "can't be downloaded to the vault",
   restore: "can't be restored from here",
   remove: "can't be deleted from here",
@@ -39,34 +39,34 @@ const NOT_ABLE = {
  * @param capability the action that the platform must support
  * @throws `core.unsupported`, `core.unknownCluster`, `cli.usage` for --group on a platform without groups
  */
-export async function hostedCluster(
+export async function resolveHostedCluster(
   cli: Cli,
   name: string,
-  { group }: WhichOptions,
-  ability?: keyof typeof NOT_ABLE,
+  { group }: GroupOptions,
+  capability?: keyof typeof UNSUPPORTED_TEXT,
 ): Promise<HostedCluster> {
-  const config = clusterNamed(await cli.configuration(), name);
+  const config = requireCluster(await cli.configuration(), name);
   const system = (await cli.services.systems()).find(({ id }) => id === config.system);
-  const abilities = system?.capabilities.hosted;
-  if (system === undefined || abilities === undefined) {
+  const capabilities = system?.capabilities.hosted;
+  if (system === undefined || capabilities === undefined) {
     throw coreErrors.unsupported({
       message: `${system?.title ?? config.system} does not store backups on the platform.`,
       next: 'To see the backups in the vault, run "cluster-backup list".',
     });
   }
-  if (ability !== undefined && abilities[ability] !== true) {
+  if (capability !== undefined && capabilities[capability] !== true) {
     throw coreErrors.unsupported({
-      message: `Backups on the platform of ${system.title} ${NOT_ABLE[ability]}.`,
-      next: instead(abilities, name),
+      message: `Backups on the platform of ${system.title} ${UNSUPPORTED_TEXT[capability]}.`,
+      next: alternativeCommandHint(capabilities, name),
     });
   }
-  if (group !== undefined && abilities.group === undefined) {
+  if (group !== undefined && capabilities.group === undefined) {
     throw cliErrors.usage({
       message: `The backups of ${system.title} have no groups.`,
       next: 'Remove --group.',
     });
   }
-  return { config, system, abilities, cluster: await resolved(cli, config) };
+  return { config, system, capabilities, cluster: await resolveClusterSecrets(cli, config) };
 }
 
 /**
@@ -74,24 +74,24 @@ export async function hostedCluster(
  *
  * @throws `core.unknownBackup` if none or several match
  */
-function chosenHosted(
+function selectHostedBackup(
   { backups, warnings }: HostedListing,
   cluster: string,
   text: string,
-  { group }: WhichOptions,
+  { group }: GroupOptions,
 ): HostedBackup {
-  const { matches, isWholeId } = matchHosted(backups, text, group);
+  const { matches, isWholeId } = matchHostedBackups(backups, text, group);
   const [found, ...more] = matches;
   const next = `To see the IDs, run "cluster-backup hosted list ${cluster}".`;
   const unlisted =
     warnings.length > 0 ? ` Some backups could not be listed: ${warnings.join(' ')}` : '';
   if (found === undefined) {
-    const where = group === undefined ? '' : ` in ${group}`;
-    const message = `There is no backup "${text}"${where} on the platform of "${cluster}".`;
+    const groupText = group === undefined ? '' : ` in ${group}`;
+    const message = `There is no backup "${text}"${groupText} on the platform of "${cluster}".`;
     throw coreErrors.unknownBackup({ message: message + unlisted, next });
   }
   if (more.length > 0) {
-    const names = matches.map((one) => listed([one.group, one.id]).join('/')).join(', ');
+    const names = matches.map((one) => applicableEntries([one.group, one.id]).join('/')).join(', ');
     throw coreErrors.unknownBackup({
       message: `"${text}" matches several backups: ${names}.`,
       next,
@@ -103,26 +103,26 @@ function chosenHosted(
 }
 
 /** Returns the backups that match a text. Only the most exact kind of match counts. */
-function matchHosted(
+function matchHostedBackups(
   backups: readonly HostedBackup[],
   text: string,
   group: string | undefined,
 ): { matches: HostedBackup[]; isWholeId: boolean } {
-  const within = backups.filter((backup) => group === undefined || backup.group === group);
+  const candidates = backups.filter((backup) => group === undefined || backup.group === group);
   const slash = group === undefined ? text.lastIndexOf('/') : -1;
-  const [of, rest] = [text.slice(0, Math.max(0, slash)), text.slice(slash + 1)];
-  const inGroup = slash < 1 ? [] : backups.filter((backup) => backup.group === of);
-  for (const [list, piece] of [
-    [within, text],
+  const [groupPrefix, rest] = [text.slice(0, Math.max(0, slash)), text.slice(slash + 1)];
+  const inGroup = slash < 1 ? [] : backups.filter((backup) => backup.group === groupPrefix);
+  for (const [list, query] of [
+    [candidates, text],
     [inGroup, rest],
   ] as const) {
-    const byId = list.filter(({ id }) => id === piece);
+    const byId = list.filter(({ id }) => id === query);
     if (byId.length > 0) return { matches: byId, isWholeId: true };
-    const byName = list.filter(({ name }) => name === piece);
+    const byName = list.filter(({ name }) => name === query);
     if (byName.length > 0) return { matches: byName, isWholeId: false };
-    const begun =
-      piece.length < SHORTEST_PIECE ? [] : list.filter(({ id }) => id.startsWith(piece));
-    if (begun.length > 0) return { matches: begun, isWholeId: false };
+    const byPrefix =
+      query.length < MIN_PARTIAL_ID_LENGTH ? [] : list.filter(({ id }) => id.startsWith(query));
+    if (byPrefix.length > 0) return { matches: byPrefix, isWholeId: false };
   }
   return { matches: [], isWholeId: false };
 }
@@ -132,25 +132,28 @@ function matchHosted(
  *
  * @throws the errors of `resolveHostedCluster` and `selectHostedBackup`
  */
-export async function hostedBackup(
+export async function findHostedInCluster(
   cli: Cli,
   name: string,
   text: string,
-  ability?: keyof typeof NOT_ABLE,
-  options: WhichOptions = {},
+  capability?: keyof typeof UNSUPPORTED_TEXT,
+  options: GroupOptions = {},
 ): Promise<FoundHosted> {
-  const of = await hostedCluster(cli, name, options, ability);
+  const hostedCluster = await resolveHostedCluster(cli, name, options, capability);
   const operations = await cli.operations();
-  const listing = await operations.listHosted({ cluster: of.cluster }, cli.context);
-  return { ...of, hosted: chosenHosted(listing, name, text, options) };
+  const listing = await operations.listHosted({ cluster: hostedCluster.cluster }, cli.context);
+  return { ...hostedCluster, hosted: selectHostedBackup(listing, name, text, options) };
 }
 
 /** Includes the group, so that the platform does not have to search for the backup. */
-export function refOf({ id, group }: HostedBackup): HostedRef {
+export function hostedRefOf({ id, group }: HostedBackup): HostedRef {
   return group === undefined ? { id } : { id, group };
 }
 
-function instead({ restore, fetch }: HostedCluster['abilities'], cluster: string): string {
+function alternativeCommandHint(
+  { restore, fetch }: HostedCluster['capabilities'],
+  cluster: string,
+): string {
   if (restore === true)
     return `To restore a backup, run "cluster-backup hosted restore ${cluster} ID".`;
   if (fetch)
@@ -172,16 +175,16 @@ export interface HostedList extends Partial<HostedListing> {
 }
 
 /** How long a listing waits for platforms. */
-const PATIENCE_MS = 5000;
+const LIST_TIMEOUT_MS = 5000;
 
 /**
  * Lists the backups on the platforms of all clusters, or of one. It never prompts for a secret and never fails. A
  * platform that does not respond in time gets an `error`, so that it does not delay the vaults' backups.
  */
-export async function listHosted(
+export async function listAllHostedBackups(
   cli: Cli,
-  only?: string,
-  patience = PATIENCE_MS,
+  clusterName?: string,
+  timeoutMs = LIST_TIMEOUT_MS,
 ): Promise<HostedList[]> {
   const { clusters } = await cli.configuration();
   const systems = await cli.services.systems();
@@ -189,22 +192,22 @@ export async function listHosted(
   const lists = clusters.map(async (config): Promise<HostedList[]> => {
     const system = systems.find(({ id }) => id === config.system);
     if (system?.capabilities.hosted === undefined) return [];
-    if (only !== undefined && config.name !== only) return [];
-    const late = AbortSignal.timeout(patience);
-    const signal = AbortSignal.any([cli.context.signal, late]);
+    if (clusterName !== undefined && config.name !== clusterName) return [];
+    const timeout = AbortSignal.timeout(timeoutMs);
+    const signal = AbortSignal.any([cli.context.signal, timeout]);
     try {
-      const cluster = await resolved(cli, config, { ask: false });
+      const cluster = await resolveClusterSecrets(cli, config, { ask: false });
       const context = { ...cli.context, signal, progress: () => undefined };
       const listing = await Promise.race([
         operations.listHosted({ cluster }, context),
         new Promise<never>((_, reject) =>
-          late.addEventListener('abort', () => reject(silent(config))),
+          timeout.addEventListener('abort', () => reject(platformTimeoutError(config))),
         ),
       ]);
       return [{ config, system, cluster, ...listing }];
     } catch (cause) {
       cli.context.signal.throwIfAborted();
-      const error = toErrorInfo(late.aborted ? silent(config) : cause);
+      const error = toErrorInfo(timeout.aborted ? platformTimeoutError(config) : cause);
       // A cluster that is not set up for its platform has nothing to report.
       return error.category === 'usage' && error.code !== 'config.secretMissing'
         ? []
@@ -214,7 +217,7 @@ export async function listHosted(
   return (await Promise.all(lists)).flat();
 }
 
-function silent({ name }: ClusterConfig) {
+function platformTimeoutError({ name }: ClusterConfig) {
   return coreErrors.unexpected({
     message: `The platform of "${name}" did not respond in time.`,
     next: `Run "cluster-backup hosted list ${name}", which waits longer.`,
@@ -226,14 +229,14 @@ function silent({ name }: ClusterConfig) {
  *
  * @throws `core.unknownBackup` if several match, or a platform could not be queried
  */
-export async function findHosted(cli: Cli, text: string): Promise<FoundHosted | undefined> {
-  const lists = await listHosted(cli);
+export async function findHostedBackup(cli: Cli, text: string): Promise<FoundHosted | undefined> {
+  const lists = await listAllHostedBackups(cli);
   const found = lists.flatMap(({ config, system, cluster, backups = [], warnings = [] }) => {
-    const abilities = system.capabilities.hosted;
-    if (cluster === undefined || abilities === undefined) return [];
-    if (matchHosted(backups, text, undefined).matches.length === 0) return [];
-    const hosted = chosenHosted({ backups, warnings }, config.name, text, {});
-    return [{ config, system, cluster, abilities, hosted }];
+    const capabilities = system.capabilities.hosted;
+    if (cluster === undefined || capabilities === undefined) return [];
+    if (matchHostedBackups(backups, text, undefined).matches.length === 0) return [];
+    const hosted = selectHostedBackup({ backups, warnings }, config.name, text, {});
+    return [{ config, system, cluster, capabilities, hosted }];
   });
   const [first, ...more] = found;
   if (more.length > 0) {
@@ -242,10 +245,10 @@ export async function findHosted(cli: Cli, text: string): Promise<FoundHosted | 
       next: 'Use "cluster-backup hosted", where you also name the cluster.',
     });
   }
-  const unasked = lists.flatMap(({ error }) => error?.message ?? []);
-  if (first !== undefined || unasked.length === 0) return first;
+  const errors = lists.flatMap(({ error }) => error?.message ?? []);
+  if (first !== undefined || errors.length === 0) return first;
   throw coreErrors.unknownBackup({
-    message: `No backup "${text}" was found, but some platforms did not respond: ${unasked.join(' ')}`,
+    message: `No backup "${text}" was found, but some platforms did not respond: ${errors.join(' ')}`,
   });
 }
 

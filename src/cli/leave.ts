@@ -1,35 +1,38 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /** The signals that the command line handles itself. */
-export const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+export const HANDLED_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 /** How long to wait for pending file operations. */
-const PATIENCE_MS = 5_000;
+const PENDING_IO_TIMEOUT_MS = 5_000;
 
 /**
  * Exits the process, even if a file operation hangs on a disconnected share: Node would wait forever for that thread.
  * If an operation is still pending after five seconds, calls `warn` and kills the process (SIGKILL, exit code 137 in a
  * shell).
  */
-export async function leave(code: number, warn: (text: string) => Promise<void>): Promise<never> {
-  const end = Date.now() + PATIENCE_MS;
-  while (hangs() && Date.now() < end) await sleep(50);
-  if (hangs()) {
+export async function exitProcess(
+  code: number,
+  warn: (text: string) => Promise<void>,
+): Promise<never> {
+  const deadline = Date.now() + PENDING_IO_TIMEOUT_MS;
+  while (hasPendingIo() && Date.now() < deadline) await sleep(50);
+  if (hasPendingIo()) {
     await warn(
       `A file operation does not respond, perhaps on a disconnected network share. The program was forced to end. The exit code would have been ${code}.\n`,
     );
     process.kill(process.pid, 'SIGKILL');
   }
-  leaveNow(code);
+  forceExit(code);
 }
 
 /** Exits immediately. This hangs if a file operation hangs, but one more signal then ends the process. */
-export function leaveNow(code: number): never {
-  for (const signal of SIGNALS) process.removeAllListeners(signal);
+export function forceExit(code: number): never {
+  for (const signal of HANDLED_SIGNALS) process.removeAllListeners(signal);
   process.exit(code);
 }
 
 /** Whether a file operation is pending, or a worker thread that makes such calls is alive. */
-function hangs(): boolean {
+function hasPendingIo(): boolean {
   return process.getActiveResourcesInfo().some((name) => /^(FSReq|MessagePort$)/.test(name));
 }

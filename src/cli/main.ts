@@ -2,11 +2,11 @@ import { isatty } from 'node:tty';
 import { setFlagsFromString } from 'node:v8';
 import { toErrorInfo } from '../core/errors';
 import { EXIT } from './cliErrors';
-import { leave, leaveNow, SIGNALS } from './leave';
+import { exitProcess, forceExit, HANDLED_SIGNALS } from './leave';
 import { runCli } from './run';
-import { realServices } from './services';
-import type { HangUp } from './services';
-import { flushed, processTerminal } from './terminal';
+import { createServices } from './services';
+import type { HangUpHandler } from './services';
+import { flushStream, processTerminal } from './terminal';
 
 // V8 counts streamed buffers against the small heap. By default it would run a full collection every 30 MB, which takes
 // a quarter of a backup's time.
@@ -16,22 +16,22 @@ const terminal = processTerminal();
 const controller = new AbortController();
 const warn = async (text: string): Promise<void> => {
   terminal.stderr.write(text);
-  await flushed(terminal.stderr);
+  await flushStream(terminal.stderr);
 };
-const hangUp: HangUp = { listener: undefined };
+const hangUp: HangUpHandler = { listener: undefined };
 
 /** Whether the terminal window was closed. That sends SIGHUP, the same signal that asks to reload the configuration. */
 const hasLostConsole = () =>
   process.platform === 'win32' || (terminal.isTerminal.stderr && !isatty(2));
 
 // The first signal cancels and cleans up. The second one exits immediately.
-for (const signal of SIGNALS) {
+for (const signal of HANDLED_SIGNALS) {
   process.on(signal, () => {
     if (signal === 'SIGHUP' && hangUp.listener !== undefined && !hasLostConsole()) {
       hangUp.listener();
       return;
     }
-    if (controller.signal.aborted) leaveNow(EXIT.cancelled);
+    if (controller.signal.aborted) forceExit(EXIT.cancelled);
     controller.abort();
     if (terminal.isTerminal.stderr) {
       terminal.stderr.write('\nCancelling… (press Ctrl+C again to stop immediately)\n');
@@ -39,13 +39,13 @@ for (const signal of SIGNALS) {
   });
 }
 
-void runCli(process.argv.slice(2), terminal, realServices(terminal, hangUp), controller.signal)
+void runCli(process.argv.slice(2), terminal, createServices(terminal, hangUp), controller.signal)
   .catch((error: unknown) => {
     terminal.stderr.write(`Error: ${toErrorInfo(error).message}\n`);
     return EXIT.failed;
   })
   .then(async (code) => {
-    await Promise.all([flushed(terminal.stdout), flushed(terminal.stderr)]);
+    await Promise.all([flushStream(terminal.stdout), flushStream(terminal.stderr)]);
     // A connection left open must not keep a cron job alive.
-    await leave(code, warn);
+    await exitProcess(code, warn);
   });

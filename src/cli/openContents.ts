@@ -1,15 +1,15 @@
 import type { Operations } from '../app/operations';
 import type { ContentsQuery } from '../core/ports';
 import type { Cli } from './cli';
-import { chooseSource, decryptionOf } from './source';
-import type { ChosenSource, DecryptionOptions } from './source';
+import { resolveSource, resolveSourceDecryption } from './source';
+import type { ResolvedSource, DecryptionOptions } from './source';
 
 /** The number of entries that are requested at once. */
-const PAGE = 10_000;
+const PAGE_SIZE = 10_000;
 
 /** A backup that is open for browsing. */
 export interface OpenedContents {
-  source: ChosenSource;
+  source: ResolvedSource;
   operations: Operations;
   session: number;
 }
@@ -24,20 +24,20 @@ export async function openContents(
   text: string,
   options: DecryptionOptions,
 ): Promise<OpenedContents> {
-  const source = await chooseSource(cli, text);
-  const decryption = await decryptionOf(cli, source, options);
+  const source = await resolveSource(cli, text);
+  const decryption = await resolveSourceDecryption(cli, source, options);
   const operations = await cli.operations();
   const session = await operations.contentsOpen({ source: source.ref, decryption }, cli.context);
   return { source, operations, session };
 }
 
-export async function allPages<T>(
-  ask: (query: ContentsQuery) => Promise<{ next?: string; items: readonly T[] }>,
+export async function readAllPages<T>(
+  readPage: (query: ContentsQuery) => Promise<{ next?: string; items: readonly T[] }>,
 ): Promise<T[]> {
   const all: T[] = [];
   let from: string | undefined;
   do {
-    const { items, next } = await ask({ from, limit: PAGE });
+    const { items, next } = await readPage({ from, limit: PAGE_SIZE });
     for (const item of items) all.push(item);
     from = next;
   } while (from !== undefined);

@@ -23,7 +23,7 @@ export interface OutputOptions {
  */
 export class Output {
   private readonly secrets = new Set<string>();
-  private readonly bar: TerminalProgress | undefined;
+  private readonly progressBar: TerminalProgress | undefined;
   private readonly colour: boolean;
 
   constructor(
@@ -31,10 +31,10 @@ export class Output {
     readonly options: OutputOptions,
   ) {
     const { env, isTerminal } = terminal;
-    const capable = isTerminal.stderr && env.TERM !== 'dumb';
-    this.colour = capable && !env.NO_COLOR && !options.json;
-    if (capable && !options.json && !options.quiet) {
-      this.bar = new TerminalProgress({
+    const isCapableTerminal = isTerminal.stderr && env.TERM !== 'dumb';
+    this.colour = isCapableTerminal && !env.NO_COLOR && !options.json;
+    if (isCapableTerminal && !options.json && !options.quiet) {
+      this.progressBar = new TerminalProgress({
         write: (text) => void terminal.stderr.write(text),
         columns: () => terminal.columns(),
         now: () => performance.now(),
@@ -43,13 +43,13 @@ export class Output {
   }
 
   /** Masks this value in all later output. */
-  hide(secret: string): void {
+  maskSecret(secret: string): void {
     this.secrets.add(secret);
   }
 
   /** Prints a result as text. Does nothing with --json. */
   text(text: string): void {
-    if (!this.options.json) this.write(this.terminal.stdout, printable(this.masked(text)));
+    if (!this.options.json) this.write(this.terminal.stdout, printable(this.mask(text)));
   }
 
   /** Prints a sheet or a part of one. Does nothing with --json. */
@@ -82,17 +82,13 @@ export class Output {
   }
 
   private maskedJson(value: unknown): string {
-    return JSON.stringify(
-      value,
-      (_, v: unknown) => (typeof v === 'string' ? this.masked(v) : v),
-      2,
-    );
+    return JSON.stringify(value, (_, v: unknown) => (typeof v === 'string' ? this.mask(v) : v), 2);
   }
 
   /** Prints a side note to stderr. Does nothing with --json or --quiet. */
   note(text: string): void {
     if (this.options.json || this.options.quiet) return;
-    this.write(this.terminal.stderr, `${printable(this.masked(text))}\n`);
+    this.write(this.terminal.stderr, `${printable(this.mask(text))}\n`);
   }
 
   warn(message: string): void {
@@ -101,18 +97,18 @@ export class Output {
 
   /** Prints a warning even with --quiet, because it affects how far the result can be trusted. */
   alert(message: string): void {
-    if (this.options.json) this.line({ type: 'warning', message: this.masked(message) });
+    if (this.options.json) this.writeJsonLine({ type: 'warning', message: this.mask(message) });
     else this.message('Warning:', 33, message);
   }
 
   /** Prints a timestamped line, for a command whose main output is a log, such as the agent. */
-  entry(at: Date, level: keyof Log, message: string): void {
+  logEntry(at: Date, level: keyof Log, message: string): void {
     const { json, quiet, verbose } = this.options;
     if (level === 'debug' ? !verbose : level === 'info' && quiet) return;
     const time = at.toISOString();
-    if (json) this.line({ type: 'log', at: time, level, message: this.masked(message) });
+    if (json) this.writeJsonLine({ type: 'log', at: time, level, message: this.mask(message) });
     else {
-      const flat = this.clean(message).replace(/\s*\n\s*/g, ' ');
+      const flat = this.sanitize(message).replace(/\s*\n\s*/g, ' ');
       this.write(this.terminal.stderr, `${time} ${level.padEnd(5)} ${flat}\n`);
     }
   }
@@ -122,25 +118,25 @@ export class Output {
     const detail = this.options.verbose ? info.detail : undefined;
     if (this.options.json) {
       const { code, category } = info;
-      const message = this.masked(info.message);
-      const next = this.masked(info.next);
-      this.line({
+      const message = this.mask(info.message);
+      const next = this.mask(info.next);
+      this.writeJsonLine({
         type: 'error',
         code,
         category,
         message,
         next,
-        ...defined({ detail: detail && this.masked(detail) }),
+        ...defined({ detail: detail && this.mask(detail) }),
       });
       return;
     }
     this.message('Error:', 31, `${info.message} [${info.code}]`);
-    if (info.next !== '') this.write(this.terminal.stderr, `Next: ${this.clean(info.next)}\n`);
-    if (detail !== undefined) this.write(this.terminal.stderr, `${this.clean(detail)}\n`);
+    if (info.next !== '') this.write(this.terminal.stderr, `Next: ${this.sanitize(info.next)}\n`);
+    if (detail !== undefined) this.write(this.terminal.stderr, `${this.sanitize(detail)}\n`);
   }
 
   readonly progress = (update: ProgressUpdate): void => {
-    this.bar?.update({ ...update, phase: this.clean(update.phase) });
+    this.progressBar?.update({ ...update, phase: this.sanitize(update.phase) });
   };
 
   /**
@@ -148,43 +144,44 @@ export class Output {
    * anyway.
    */
   readonly log: Log = {
-    debug: (message) => this.logged('debug', message),
-    info: (message) => this.logged('info', message),
-    warn: (message) => (this.options.verbose ? this.logged('warn', message) : this.warn(message)),
-    error: (message) => this.logged('error', message),
+    debug: (message) => this.logIfVerbose('debug', message),
+    info: (message) => this.logIfVerbose('info', message),
+    warn: (message) =>
+      this.options.verbose ? this.logIfVerbose('warn', message) : this.warn(message),
+    error: (message) => this.logIfVerbose('error', message),
   };
 
   /** Removes the progress line. */
-  clear(): void {
-    this.bar?.clear();
+  clearProgress(): void {
+    this.progressBar?.clear();
   }
 
-  private logged(level: keyof Log, message: string): void {
+  private logIfVerbose(level: keyof Log, message: string): void {
     if (!this.options.verbose) return;
-    const masked = this.masked(message);
-    if (this.options.json) this.line({ type: 'log', level, message: masked });
+    const masked = this.mask(message);
+    if (this.options.json) this.writeJsonLine({ type: 'log', level, message: masked });
     else this.write(this.terminal.stderr, `${level}: ${printable(masked)}\n`);
   }
 
   private message(head: string, colour: number, text: string): void {
     const shown = this.colour ? `\x1b[${colour}m${head}\x1b[0m` : head;
-    this.write(this.terminal.stderr, `${shown} ${this.clean(text)}\n`);
+    this.write(this.terminal.stderr, `${shown} ${this.sanitize(text)}\n`);
   }
 
-  private line(value: unknown): void {
+  private writeJsonLine(value: unknown): void {
     this.write(this.terminal.stderr, `${JSON.stringify(value)}\n`);
   }
 
   private write(stream: Terminal['stdout'], text: string | Uint8Array): void {
-    this.bar?.clear();
+    this.progressBar?.clear();
     stream.write(text);
   }
 
-  private clean(text: string): string {
-    return printable(this.masked(text));
+  private sanitize(text: string): string {
+    return printable(this.mask(text));
   }
 
-  private masked(text: string): string {
+  private mask(text: string): string {
     return redact(text, this.secrets);
   }
 }

@@ -1,7 +1,7 @@
 import { isHostedMode } from '../core/policy/hosted';
-import { policyBackup } from '../core/policy/policyBackup';
-import { decide } from '../core/retention/decide';
-import { isCheckOverdue } from '../core/schedule/checks';
+import { toPolicyBackup } from '../core/policy/policyBackup';
+import { decideRetention } from '../core/retention/decide';
+import { isVerificationOverdue } from '../core/schedule/checks';
 import type { PolicyFacts } from '../sheets/backup';
 import type { FoundBackup } from './backups';
 import type { Cli } from './cli';
@@ -10,7 +10,7 @@ import type { Cli } from './cli';
  * Returns the policy's decisions by backup ID. Skips clusters without a policy, and those whose policy applies to
  * backups on the platform.
  */
-export async function policyFacts(
+export async function loadPolicyFacts(
   cli: Cli,
   found: readonly FoundBackup[],
 ): Promise<Map<string, PolicyFacts>> {
@@ -22,15 +22,15 @@ export async function policyFacts(
     const definition = systems.find(({ id }) => id === system);
     if (policy === undefined || definition === undefined) continue;
     if (isHostedMode({ definition }, policy.mode)) continue;
-    const isOfIt = (one: FoundBackup) =>
+    const belongsToCluster = (one: FoundBackup) =>
       one.vault === vault && one.backup.manifest.cluster === name;
-    const backups = found.filter(isOfIt).map(({ backup }) => policyBackup(backup));
-    decide(policy, backups, now).decisions.forEach(({ id, keep, holds, why }, at) => {
+    const backups = found.filter(belongsToCluster).map(({ backup }) => toPolicyBackup(backup));
+    decideRetention(policy, backups, now).decisions.forEach(({ id, keep, holds, why }, at) => {
       const backup = backups[at];
       const checkOverdue =
         backup !== undefined &&
         policy.verify !== undefined &&
-        isCheckOverdue(policy.verify, backup, now);
+        isVerificationOverdue(policy.verify, backup, now);
       facts.set(id, { keep, holds, why, checkOverdue });
     });
   }

@@ -31,7 +31,7 @@ import { retentionCommand } from './commands/retention';
 import { sheetCommand } from './commands/sheet';
 import { showCommand } from './commands/show';
 import { verifyCommand } from './commands/verify';
-import { withWarnings } from './cli';
+import { withConfigWarnings } from './cli';
 
 export interface ProgramHooks {
   /** Creates the `Cli` for the actions, once the options are parsed. */
@@ -107,7 +107,7 @@ export function createProgram(hooks: ProgramHooks): Command {
     (action) =>
     async (...params) => {
       const command = params.at(-1) as Command;
-      const cli = withWarnings(hooks.cli(command.optsWithGlobals()));
+      const cli = withConfigWarnings(hooks.cli(command.optsWithGlobals()));
       await action(cli, command.processedArgs as string[], command.opts<object>() as never);
     };
   for (const add of COMMANDS) add(program, withCli);

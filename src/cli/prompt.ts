@@ -12,7 +12,7 @@ import { printable } from '../text/escape';
  * @param options.hidden does not echo the answer
  * @throws `core.cancelled` on Ctrl-C and when the signal is aborted
  */
-export async function ask(
+export async function promptLine(
   terminal: Terminal,
   question: string,
   options: { hidden: boolean; signal: AbortSignal },
@@ -21,10 +21,10 @@ export async function ask(
   throwIfCancelled(signal);
   const { stderr } = terminal;
   // readline echoes the answer to its output, so a hidden prompt discards that output.
-  const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
+  const discard = new Writable({ write: (_chunk, _encoding, done) => done() });
   const lines = createInterface({
     input: terminal.stdin(),
-    output: hidden ? nowhere : stderr,
+    output: hidden ? discard : stderr,
     terminal: true,
     historySize: 0,
   });
@@ -53,9 +53,9 @@ export async function ask(
  *
  * @throws `cli.confirmationNeeded`
  */
-export function needConfirmation(cli: Cli, yes: boolean | undefined, what: string): void {
+export function assertCanConfirm(cli: Cli, yes: boolean | undefined, action: string): void {
   if (yes || cli.interactive) return;
-  throw cliErrors.confirmationNeeded({ message: `${what} needs your confirmation.` });
+  throw cliErrors.confirmationNeeded({ message: `${action} needs your confirmation.` });
 }
 
 /**
@@ -70,8 +70,11 @@ export async function confirmByTyping(
   word: string,
 ): Promise<void> {
   if (yes) return;
-  cli.out.clear();
-  const answer = await ask(cli.terminal, question, { hidden: false, signal: cli.context.signal });
+  cli.out.clearProgress();
+  const answer = await promptLine(cli.terminal, question, {
+    hidden: false,
+    signal: cli.context.signal,
+  });
   if (answer?.trim() === word) return;
   throw cliErrors.notConfirmed({ message: `Your input was not "${word}".` });
 }

@@ -36,25 +36,28 @@ export async function runCli(
     if (code === EXIT.done) return code;
     // If parsing failed, there are no options, so the output options are taken directly from argv.
     const out = cli?.out ?? new Output(terminal, outputOptions(argv));
-    out.clear();
+    out.clearProgress();
     out.error(toErrorInfo(error instanceof CommanderError ? usageError(error, argv) : error));
     return code;
   } finally {
-    cli?.out.clear();
+    cli?.out.clearProgress();
   }
 }
 
 function usageError(error: CommanderError, argv: readonly string[]) {
   const command = argv.find((a) => !a.startsWith('-'));
   const noCommand = error.code === 'commander.help';
-  const known = !noCommand && error.code !== 'commander.unknownCommand' && command !== undefined;
+  const isKnownCommand =
+    !noCommand && error.code !== 'commander.unknownCommand' && command !== undefined;
   return cliErrors.usage({
-    message: noCommand ? 'No command was given.' : sentence(error.message.replace(/^error: /, '')),
-    next: `Run "cluster-backup ${known ? `${command} ` : ''}--help".`,
+    message: noCommand
+      ? 'No command was given.'
+      : toSentence(error.message.replace(/^error: /, '')),
+    next: `Run "cluster-backup ${isKnownCommand ? `${command} ` : ''}--help".`,
   });
 }
 
-function sentence(text: string): string {
+function toSentence(text: string): string {
   const flat = text.replace(/\s*\n\s*/g, ' ').trim();
   const upper = flat.charAt(0).toUpperCase() + flat.slice(1);
   return /[.?!)]$/.test(upper) ? upper : `${upper}.`;

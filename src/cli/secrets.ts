@@ -6,9 +6,9 @@ import type { ResolvedCluster } from '../app/resolvedCluster';
 import { coreErrors, throwIfCancelled, toErrorInfo } from '../core/errors';
 import type { Cli } from './cli';
 import { cliErrors } from './cliErrors';
-import { environmentSecret, formerSecrets } from '../app/environmentSecret';
-import type { TriedBackup } from '../app/passphraseOperations';
-import { ask } from './prompt';
+import { readEnvironmentSecret, readPreviousSecrets } from '../app/environmentSecret';
+import type { PassphraseTestResult } from '../app/passphraseOperations';
+import { promptLine } from './prompt';
 
 /**
  * Resolves all secrets of a cluster, so that it can be connected to.
@@ -16,55 +16,60 @@ import { ask } from './prompt';
  * @param options.ask whether the user may be prompted for a stored secret
  * @throws `config.secretMissing`, `config.unreadable`
  */
-export async function resolved(
+export async function resolveClusterSecrets(
   cli: Cli,
   cluster: ClusterConfig,
   options: { ask: boolean } = { ask: true },
 ): Promise<ResolvedCluster> {
-  return resolve(cli, cluster, secretLookup(cli, options.ask, askPassphrase));
+  return resolveWithLookup(
+    cli,
+    cluster,
+    createSecretLookup(cli, options.ask, askEncryptionPassphrase),
+  );
 }
 
-async function resolve(cli: Cli, cluster: ClusterConfig, lookup: SecretLookup) {
+async function resolveWithLookup(cli: Cli, cluster: ClusterConfig, lookup: SecretLookup) {
   const { resolveCluster } = await import('../app/resolvedCluster');
-  return resolveCluster(cluster, await systemOf(cli, cluster), lookup);
+  return resolveCluster(cluster, await requireSystem(cli, cluster), lookup);
 }
 
 /** Resolves only the secrets that open a cluster's backups, not its tokens. */
-export async function resolvedDecryption(cli: Cli, cluster: ClusterConfig) {
-  const system = await systemOf(cli, cluster);
+export async function resolveDecryptionSecrets(cli: Cli, cluster: ClusterConfig) {
+  const system = await requireSystem(cli, cluster);
   const connection = Object.fromEntries(
     Object.entries(cluster.connection).filter(([field]) => !system.secretFields.includes(field)),
   );
-  return (await resolve(cli, { ...cluster, connection }, secretLookup(cli, true))).decryption;
+  return (await resolveWithLookup(cli, { ...cluster, connection }, createSecretLookup(cli, true)))
+    .decryption;
 }
 
 /**
  * The options whose values are used unchanged: secrets that are written to a cluster, and passphrases, which are first
  * tried unchanged.
  */
-const AS_IT_IS = ['--secret-env', '--passphrase-env'];
+const VERBATIM_OPTIONS = ['--secret-env', '--passphrase-env'];
 
 /**
  * Reads a secret from the environment variable that an option names.
  *
  * @throws `cli.variableMissing`, `config.badSecret`
  */
-export function fromVariable(cli: Cli, name: string, option: string): string {
+export function readSecretVariable(cli: Cli, name: string, option: string): string {
   const text = cli.terminal.env[name];
-  const where = `The environment variable ${name}, which ${option} names,`;
+  const subject = `The environment variable ${name}, which ${option} names,`;
   if (text === undefined || text === '') {
-    const why = text === undefined ? 'not set' : 'empty';
-    throw cliErrors.variableMissing({ message: `${where} is ${why}.` });
+    const state = text === undefined ? 'not set' : 'empty';
+    throw cliErrors.variableMissing({ message: `${subject} is ${state}.` });
   }
-  cli.out.hide(text);
-  if (AS_IT_IS.includes(option)) return text;
+  cli.out.maskSecret(text);
+  if (VERBATIM_OPTIONS.includes(option)) return text;
   const { value, problem } = readSecret(text);
-  if (problem !== undefined) throw configErrors.badSecret({ message: `${where} ${problem}.` });
-  cli.out.hide(value);
+  if (problem !== undefined) throw configErrors.badSecret({ message: `${subject} ${problem}.` });
+  cli.out.maskSecret(value);
   return value;
 }
 
-async function systemOf(cli: Cli, cluster: ClusterConfig) {
+async function requireSystem(cli: Cli, cluster: ClusterConfig) {
   const system = (await cli.services.systems()).find((s) => s.id === cluster.system);
   if (system !== undefined) return system;
   throw coreErrors.unknownSystem({
@@ -82,10 +87,10 @@ type AskSecret = (cli: Cli, need: SecretNeed) => Promise<string | undefined>;
  *
  * @param askForPassphrase the prompt for passphrases that will encrypt something, which must catch typos
  */
-export function secretLookup(
+export function createSecretLookup(
   cli: Cli,
   mayAsk: boolean,
-  asking: AskSecret = askSecret,
+  askForPassphrase: AskSecret = askSecret,
 ): SecretLookup {
   const { env } = cli.terminal;
   const variableOf = ({ reference }: SecretNeed) =>
@@ -93,30 +98,30 @@ export function secretLookup(
   const lookup = async (need: SecretNeed) => {
     const { reference } = need;
     const variable = variableOf(need);
-    let value = await environmentSecret(env, variable);
+    let value = await readEnvironmentSecret(env, variable);
     // A secret that was typed for one address is not sent to another.
     const purpose = `${variable} ${need.binding}`;
-    if (!value && 'secret' in reference) value = cli.answers.get(purpose);
+    if (!value && 'secret' in reference) value = cli.typedSecrets.get(purpose);
     if (!value && 'secret' in reference && mayAsk && cli.interactive) {
-      value = await (need.opens === undefined ? askSecret : asking)(cli, need);
-      if (value) cli.answers.set(purpose, value);
+      value = await (need.opens === undefined ? askSecret : askForPassphrase)(cli, need);
+      if (value) cli.typedSecrets.set(purpose, value);
     }
-    if (!value) throw missing(need, variable, env[variable]);
-    cli.out.hide(value);
+    if (!value) throw missingSecretError(need, variable, env[variable]);
+    cli.out.maskSecret(value);
     return value;
   };
-  const former = async (need: SecretNeed) => {
-    const found = await formerSecrets(env, variableOf(need));
-    for (const secret of found) cli.out.hide(secret);
+  const previousSecrets = async (need: SecretNeed) => {
+    const found = await readPreviousSecrets(env, variableOf(need));
+    for (const secret of found) cli.out.maskSecret(secret);
     return found;
   };
-  return Object.assign(lookup, { former });
+  return Object.assign(lookup, { previous: previousSecrets });
 }
 
-function missing(need: SecretNeed, variable: string, value: string | undefined) {
-  const why = value === undefined ? 'not set' : 'empty';
+function missingSecretError(need: SecretNeed, variable: string, value: string | undefined) {
+  const state = value === undefined ? 'not set' : 'empty';
   return configErrors.secretMissing({
-    message: `The ${need.title} is missing: the environment variable ${variable} is ${why}.`,
+    message: `The ${need.title} is missing: the environment variable ${variable} is ${state}.`,
     next:
       'env' in need.reference
         ? `Set ${variable}, or set ${variable}_FILE to the path of a file that contains the secret.`
@@ -126,14 +131,14 @@ function missing(need: SecretNeed, variable: string, value: string | undefined) 
 
 /** Prompts for a secret without echo. Returns undefined if there is no answer. */
 async function askSecret(cli: Cli, { title }: SecretNeed): Promise<string | undefined> {
-  return hidden(cli, `${title.charAt(0).toUpperCase()}${title.slice(1)}: `);
+  return promptHidden(cli, `${title.charAt(0).toUpperCase()}${title.slice(1)}: `);
 }
 
 /**
  * Prompts for a passphrase that will encrypt something. It must open the newest backup or be typed twice, because
  * nobody would know a mistyped passphrase.
  */
-async function askPassphrase(cli: Cli, need: SecretNeed): Promise<string | undefined> {
+async function askEncryptionPassphrase(cli: Cli, need: SecretNeed): Promise<string | undefined> {
   for (;;) {
     const typed = await askSecret(cli, need);
     if (!typed) return undefined;
@@ -142,29 +147,29 @@ async function askPassphrase(cli: Cli, need: SecretNeed): Promise<string | undef
       cli.out.warn(`Your input ${problem}. Enter it again.`);
       continue;
     }
-    const newest = await newestBackup(cli, need, typed);
+    const newest = await tryOnNewestBackup(cli, need, typed);
     if (newest?.opens === 'present') return typed;
     if (newest !== undefined) {
       cli.out.warn(`This passphrase does not open the newest backup, ${newest.file}.`);
     }
-    const again = await hidden(
+    const repeated = await promptHidden(
       cli,
       newest === undefined
         ? 'Enter the new passphrase again: '
         : 'To use it as a new passphrase, enter it again. To correct it, press Enter: ',
     );
-    if (again === typed) return typed;
-    if (again === undefined) return undefined;
-    if (again !== '') cli.out.warn('The passphrases did not match. Try again.');
+    if (repeated === typed) return typed;
+    if (repeated === undefined) return undefined;
+    if (repeated !== '') cli.out.warn('The passphrases did not match. Try again.');
   }
 }
 
 /** Tries a passphrase on the newest backup that has one. Returns undefined if there is no such backup to try. */
-async function newestBackup(
+async function tryOnNewestBackup(
   cli: Cli,
   { opens }: SecretNeed,
   passphrase: string,
-): Promise<TriedBackup | undefined> {
+): Promise<PassphraseTestResult | undefined> {
   if (opens === undefined) return undefined;
   try {
     const operations = await cli.operations();
@@ -181,7 +186,7 @@ async function newestBackup(
   }
 }
 
-function hidden(cli: Cli, question: string): Promise<string | undefined> {
-  cli.out.clear();
-  return ask(cli.terminal, question, { hidden: true, signal: cli.context.signal });
+function promptHidden(cli: Cli, question: string): Promise<string | undefined> {
+  cli.out.clearProgress();
+  return promptLine(cli.terminal, question, { hidden: true, signal: cli.context.signal });
 }

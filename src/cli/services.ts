@@ -27,14 +27,14 @@ export interface Services {
    * @param runner recorded in the activity log
    * @param file the configuration file that the operations use
    */
-  operations(as: Runner, file: string): Promise<Operations>;
+  operations(runner: Runner, file: string): Promise<Operations>;
   /** @param location a folder, or the address of copies */
   openVault(location: string, log: Log): Promise<Vault>;
   activities(): Promise<ActivityStore>;
   /** Detects a file's encryption from its first bytes. */
   detectEncryption(path: string): Promise<EncryptionKind>;
   /** Describes who runs this process, for the activity log. */
-  owner(as?: Runner): Promise<string>;
+  owner(runner?: Runner): Promise<string>;
   /** Makes SIGHUP call the listener instead of cancelling. Returns a function that undoes this. */
   onHangUp(listener: () => void): () => void;
 }
@@ -43,15 +43,15 @@ export interface Services {
 const HEAD_BYTES = 4096;
 
 /** The listener for SIGHUP. Without one, SIGHUP cancels the command. */
-export interface HangUp {
+export interface HangUpHandler {
   listener: (() => void) | undefined;
 }
 
-export function realServices(terminal: Terminal, hangUp: HangUp): Services {
+export function createServices(terminal: Terminal, hangUp: HangUpHandler): Services {
   const clock = { now: () => new Date() };
   const folders = async () => (await import('../app/userFolders')).userFolders(terminal.env);
-  const owner = async (as: Runner = 'command line') =>
-    (await import('../app/state/activityOwner')).activityOwner(as);
+  const owner = async (runner: Runner = 'command line') =>
+    (await import('../app/state/activityOwner')).activityOwner(runner);
   const systems = async () => (await import('../systems/registry')).systems;
   return {
     clock,
@@ -60,13 +60,13 @@ export function realServices(terminal: Terminal, hangUp: HangUp): Services {
     owner,
     async readConfig(file, log) {
       const { readConfigFile } = await import('../app/configFiles');
-      await (await import('../app/leaveSnap')).leaveSnap(terminal.env, log);
+      await (await import('../app/leaveSnap')).migrateFromSnap(terminal.env, log);
       return readConfigFile(file, await systems(), (await folders()).vault);
     },
-    async operations(as, file) {
+    async operations(runner, file) {
       const { createOperations } = await import('../app/operations');
       const { activities, state } = await folders();
-      const [by, from] = [await owner(as), dirname(file)];
+      const [by, from] = [await owner(runner), dirname(file)];
       return createOperations({ activities, state, by, from, env: terminal.env });
     },
     openVault: async (folder, log) => (await import('../app/anyVault')).openVault(folder, log),
@@ -79,11 +79,11 @@ export function realServices(terminal: Terminal, hangUp: HangUp): Services {
       return () => (hangUp.listener = undefined);
     },
     async detectEncryption(path) {
-      const { encryptor } = await import('../app/parts');
+      const { loadEncryptor } = await import('../app/parts');
       const file = await open(path, 'r');
       try {
         const { buffer, bytesRead } = await file.read(Buffer.alloc(HEAD_BYTES), 0, HEAD_BYTES, 0);
-        return (await (await encryptor()).detect(buffer.subarray(0, bytesRead))).kind;
+        return (await (await loadEncryptor()).detect(buffer.subarray(0, bytesRead))).kind;
       } finally {
         await file.close();
       }

@@ -1,18 +1,18 @@
 import { throwIfCancelled, toErrorInfo } from '../core/errors';
 import type { ClusterConfig } from '../core/config/parse';
-import { sheetCluster, type SheetCluster } from '../core/recoverySheet';
+import { recoverySheetCluster, type RecoverySheetCluster } from '../core/recoverySheet';
 import type { Cli } from './cli';
-import { resolvedDecryption } from './secrets';
+import { resolveDecryptionSecrets } from './secrets';
 
 /** Collects a cluster's current data for the recovery sheet. */
-export async function sheetOf(
+export async function loadRecoverySheetCluster(
   cli: Cli,
   config: ClusterConfig,
-  withSecret = false,
-): Promise<SheetCluster> {
+  withPassphrase = false,
+): Promise<RecoverySheetCluster> {
   const { name, vault, policy } = config;
   const { context, services, terminal } = cli;
-  const { copyRemotes } = await import('../app/copyRemotes');
+  const { describeCopyRemotes } = await import('../app/copyRemotes');
   const system = (await services.systems()).find(({ id }) => id === config.system);
   const backups = await (
     await services.openVault(vault, context.log)
@@ -23,10 +23,12 @@ export async function sheetOf(
       return toErrorInfo(error).message;
     });
   const copies = policy?.copies?.map(({ to }) => to) ?? [];
-  return sheetCluster(config, system, {
+  return recoverySheetCluster(config, system, {
     backups,
-    remotes: await copyRemotes(copies, terminal.env),
+    remotes: await describeCopyRemotes(copies, terminal.env),
     env: terminal.env,
-    passphrase: withSecret ? (await resolvedDecryption(cli, config)).passphrase : undefined,
+    passphrase: withPassphrase
+      ? (await resolveDecryptionSecrets(cli, config)).passphrase
+      : undefined,
   });
 }

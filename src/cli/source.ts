@@ -3,25 +3,25 @@ import { basename, dirname, isAbsolute, relative, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { defined } from '../core/defined';
 import type { SourceRef } from '../app/parts';
-import { readKey } from '../app/resolvedCluster';
+import { readKeyFile } from '../app/resolvedCluster';
 import { STDIN } from '../app/stdin';
 import { configErrors } from '../core/config/configErrors';
-import { isRemote, readCopyAddress, splitAddress } from '../core/copyAddress';
+import { isRemote, parseCopyAddress, splitAddress } from '../core/copyAddress';
 import type { ClusterConfig } from '../core/config/parse';
 import { coreErrors } from '../core/errors';
 import type { DecryptionSecrets } from '../core/ports';
-import { listBackups, lookForBackup } from './backups';
+import { listBackups, tryFindBackup } from './backups';
 import type { FoundBackup } from './backups';
 import type { Cli } from './cli';
 import { cliErrors } from './cliErrors';
-import { vaultsOf } from './configuration';
+import { configuredVaults } from './configuration';
 import { hostedHint } from './hosted';
-import { ask } from './prompt';
-import { fromVariable, resolvedDecryption } from './secrets';
+import { promptLine } from './prompt';
+import { readSecretVariable, resolveDecryptionSecrets } from './secrets';
 import type { EncryptionKind } from './services';
 
 /** The backup or file that a FILE|BACKUP argument refers to. */
-export interface ChosenSource {
+export interface ResolvedSource {
   ref: SourceRef;
   /** The backup's file name, or the path as given. */
   name: string;
@@ -43,32 +43,32 @@ export interface DecryptionOptions {
  *
  * @throws `core.unknownBackup`, `cli.ambiguousBackup`, `cli.ambiguousSource`, `config.unreadable`
  */
-export async function chooseSource(cli: Cli, text: string): Promise<ChosenSource> {
+export async function resolveSource(cli: Cli, text: string): Promise<ResolvedSource> {
   if (text === STDIN)
     return { ref: { kind: 'file', path: STDIN }, name: 'standard input', path: STDIN };
-  if (isRemote(text)) return copySource(cli, text);
+  if (isRemote(text)) return findCopySource(cli, text);
   const path = resolve(cli.terminal.cwd, text);
   const isPath = /[/\\]/.test(text);
-  const real = await realFile(path);
+  const realPath = await realFilePath(path);
   if (isPath) {
-    if (real === undefined) {
-      const read = readCopyAddress(text);
+    if (realPath === undefined) {
+      const copyAddress = parseCopyAddress(text);
       throw configErrors.unreadable({
         message: `The file ${text} can't be read.`,
-        next: `Check that the file exists and that you may read it.${typeof read === 'string' ? ` If it is a copy at another location: ${read}.` : ''}`,
+        next: `Check that the file exists and that you may read it.${typeof copyAddress === 'string' ? ` If it is a copy at another location: ${copyAddress}.` : ''}`,
       });
     }
-    const owner = await backupAt(cli, real);
-    return owner === undefined ? fileSource(text, path) : backupSource(owner);
+    const backupAtPath = await findBackupAtPath(cli, realPath);
+    return backupAtPath === undefined ? fileSource(text, path) : backupSource(backupAtPath);
   }
   let found: FoundBackup | undefined;
   try {
-    found = await lookForBackup(cli, text, { adopt: real === undefined });
+    found = await tryFindBackup(cli, text, { adopt: realPath === undefined });
   } catch (error) {
     // Without a configuration there is no vault, so the text can only be a file.
-    if (real === undefined || !isNoConfiguration(error)) throw error;
+    if (realPath === undefined || !isNoConfigurationError(error)) throw error;
   }
-  if (real === undefined) {
+  if (realPath === undefined) {
     if (found !== undefined) return backupSource(found);
     const hint = await hostedHint(cli);
     throw configErrors.unreadable({
@@ -80,7 +80,7 @@ export async function chooseSource(cli: Cli, text: string): Promise<ChosenSource
     });
   }
   if (found === undefined) return fileSource(text, path);
-  if ((await realFile(found.backup.path)) === real) return backupSource(found);
+  if ((await realFilePath(found.backup.path)) === realPath) return backupSource(found);
   throw cliErrors.ambiguousSource({
     message: `"${text}" matches a file in this folder and also backup ${found.backup.manifest.id} of ${found.vault}.`,
   });
@@ -92,36 +92,40 @@ export async function chooseSource(cli: Cli, text: string): Promise<ChosenSource
  *
  * @throws `config.secretMissing`, `cli.variableMissing`, `config.unreadable`
  */
-export async function decryptionOf(
+export async function resolveSourceDecryption(
   cli: Cli,
-  source: ChosenSource,
+  source: ResolvedSource,
   options: DecryptionOptions,
 ): Promise<DecryptionSecrets> {
-  const given =
+  const givenPassphrase =
     options.passphraseEnv === undefined
       ? undefined
-      : fromVariable(cli, options.passphraseEnv, '--passphrase-env');
+      : readSecretVariable(cli, options.passphraseEnv, '--passphrase-env');
   const kind =
     source.backup?.backup.manifest.encryption.kind ??
-    (source.path === STDIN ? kindGiven(options) : await cli.services.detectEncryption(source.path));
+    (source.path === STDIN
+      ? encryptionKindFromOptions(options)
+      : await cli.services.detectEncryption(source.path));
   if (kind === 'none') return {};
   if (options.privateKey !== undefined) {
-    const key = await readKey(resolve(cli.terminal.cwd, options.privateKey));
-    return { privateKeys: [key], ...defined({ keyPassphrase: given }) };
+    const key = await readKeyFile(resolve(cli.terminal.cwd, options.privateKey));
+    return { privateKeys: [key], ...defined({ keyPassphrase: givenPassphrase }) };
   }
-  if (kind === 'passphrase' && given !== undefined) return { passphrase: given };
-  const cluster = await clusterOf(cli, source);
-  const configured = cluster === undefined ? {} : await resolvedDecryption(cli, cluster);
+  if (kind === 'passphrase' && givenPassphrase !== undefined)
+    return { passphrase: givenPassphrase };
+  const cluster = await findClusterOfSource(cli, source);
+  const configured = cluster === undefined ? {} : await resolveDecryptionSecrets(cli, cluster);
   if (kind === 'openpgp') {
-    if (configured.privateKeys === undefined && given === undefined) throw needsKey(source);
+    if (configured.privateKeys === undefined && givenPassphrase === undefined)
+      throw missingKeyError(source);
     // gpg can encrypt for a key and a passphrase at once.
-    return given === undefined
+    return givenPassphrase === undefined
       ? configured
-      : { ...configured, passphrase: given, keyPassphrase: given };
+      : { ...configured, passphrase: givenPassphrase, keyPassphrase: givenPassphrase };
   }
   if (configured.passphrase !== undefined) return configured;
   const passphrase = cli.interactive
-    ? await ask(cli.terminal, `Passphrase of ${source.name}: `, {
+    ? await promptLine(cli.terminal, `Passphrase of ${source.name}: `, {
         hidden: true,
         signal: cli.context.signal,
       })
@@ -132,18 +136,21 @@ export async function decryptionOf(
       next: 'Put the passphrase into an environment variable and name it with --passphrase-env.',
     });
   }
-  cli.out.hide(passphrase);
+  cli.out.maskSecret(passphrase);
   return { passphrase };
 }
 
 /** Standard input can only be read once, so its encryption is inferred from the options until it is opened. */
-function kindGiven({ privateKey, passphraseEnv }: DecryptionOptions): EncryptionKind {
+function encryptionKindFromOptions({
+  privateKey,
+  passphraseEnv,
+}: DecryptionOptions): EncryptionKind {
   if (privateKey !== undefined) return 'openpgp';
   return passphraseEnv === undefined ? 'none' : 'passphrase';
 }
 
 /** @throws `core.unknownBackup`, or the error of an unreadable location */
-async function copySource(cli: Cli, text: string): Promise<ChosenSource> {
+async function findCopySource(cli: Cli, text: string): Promise<ResolvedSource> {
   const { address, cluster, file } = splitAddress(text) ?? { address: text, cluster: '', file: '' };
   const vault = await cli.services.openVault(address, cli.context.log);
   const backup =
@@ -155,18 +162,18 @@ async function copySource(cli: Cli, text: string): Promise<ChosenSource> {
   });
 }
 
-function needsKey(source: ChosenSource) {
+function missingKeyError(source: ResolvedSource) {
   return coreErrors.needsKey({
     message: `${source.name} is encrypted for OpenPGP keys, and no private key was given.`,
     next: 'Add --private-key with the private key file of a recipient.',
   });
 }
 
-function fileSource(name: string, path: string): ChosenSource {
+function fileSource(name: string, path: string): ResolvedSource {
   return { ref: { kind: 'file', path }, name, path };
 }
 
-export function backupSource(found: FoundBackup): ChosenSource {
+export function backupSource(found: FoundBackup): ResolvedSource {
   const { backup, vault } = found;
   return {
     ref: { kind: 'backup', vault, id: backup.manifest.id },
@@ -177,27 +184,27 @@ export function backupSource(found: FoundBackup): ChosenSource {
 }
 
 /** Finds the backup that is stored at this path. A missing configuration is not an error, because a file needs none. */
-async function backupAt(cli: Cli, real: string): Promise<FoundBackup | undefined> {
+async function findBackupAtPath(cli: Cli, realPath: string): Promise<FoundBackup | undefined> {
   try {
     const { found } = await listBackups(cli, { adopt: false });
     for (const candidate of found) {
-      if (candidate.backup.manifest.file !== basename(real)) continue;
-      if ((await realFile(candidate.backup.path)) === real) return candidate;
+      if (candidate.backup.manifest.file !== basename(realPath)) continue;
+      if ((await realFilePath(candidate.backup.path)) === realPath) return candidate;
     }
   } catch (error) {
-    if (!isUsage(error)) throw error;
+    if (!isUsageError(error)) throw error;
     cli.context.log.info(`The configuration was not used: ${error.message}`);
   }
   return undefined;
 }
 
 /** Finds a source's cluster in the configuration: by its manifest, or by the cluster folder that contains the file. */
-export async function clusterOf(
+export async function findClusterOfSource(
   cli: Cli,
-  source: ChosenSource,
+  source: ResolvedSource,
 ): Promise<ClusterConfig | undefined> {
   try {
-    const vaults = vaultsOf(await cli.configuration());
+    const vaults = configuredVaults(await cli.configuration());
     const { backup } = source;
     if (backup !== undefined) {
       const { cluster } = backup.backup.manifest;
@@ -206,20 +213,20 @@ export async function clusterOf(
         vaults.find((v) => v.folder === backup.vault) ?? (await cli.configuration());
       return clusters.find((c) => c.name === cluster);
     }
-    const real = (await realFile(source.path)) ?? source.path;
+    const realPath = (await realFilePath(source.path)) ?? source.path;
     for (const { folder, clusters } of vaults) {
-      const inside = relative(await realpath(folder).catch(() => folder), real);
-      if (inside.startsWith('..') || isAbsolute(inside)) continue;
-      return clusters.find((c) => c.name === dirname(inside));
+      const relativePath = relative(await realpath(folder).catch(() => folder), realPath);
+      if (relativePath.startsWith('..') || isAbsolute(relativePath)) continue;
+      return clusters.find((c) => c.name === dirname(relativePath));
     }
   } catch (error) {
-    if (!isUsage(error)) throw error;
+    if (!isUsageError(error)) throw error;
   }
   return undefined;
 }
 
 /** Returns the real path of a regular file, or undefined if there is no such file. */
-async function realFile(path: string): Promise<string | undefined> {
+async function realFilePath(path: string): Promise<string | undefined> {
   try {
     return (await stat(path)).isFile() ? await realpath(path) : undefined;
   } catch {
@@ -227,11 +234,11 @@ async function realFile(path: string): Promise<string | undefined> {
   }
 }
 
-function isNoConfiguration(error: unknown): boolean {
+function isNoConfigurationError(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'cli.noConfiguration';
 }
 
-function isUsage(error: unknown): error is Error {
+function isUsageError(error: unknown): error is Error {
   return error instanceof Error && 'category' in error && error.category === 'usage';
 }
 
@@ -255,6 +262,6 @@ export interface SourceDocument {
   backupId?: string;
 }
 
-export function sourceDocument({ name, path, backup }: ChosenSource): SourceDocument {
+export function sourceDocument({ name, path, backup }: ResolvedSource): SourceDocument {
   return { name, path, ...defined({ backupId: backup?.backup.manifest.id }) };
 }

@@ -20,8 +20,8 @@ export interface Terminal {
  */
 export function processTerminal(): Terminal {
   return {
-    stdout: tolerant(process.stdout),
-    stderr: tolerant(process.stderr),
+    stdout: ignoreWriteErrors(process.stdout),
+    stderr: ignoreWriteErrors(process.stderr),
     stdin: () => process.stdin,
     isTerminal: { stdin: isatty(0), stdout: isatty(1), stderr: isatty(2) },
     columns: () => process.stderr.columns || 80,
@@ -30,14 +30,14 @@ export function processTerminal(): Terminal {
   };
 }
 
-function tolerant(stream: NodeJS.WriteStream): NodeJS.WriteStream {
+function ignoreWriteErrors(stream: NodeJS.WriteStream): NodeJS.WriteStream {
   // Without a listener EPIPE would end the process in the middle of a backup.
   stream.on('error', () => undefined);
   return stream;
 }
 
 /** Resolves once all written data has left the process, or the stream has closed or failed. */
-export function flushed(stream: Writable): Promise<void> {
+export function flushStream(stream: Writable): Promise<void> {
   return new Promise((resolve) => {
     if (stream.destroyed || stream.writableEnded || stream.errored) resolve();
     else stream.write('', () => resolve());

@@ -1,9 +1,9 @@
 import type { ProgressUpdate } from '../core/ports';
 import { bytesText } from '../text/figures';
 
-const REDRAWS = 10;
-const BAR = 20;
-const CLEAR = '\r\x1b[K';
+const MAX_REDRAWS_PER_SECOND = 10;
+const BAR_WIDTH = 20;
+const CLEAR_LINE = '\r\x1b[K';
 
 export interface ProgressOptions {
   write(text: string): void;
@@ -18,7 +18,7 @@ export class TerminalProgress {
   private lastDraw = -Infinity;
   private phase = '';
   private phaseStart = 0;
-  private firstDone = 0;
+  private doneAtPhaseStart = 0;
 
   constructor(private readonly options: ProgressOptions) {}
 
@@ -29,17 +29,20 @@ export class TerminalProgress {
     if (newPhase) {
       this.phase = update.phase;
       this.phaseStart = now;
-      this.firstDone = update.done ?? 0;
+      this.doneAtPhaseStart = update.done ?? 0;
     }
-    if (!newPhase && now - this.lastDraw < 1000 / REDRAWS) return;
+    if (!newPhase && now - this.lastDraw < 1000 / MAX_REDRAWS_PER_SECOND) return;
     this.lastDraw = now;
     const seconds = (now - this.phaseStart) / 1000;
     const rate =
       update.done === undefined || seconds < 0.5
         ? undefined
-        : (update.done - this.firstDone) / seconds;
-    const line = progressLine(update, rate).slice(0, Math.max(10, this.options.columns() - 1));
-    this.options.write(CLEAR + line);
+        : (update.done - this.doneAtPhaseStart) / seconds;
+    const line = formatProgressLine(update, rate).slice(
+      0,
+      Math.max(10, this.options.columns() - 1),
+    );
+    this.options.write(CLEAR_LINE + line);
     this.drawn = true;
   }
 
@@ -48,26 +51,26 @@ export class TerminalProgress {
     if (!this.drawn) return;
     this.drawn = false;
     this.lastDraw = -Infinity;
-    this.options.write(CLEAR);
+    this.options.write(CLEAR_LINE);
   }
 }
 
 /** @param rate in units per second; omitted while it is too early to measure */
-export function progressLine(update: ProgressUpdate, rate?: number): string {
+export function formatProgressLine(update: ProgressUpdate, rate?: number): string {
   const { phase, done, total } = update;
   if (done === undefined) return `${phase}…`;
   const amount = (n: number) => (update.unit === 'bytes' ? bytesText(n) : String(Math.floor(n)));
   const parts = [phase];
   if (total !== undefined && total > 0) {
-    const share = Math.min(1, done / total);
-    const full = Math.floor(share * BAR);
-    parts.push(`[${'#'.repeat(full)}${'.'.repeat(BAR - full)}]`);
-    parts.push(`${Math.floor(share * 100)}%`.padStart(4));
+    const fraction = Math.min(1, done / total);
+    const filled = Math.floor(fraction * BAR_WIDTH);
+    parts.push(`[${'#'.repeat(filled)}${'.'.repeat(BAR_WIDTH - filled)}]`);
+    parts.push(`${Math.floor(fraction * 100)}%`.padStart(4));
     // "42 of 100" would only repeat the percentage.
     if (update.unit === 'percent') return parts.join('  ');
     parts.push(`${amount(done)} of ${amount(total)}`);
   } else if (update.unit === 'percent') {
-    return progressLine({ ...update, total: 100 });
+    return formatProgressLine({ ...update, total: 100 });
   } else {
     parts.push(amount(done));
   }

@@ -4,7 +4,7 @@ import type { PlanLine, PlanQuestion } from './plan';
 import type { BackupModeInfo, BackupPlan, Capabilities } from './ports';
 
 /** Whether a backup in this mode is planned before it starts. Default: the first mode. */
-export function announces(
+export function needsBackupPlan(
   { announces: modesOrAll = false, modes }: Pick<Capabilities, 'announces' | 'modes'>,
   mode = modes[0]?.id ?? '',
 ): boolean {
@@ -12,7 +12,7 @@ export function announces(
 }
 
 /** Whether the user can choose the server or environment for a backup in this mode. */
-export function canPlace(
+export function canChooseServer(
   { takenOn, modes }: Pick<Capabilities, 'takenOn' | 'modes'>,
   mode: string,
 ): boolean {
@@ -42,12 +42,17 @@ export function backupQuestions(
     questions.push({ answer: 'mode', title: 'Mode', value: mode, options: modes.map(optionOf) });
   }
   if (parts.length > 1 && !fixed.parts) {
-    const usual = parts.filter(({ byDefault }) => byDefault).map(({ id }) => id);
-    const value = (scope?.parts ?? usual).join();
+    const defaultParts = parts.filter(({ byDefault }) => byDefault).map(({ id }) => id);
+    const value = (scope?.parts ?? defaultParts).join();
     const options = parts.map(optionOf);
     questions.push({ answer: 'parts', title: 'Parts', value, options, many: true });
   }
-  if (takenOn !== undefined && !fixed.on && candidates.length > 1 && canPlace(capabilities, mode)) {
+  if (
+    takenOn !== undefined &&
+    !fixed.on &&
+    candidates.length > 1 &&
+    canChooseServer(capabilities, mode)
+  ) {
     const options = candidates.map((one) => optionOf({ ...one, id: one.name, title: one.name }));
     questions.push({ answer: 'on', title: takenOn.title, ...defined({ value: on }), options });
   }
@@ -70,8 +75,8 @@ export function withBackupAnswer(
 ): BackupChoices {
   if (answer !== 'parts') return { ...chosen, [answer]: value === '' ? undefined : value };
   const ids = value.split(',').filter((id) => id !== '');
-  const isUsual = parts.every(({ id, byDefault }) => byDefault === ids.includes(id));
-  const scope = defined({ ...chosen.scope, parts: isUsual ? undefined : ids });
+  const isDefault = parts.every(({ id, byDefault }) => byDefault === ids.includes(id));
+  const scope = defined({ ...chosen.scope, parts: isDefault ? undefined : ids });
   return { ...chosen, scope: Object.keys(scope).length === 0 ? undefined : scope };
 }
 
@@ -84,7 +89,7 @@ export interface OpenQuestion {
  * Returns the first question of a plan that needs an answer. A question with a default needs none, unless its line is a
  * blocker.
  */
-export function openQuestion(
+export function firstOpenQuestion(
   items: readonly PlanLine[],
   answers: Readonly<Record<string, string>>,
 ): OpenQuestion | undefined {

@@ -39,21 +39,22 @@ const FOLDER = /^(?:[/\\]|~(?:[/\\]|$)|\.{1,2}(?:[/\\]|$)|[a-z]:[/\\]|[^:]*$)/i;
  * @param text `s3://BUCKET/PREFIX?option=value`, `rclone:REMOTE:PATH`, or a folder
  * @returns the address, or an error message with the correct spelling
  */
-export function readCopyAddress(text: string): CopyAddress | string {
-  if (/^s3:\/\//i.test(text)) return readBucket(text);
+export function parseCopyAddress(text: string): CopyAddress | string {
+  if (/^s3:\/\//i.test(text)) return parseBucketAddress(text);
   if (/^rclone:/i.test(text)) {
     const remote = text.slice('rclone:'.length);
-    if (/^[^:/\\-][^:/\\]*:/.test(remote) && !hasControl(remote)) return { kind: 'rclone', remote };
+    if (/^[^:/\\-][^:/\\]*:/.test(remote) && !hasControlCharacter(remote))
+      return { kind: 'rclone', remote };
     return 'Write it as rclone:REMOTE:PATH, with a remote of your rclone configuration (to see them, run "rclone listremotes")';
   }
-  return text !== '' && FOLDER.test(text) ? { kind: 'folder', path: text } : spelling(text);
+  return text !== '' && FOLDER.test(text) ? { kind: 'folder', path: text } : spellingHint(text);
 }
 
 /**
  * Suggests our spelling for an address in another program's form. It never repeats a login, which may contain a
  * password.
  */
-function spelling(text: string): string {
+function spellingHint(text: string): string {
   const [, file] = /^file:(?:\/\/)?(\/[^]*)$/i.exec(text) ?? [];
   if (file !== undefined) return `Write a folder as its path: "${file}"`;
   const folder = text.includes('@') ? '' : `, or "./${text}" for a folder on this machine`;
@@ -74,15 +75,15 @@ function spelling(text: string): string {
   return `Use s3://BUCKET/PREFIX, rclone:REMOTE:PATH or a folder${text.includes('://') ? '' : ` ("./…")`}. rclone supports most other storage services`;
 }
 
-function readBucket(text: string): CopyAddress | string {
+function parseBucketAddress(text: string): CopyAddress | string {
   const [path, query] = splitOptions(text);
   const [, bucket = '', prefix = ''] = /^s3:\/\/([^/]*)([^]*)$/i.exec(path) ?? [];
   // A secret key may contain slashes.
-  if (/^[^/]*(?:@|:[^]*@)/.test(bucket + prefix)) return NO_SECRET;
-  if (bucket === '' || hasControl(bucket)) return 'Write it as s3://BUCKET/PREFIX';
+  if (/^[^/]*(?:@|:[^]*@)/.test(bucket + prefix)) return SECRET_IN_ADDRESS_MESSAGE;
+  if (bucket === '' || hasControlCharacter(bucket)) return 'Write it as s3://BUCKET/PREFIX';
   if (/:\d+$/.test(bucket)) {
-    const place = prefix.replace(/^\/+/, '') || 'BUCKET';
-    return `Write the server as an option: "s3://${place}?endpoint=https://${bucket}"`;
+    const bucketPath = prefix.replace(/^\/+/, '') || 'BUCKET';
+    return `Write the server as an option: "s3://${bucketPath}?endpoint=https://${bucket}"`;
   }
   const options: Partial<Record<S3Option, string>> = {};
   for (const [name, value] of new URLSearchParams(query)) {
@@ -102,13 +103,13 @@ function readBucket(text: string): CopyAddress | string {
   if (encryption !== undefined && !['AES256', 'aws:kms'].includes(encryption)) {
     return 'Write AES256 or aws:kms for encryption';
   }
-  return { kind: 's3', bucket, prefix: decoded(prefix).replace(/^\/+|\/+$/g, ''), options };
+  return { kind: 's3', bucket, prefix: decodePrefix(prefix).replace(/^\/+|\/+$/g, ''), options };
 }
 
 /**
  * Decodes `my%20folder`, as all versions have. A text like "100% sure" is not valid encoding, and is used literally.
  */
-function decoded(prefix: string): string {
+function decodePrefix(prefix: string): string {
   try {
     return decodeURIComponent(prefix);
   } catch {
@@ -116,13 +117,13 @@ function decoded(prefix: string): string {
   }
 }
 
-const NO_SECRET =
+const SECRET_IN_ADDRESS_MESSAGE =
   'Do not write keys into the address. Put them into AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or into a profile';
 
 function endpointProblem(endpoint: string): string | undefined {
   try {
     const { protocol, username, password } = new URL(endpoint);
-    if (username !== '' || password !== '') return NO_SECRET;
+    if (username !== '' || password !== '') return SECRET_IN_ADDRESS_MESSAGE;
     if (protocol === 'http:' || protocol === 'https:') return undefined;
   } catch {
     // Reported below.
@@ -144,7 +145,7 @@ function withOptions(path: string, options: string): string {
 /** The part of an address before its folder names. `rclone:nas:/` and `rclone:nas:` are different locations. */
 const ROOT = /^(?:rclone:[^:]*:\/?|s3:\/\/|[a-z]:[/\\]|\/)?/i;
 
-function withoutSlashes(path: string): string {
+function trimTrailingSlashes(path: string): string {
   const [root = ''] = ROOT.exec(path) ?? [];
   return root + path.slice(root.length).replace(/\/+$/, '');
 }
@@ -152,7 +153,7 @@ function withoutSlashes(path: string): string {
 /** Returns the address of a file at a location. The name goes between the path and the options. */
 export function joinAddress(address: string, name: string): string {
   const [path, options] = splitOptions(address);
-  const top = withoutSlashes(path);
+  const top = trimTrailingSlashes(path);
   return withOptions(`${top}${ROOT.exec(top)?.[0] === top ? '' : '/'}${name}`, options);
 }
 
@@ -164,14 +165,14 @@ export function splitAddress(
   const [root = ''] = ROOT.exec(path) ?? [];
   const [, above = '', cluster, file] =
     /^([^]*\/)?([^/]+)\/([^/]+)$/.exec(path.slice(root.length)) ?? [];
-  const top = withoutSlashes(root + above);
+  const top = trimTrailingSlashes(root + above);
   if (cluster === undefined || file === undefined || top === '' || /^s3:\/\/$/i.test(top)) {
     return undefined;
   }
   return { address: withOptions(top, options), cluster, file };
 }
 
-function hasControl(text: string): boolean {
+function hasControlCharacter(text: string): boolean {
   // eslint-disable-next-line no-control-regex -- They are what is looked for.
   return /[\0-\x1f\x7f]/.test(text);
 }
@@ -182,6 +183,6 @@ export function withoutLogin(text: string): string {
 }
 
 /** Returns a location's address without its options, for display. */
-export function placeText(to: string): string {
+export function locationText(to: string): string {
   return splitOptions(to)[0];
 }

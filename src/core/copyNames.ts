@@ -5,8 +5,8 @@ import type { Backup, Manifest } from './model';
  * of the ID.
  */
 export function copyName({ id, file }: Pick<Manifest, 'id' | 'file'>): string {
-  const own = id.slice(-6).toLowerCase();
-  return file.toLowerCase().includes(own) ? file : `${own}-${file}`;
+  const idSuffix = id.slice(-6).toLowerCase();
+  return file.toLowerCase().includes(idSuffix) ? file : `${idSuffix}-${file}`;
 }
 
 /**
@@ -14,8 +14,8 @@ export function copyName({ id, file }: Pick<Manifest, 'id' | 'file'>): string {
  * cluster is renamed, so they show its previous names.
  */
 export function copyFolders(cluster: string, backups: readonly Pick<Backup, 'manifest'>[]) {
-  const former = backups.flatMap(
+  const previousNames = backups.flatMap(
     ({ manifest }) => /^([A-Za-z0-9][\w-]*?)-\d{8}T\d{6}Z-/.exec(manifest.file)?.[1] ?? [],
   );
-  return [...new Set([cluster, ...former])];
+  return [...new Set([cluster, ...previousNames])];
 }

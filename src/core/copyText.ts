@@ -1,8 +1,8 @@
-import { placeText } from './copyAddress';
+import { locationText } from './copyAddress';
 import type { CopyReport, UnreadableCopy } from './operations/copyLocation';
-import type { CopyNote } from './operations/copyNotes';
+import type { CopyRecord } from './operations/copyNotes';
 
-const NAMED = 5;
+const MAX_LISTED_NAMES = 5;
 
 /** Returns one message for each reason why copies at a location can't be read, with the names of the copies. */
 export function unreadableTexts(to: string, copies: readonly UnreadableCopy[]): string[] {
@@ -12,15 +12,16 @@ export function unreadableTexts(to: string, copies: readonly UnreadableCopy[]): 
     reasons.set(reason, [...(reasons.get(reason) ?? []), name]);
   }
   return [...reasons].map(([reason, names]) => {
-    const more = names.length - NAMED;
-    const list = names.slice(0, NAMED).join(', ') + (more > 0 ? ` and ${more} more` : '');
+    const more = names.length - MAX_LISTED_NAMES;
+    const list =
+      names.slice(0, MAX_LISTED_NAMES).join(', ') + (more > 0 ? ` and ${more} more` : '');
     const count = names.length === 1 ? '1 copy' : `${names.length} copies`;
-    return `${count} at ${placeText(to)} can't be read: ${list}. ${reason}`;
+    return `${count} at ${locationText(to)} can't be read: ${list}. ${reason}`;
   });
 }
 
 /** Returns the messages about a location other than what was copied, deleted or failed. */
-export function remarksOn(report: CopyReport): string[] {
+export function locationRemarks(report: CopyReport): string[] {
   const { to, stored, rule, unreadable = [], notRemoved, error } = report;
   const count = notRemoved?.ids.length ?? 0;
   return [
@@ -41,8 +42,8 @@ export function remarksOn(report: CopyReport): string[] {
  * Describes whether and how a copy was verified.
  * @param time formats an ISO time
  */
-export function copyState(
-  { verified, checked, unreadable }: CopyNote,
+export function copyStateText(
+  { verified, checked, unreadable }: CopyRecord,
   time: (iso: string) => string,
 ) {
   if (unreadable !== undefined)

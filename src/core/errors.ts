@@ -222,7 +222,7 @@ export function unlessCancelled<T>(fallback: (message: string) => T): (error: un
 }
 
 /** Returns the same error and code with another message or next step. */
-export function reworded(
+export function rewordError(
   cause: unknown,
   change: (info: ErrorInfo) => { message?: string; next?: string },
 ): ClusterBackupError {
@@ -237,11 +237,18 @@ export function toErrorInfo(error: unknown): ErrorInfo {
   }
   if (isClusterBackupError(error)) {
     const { code, category, message, next, changes } = error;
-    return { code, category, message, next, detail: story(error), ...defined({ changes }) };
+    return {
+      code,
+      category,
+      message,
+      next,
+      detail: causeChainText(error),
+      ...defined({ changes }),
+    };
   }
   return {
     ...toErrorInfo(coreErrors.unexpected({ message: `Unexpected error: ${messageOf(error)}.` })),
-    detail: story(error),
+    detail: causeChainText(error),
   };
 }
 
@@ -261,7 +268,7 @@ export function throwIfCancelled(signal: AbortSignal | undefined): void {
   if (signal?.aborted) throw coreErrors.cancelled({ message: 'Cancelled.' });
 }
 
-function story(error: unknown): string {
+function causeChainText(error: unknown): string {
   const lines: string[] = [];
   for (let e: unknown = error, depth = 0; e !== undefined && depth < 8; depth++) {
     lines.push(

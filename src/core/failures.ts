@@ -12,7 +12,7 @@ export function succeeds(work: Promise<unknown>): Promise<boolean> {
 }
 
 /** Returns the parser's result, or undefined if it throws. */
-export function unlessInvalid<T>(parse: () => T): T | undefined {
+export function tryParse<T>(parse: () => T): T | undefined {
   try {
     return parse();
   } catch {

@@ -4,7 +4,7 @@ import { maskSharePasswords } from './redact';
 const isoTime = z.iso.datetime({ offset: true });
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/);
 /** Text from a cluster. It is masked on reading, because earlier versions stored the passwords of shares in it. */
-const remark = z.string().overwrite(maskSharePasswords);
+const maskedText = z.string().overwrite(maskSharePasswords);
 
 /** The result and the time of a verification. */
 export const verificationSchema = z.object({
@@ -16,7 +16,7 @@ export const verificationSchema = z.object({
   of: z.enum(['stored']).optional(),
   /** For `damaged`: the error's code and message. */
   code: z.string().optional(),
-  message: remark.optional(),
+  message: maskedText.optional(),
 });
 
 /** The result and the duration of a restore rehearsal. */
@@ -85,7 +85,7 @@ export const manifestSchema = z.object({
   /** How many of each record type, by the format's own names. */
   counts: z.record(z.string(), z.number()).optional(),
   /** Permanent warnings about this backup, e.g. how stale the response was. */
-  notes: z.array(remark).optional(),
+  notes: z.array(maskedText).optional(),
   /**
    * Objects that were requested and should have been readable, but are missing: `volume/node1/data`. They make the
    * backup incomplete. `notes` has the reasons, also for versions that don't know this field.

@@ -1,4 +1,4 @@
-import { someText } from '../text/figures';
+import { truncatedListText } from '../text/figures';
 import type { Manifest } from './manifest';
 
 /** 3 to 25 characters of `A-Za-z0-9_.-`, not starting with `..`. */
@@ -19,8 +19,8 @@ export interface Backup {
 }
 
 /** Returns a sentence that lists what an incomplete backup lacks. Long lists are shortened. */
-export function lacksText(incomplete: readonly string[]): string {
-  return `Missing: ${someText(incomplete)}.`;
+export function missingObjectsText(incomplete: readonly string[]): string {
+  return `Missing: ${truncatedListText(incomplete)}.`;
 }
 
 /**
@@ -28,7 +28,7 @@ export function lacksText(incomplete: readonly string[]): string {
  * shortened.
  */
 export function readLiveText(ids: readonly string[]): string {
-  return `Read while containers were running, so files may not match each other: ${someText(ids)}.`;
+  return `Read while containers were running, so files may not match each other: ${truncatedListText(ids)}.`;
 }
 
 /** One server of a cluster, as the cluster itself reports it. */
@@ -240,10 +240,10 @@ export function labelProblem(
   label: string,
   system?: { labelProblem?(label: string): string | undefined },
 ): string | undefined {
-  return generalProblem(label) ?? (label === '' ? undefined : system?.labelProblem?.(label));
+  return generalLabelProblem(label) ?? (label === '' ? undefined : system?.labelProblem?.(label));
 }
 
-function generalProblem(label: string): string | undefined {
+function generalLabelProblem(label: string): string | undefined {
   if (label === '' || LABEL_PATTERN.test(label)) return undefined;
   if (label.length < 3 || label.length > 25) return 'A label has 3 to 25 characters.';
   if (label.startsWith('..')) return 'A label does not start with "..".';

@@ -48,7 +48,7 @@ export function clusterOfFolder<T extends { name: string }>(
 const spellings = new Map<string, string>();
 
 /** Returns the first spelling of the path that this process saw, so that two spellings of a folder give one vault. */
-export function oneSpelling(path: string, system?: NodeJS.Platform): string {
+export function canonicalPath(path: string, system?: NodeJS.Platform): string {
   const key = pathKey(path, system);
   const first = spellings.get(key);
   if (first !== undefined) return first;

@@ -110,7 +110,7 @@ export interface PlannedChange {
 }
 
 /** Results of an adapter's expensive reads, by its own keys, each with its time in milliseconds since 1970. */
-export type Looks = Readonly<Record<string, { found: string; at: number }>>;
+export type CachedReads = Readonly<Record<string, { found: string; at: number }>>;
 
 /** The fields of every restore plan. Plain data: it is sent between processes and printed by `--json`. */
 interface PlannedRestore {
@@ -152,7 +152,7 @@ export interface RestorePlan extends PlannedRestore {
   /** What was chosen when the changes were planned. */
   choices?: RestoreChoices;
   /** Cached reads of the cluster, for planning again soon with other choices. */
-  looks?: Looks;
+  looks?: CachedReads;
   /** The scope of the safety backup. Default: everything. */
   safetyScope?: BackupScope;
   /** Set if the restored tokens may replace the one in use. */
@@ -180,7 +180,7 @@ export interface RemovePlan<B extends Backup | HostedBackup = Backup | HostedBac
 export type AnyPlan = RestorePlan | HostedRestorePlan;
 
 /** Whether the plan restores a backup on the platform. */
-export function isHosted(plan: AnyPlan): plan is HostedRestorePlan {
+export function isHostedPlan(plan: AnyPlan): plan is HostedRestorePlan {
   return 'backup' in plan;
 }
 

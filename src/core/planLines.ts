@@ -2,23 +2,23 @@ import { defined } from './defined';
 import { isClusterBackupError } from './errors';
 import type { PlanLine, PlanSeverity } from './plan';
 
-type More = Omit<PlanLine, 'severity' | 'code' | 'title' | 'detail'>;
+type LineOptions = Omit<PlanLine, 'severity' | 'code' | 'title' | 'detail'>;
 
-function lineOf(severity: PlanSeverity) {
-  return (code: string, title: string, detail?: string, more?: More): PlanLine => {
+function lineFactory(severity: PlanSeverity) {
+  return (code: string, title: string, detail?: string, more?: LineOptions): PlanLine => {
     return { severity, code, title, ...defined({ detail }), ...more };
   };
 }
 
 /** A line of a plan that stops it. */
-export const blocker = lineOf('blocker');
+export const blocker = lineFactory('blocker');
 /** A line of a plan that must be read. */
-export const warning = lineOf('warning');
+export const warning = lineFactory('warning');
 /** A line of a plan that is good to know. */
-export const info = lineOf('info');
+export const info = lineFactory('info');
 
 /** Returns the lines whose condition is true: `applicableLines(isBusy && blocker(…), info(…))`. */
-export function applying(...lines: (PlanLine | false | undefined)[]): PlanLine[] {
+export function applicableLines(...lines: (PlanLine | false | undefined)[]): PlanLine[] {
   return lines.filter((line) => line !== false && line !== undefined);
 }
 

@@ -1,25 +1,25 @@
 import { defined } from './defined';
 import { markdownCode, shellWord } from '../text/escape';
 import type { EncryptionConfig } from './config/schema';
-import { placeText, readCopyAddress } from './copyAddress';
+import { locationText, parseCopyAddress } from './copyAddress';
 import type { Backup } from './model';
 import { copyName } from './copyNames';
-import type { HandStep } from './ports';
+import type { ManualStep } from './ports';
 
 /** The name of the decrypted backup in the commands. */
-export const PLAIN = 'backup.plain';
+export const PLAIN_FILE_NAME = 'backup.plain';
 
 /** Settings without secrets: of rclone's remotes by their names, and of buckets by the address of the copy. */
 export type Remotes = ReadonlyMap<string, Readonly<Record<string, string>>>;
 
-interface Place {
+interface ClusterLocations {
   name: string;
   vault: string;
   encryption: EncryptionConfig;
   copies: readonly string[];
 }
 
-interface Known {
+interface KnownBackups {
   /** The newest complete and intact backup. */
   newest: Backup | undefined;
   backups: readonly Backup[];
@@ -29,16 +29,19 @@ interface Known {
 }
 
 /** Commands that get the newest complete backup from the vault or a copy, and decrypt it. */
-export function fetchSteps({ name, vault, encryption, copies }: Place, known: Known): HandStep[] {
+export function downloadSteps(
+  { name, vault, encryption, copies }: ClusterLocations,
+  known: KnownBackups,
+): ManualStep[] {
   const { newest } = known;
-  const isOpen = (newest?.manifest.encryption.kind ?? encryption) === 'none';
-  const file = isOpen ? PLAIN : 'backup.gpg';
+  const isUnencrypted = (newest?.manifest.encryption.kind ?? encryption) === 'none';
+  const file = isUnencrypted ? PLAIN_FILE_NAME : 'backup.gpg';
   const locations = [vault, ...copies].flatMap((location, index) => {
     const isCopy = index > 0;
-    const from = source(location, name, `copies${index}`, known.remotes);
+    const from = locationCommands(location, name, `copies${index}`, known.remotes);
     if (from === undefined) return [];
-    const commands = [...from.setup, ...chosen(from, known, isCopy), from.copy(file)];
-    const title = `${isCopy ? 'Or get it' : 'Get the newest complete backup'} from ${markdownCode(placeText(location))}${from.needs}`;
+    const commands = [...from.setup, ...selectNewestCommands(from, known, isCopy), from.copy(file)];
+    const title = `${isCopy ? 'Or get it' : 'Get the newest complete backup'} from ${markdownCode(locationText(location))}${from.needs}`;
     return [{ title, commands: commands.join('\n') }];
   });
   return [
@@ -47,18 +50,18 @@ export function fetchSteps({ name, vault, encryption, copies }: Place, known: Kn
       commands: `umask 077\nmkdir ${shellWord(`recovery-${name}`)}\ncd ${shellWord(`recovery-${name}`)}`,
     },
     ...locations.map((step, index) =>
-      index < locations.length - 1 ? step : { ...step, note: OTHERS },
+      index < locations.length - 1 ? step : { ...step, note: OTHER_BACKUPS_NOTE },
     ),
-    ...(isOpen ? [] : decryptSteps(encryption, file)),
+    ...(isUnencrypted ? [] : decryptSteps(encryption, file)),
   ];
 }
 
-const OTHERS =
+const OTHER_BACKUPS_NOTE =
   'To use another backup, show all of them with `ls "$from"` or `rclone lsf "$from"`, and repeat the last command with `name=FILE`. The names of incomplete backups say so: `.part`, `.incomplete`, `.safety`.';
 
-const DAMAGED = `If gpg fails with the right passphrase or key, the file is damaged. Delete \`${PLAIN}\`, then get the backup from another location, or get an older one.`;
+const DAMAGED_NOTE = `If gpg fails with the right passphrase or key, the file is damaged. Delete \`${PLAIN_FILE_NAME}\`, then get the backup from another location, or get an older one.`;
 
-function decryptSteps(encryption: EncryptionConfig, file: string): HandStep[] {
+function decryptSteps(encryption: EncryptionConfig, file: string): ManualStep[] {
   const key =
     encryption !== 'none' && 'privateKeyFile' in encryption ? encryption.privateKeyFile : undefined;
   return [
@@ -67,14 +70,14 @@ function decryptSteps(encryption: EncryptionConfig, file: string): HandStep[] {
       : [{ title: 'Import the private key', commands: `gpg --import ${shellWord(key)}` }]),
     {
       title: 'Decrypt the backup',
-      commands: `gpg --output ${PLAIN} --decrypt ${file}`,
-      note: DAMAGED,
+      commands: `gpg --output ${PLAIN_FILE_NAME} --decrypt ${file}`,
+      note: DAMAGED_NOTE,
     },
   ];
 }
 
 /** The shell commands for one location. */
-interface Source {
+interface LocationCommands {
   setup: string[];
   /** Lists the names of all files. */
   list: string;
@@ -83,17 +86,17 @@ interface Source {
   needs: string;
 }
 
-function source(
+function locationCommands(
   location: string,
   name: string,
   remote: string,
   remotes: Remotes,
-): Source | undefined {
-  const read = readCopyAddress(location);
-  if (typeof read === 'string') return undefined;
-  if (read.kind === 'folder') {
+): LocationCommands | undefined {
+  const address = parseCopyAddress(location);
+  if (typeof address === 'string') return undefined;
+  if (address.kind === 'folder') {
     return {
-      setup: [`from=${shellWord(`${read.path}/${name}`)}`],
+      setup: [`from=${shellWord(`${address.path}/${name}`)}`],
       list: 'ls "$from"',
       copy: (file) => `cp "$from/$name" ${file}`,
       needs: '',
@@ -103,18 +106,18 @@ function source(
     list: 'rclone lsf "$from"',
     copy: (file: string) => `rclone copyto "$from/$name" ${file}`,
   };
-  if (read.kind === 'rclone') {
-    const path = `${read.remote}${/[:/]$/.test(read.remote) ? '' : '/'}${name}`;
-    const first = read.remote.slice(0, read.remote.indexOf(':'));
+  if (address.kind === 'rclone') {
+    const path = `${address.remote}${/[:/]$/.test(address.remote) ? '' : '/'}${name}`;
+    const first = address.remote.slice(0, address.remote.indexOf(':'));
     return {
       ...rclone,
-      setup: [...definitions(first, remotes), `from=${shellWord(path)}`],
+      setup: [...remoteDefinitions(first, remotes), `from=${shellWord(path)}`],
       needs: remotes.has(first)
         ? ''
         : ` (first define the remote ${markdownCode(first)} with \`rclone config\`)`,
     };
   }
-  const { bucket, prefix, options } = read;
+  const { bucket, prefix, options } = address;
   const { endpoint = options.endpoint, region = options.region } = remotes.get(location) ?? {};
   const settings = {
     type: 's3',
@@ -134,11 +137,18 @@ function source(
  * Returns the commands that define a remote, after those for the remotes it refers to, as an alias or an encrypted
  * remote does.
  */
-function definitions(name: string, remotes: Remotes, above: readonly string[] = []): string[] {
+function remoteDefinitions(
+  name: string,
+  remotes: Remotes,
+  visited: readonly string[] = [],
+): string[] {
   const settings = remotes.get(name);
-  if (settings === undefined || above.includes(name)) return [];
+  if (settings === undefined || visited.includes(name)) return [];
   const inner = /^([^/:]+):/.exec(settings['remote'] ?? '')?.[1] ?? '';
-  return [...definitions(inner, remotes, [...above, name]), ...remoteDefinition(name, settings)];
+  return [
+    ...remoteDefinitions(inner, remotes, [...visited, name]),
+    ...remoteDefinition(name, settings),
+  ];
 }
 
 function remoteDefinition(
@@ -146,30 +156,34 @@ function remoteDefinition(
   { type = '', ...settings }: Readonly<Record<string, string>>,
 ): string[] {
   const all = Object.entries(settings);
-  const asked = all.filter(([, value]) => value === '').map(([key]) => key);
-  const words = all.flatMap(([key, value]) => [key, value === '' ? `"$${key}"` : shellWord(value)]);
+  const promptedKeys = all.filter(([, value]) => value === '').map(([key]) => key);
+  const args = all.flatMap(([key, value]) => [key, value === '' ? `"$${key}"` : shellWord(value)]);
   return [
-    ...asked.map((key) => `read -rsp ${shellWord(`${key} of ${name}: `)} ${key}`),
-    `rclone config create ${[shellWord(name), type, ...words].join(' ')} >/dev/null`,
+    ...promptedKeys.map((key) => `read -rsp ${shellWord(`${key} of ${name}: `)} ${key}`),
+    `rclone config create ${[shellWord(name), type, ...args].join(' ')} >/dev/null`,
   ];
 }
 
 /** Returns commands that list the complete backups at the time they run, and set `name` to the newest. */
-function chosen({ list }: Source, { newest, backups, ending }: Known, isCopy: boolean): string[] {
-  const own = new RegExp(`-[0-9a-z]{6}${ending.replaceAll('.', '\\.')}(\\.gpg)?$`);
+function selectNewestCommands(
+  { list }: LocationCommands,
+  { newest, backups, ending }: KnownBackups,
+  isCopy: boolean,
+): string[] {
+  const namePattern = new RegExp(`-[0-9a-z]{6}${ending.replaceAll('.', '\\.')}(\\.gpg)?$`);
   // Imported files can have any name.
-  if (newest !== undefined && !own.test(newest.manifest.file)) {
+  if (newest !== undefined && !namePattern.test(newest.manifest.file)) {
     const { manifest } = newest;
     return [`name=${shellWord(isCopy ? copyName(manifest) : manifest.file)}`];
   }
   // Names don't show damage, and earlier versions did not mark partial backups.
-  const unfit = backups
+  const exclusions = backups
     .map(({ manifest }) => manifest.file)
-    .filter((file) => newest !== undefined && own.test(file) && file > newest.manifest.file)
+    .filter((file) => newest !== undefined && namePattern.test(file) && file > newest.manifest.file)
     .map((file) => ` -e ${shellWord(file)}`);
-  const without = unfit.length === 0 ? '' : ` | grep -vxF${unfit.join('')}`;
+  const excludeFilter = exclusions.length === 0 ? '' : ` | grep -vxF${exclusions.join('')}`;
   return [
-    `names=$(${list} | grep -E -- '${own.source}'${without} | sort)`,
+    `names=$(${list} | grep -E -- '${namePattern.source}'${excludeFilter} | sort)`,
     'echo "${names:?no complete backup here, try another location}"',
     'name=$(echo "$names" | tail -n 1) && echo "Using $name"',
   ];

@@ -2,13 +2,13 @@ import { markdownBlock, markdownCode } from '../text/escape';
 import type { ClusterConfig } from './config/parse';
 import type { EncryptionConfig } from './config/schema';
 import { readLiveText, type Backup } from './model';
-import { policyBackup } from './policy/policyBackup';
-import type { HandRestore, HandStep, SystemDefinition } from './ports';
-import { fetchSteps, PLAIN, type Remotes } from './recoveryFetch';
-import { isWhole } from './retention/guards';
+import { toPolicyBackup } from './policy/policyBackup';
+import type { ManualRestore, ManualStep, SystemDefinition } from './ports';
+import { downloadSteps, PLAIN_FILE_NAME, type Remotes } from './recoveryFetch';
+import { isCompleteBackup } from './retention/guards';
 
 /** The data of one cluster on the recovery sheet. */
-export interface SheetCluster {
+export interface RecoverySheetCluster {
   name: string;
   /** "Consul". */
   system: string;
@@ -23,7 +23,7 @@ export interface SheetCluster {
   /** A sentence that says why the backups could not be listed. */
   unread?: string | undefined;
   /** The steps that get and restore a backup without this program. Empty if the platform stores the backups. */
-  steps: readonly HandStep[];
+  steps: readonly ManualStep[];
   /** The newest rehearsal, or why there is none. */
   rehearsal?: string;
   /** The parts that depend on the process that prints the sheet. */
@@ -31,14 +31,14 @@ export interface SheetCluster {
     /** The settings with which that process finds addresses and remotes. */
     environment: string;
     /** The steps without those addresses and remotes. */
-    steps: readonly HandStep[];
+    steps: readonly ManualStep[];
   };
   /** Set only on request. */
   passphrase?: string | undefined;
 }
 
 /** The input for a cluster's part of the sheet. */
-export interface SheetFacts extends Pick<HandRestore, 'env'> {
+export interface RecoverySheetFacts extends Pick<ManualRestore, 'env'> {
   /** The backups, newest first, or a sentence that says why they can't be listed. */
   backups: readonly Backup[] | string;
   /** From the user's rclone configuration. */
@@ -47,36 +47,43 @@ export interface SheetFacts extends Pick<HandRestore, 'env'> {
 }
 
 /** Whether a backup's file exists and is not known to be damaged. */
-export function isGood({ state, manifest }: Backup): boolean {
+export function isPresentAndIntact({ state, manifest }: Backup): boolean {
   return state === 'present' && manifest.verification?.result !== 'damaged';
 }
 
 /** Whether a backup, as far as is known, can restore the whole cluster as it ran. */
-export function isComplete(backup: Backup): boolean {
+export function isFullyRestorable(backup: Backup): boolean {
   return (
-    isGood(backup) && backup.manifest.origin.kind !== 'safety' && isWhole(policyBackup(backup))
+    isPresentAndIntact(backup) &&
+    backup.manifest.origin.kind !== 'safety' &&
+    isCompleteBackup(toPolicyBackup(backup))
   );
 }
 
-export function sheetCluster(
+export function recoverySheetCluster(
   { name, vault, encryption, policy, connection, system }: ClusterConfig,
   definition: SystemDefinition | undefined,
-  { backups, remotes, env, passphrase }: SheetFacts,
-): SheetCluster {
+  { backups, remotes, env, passphrase }: RecoverySheetFacts,
+): RecoverySheetCluster {
   const isRead = typeof backups !== 'string';
-  const newest = isRead ? backups.find(isComplete) : undefined;
+  const newest = isRead ? backups.find(isFullyRestorable) : undefined;
   const copies = policy?.copies?.map(({ to }) => to) ?? [];
   const version = newest?.manifest.system.version;
-  const place = { name, vault, encryption, copies };
+  const locations = { name, vault, encryption, copies };
   const ending = definition?.format?.ending ?? '';
   const known = { newest, backups: isRead ? backups : [], ending };
-  const stepsWith = (found: Pick<SheetFacts, 'env' | 'remotes'>): HandStep[] => {
-    const restore = definition?.byHand?.({ plain: PLAIN, connection, env: found.env, version });
+  const stepsWith = (found: Pick<RecoverySheetFacts, 'env' | 'remotes'>): ManualStep[] => {
+    const restore = definition?.manualRestoreSteps?.({
+      plain: PLAIN_FILE_NAME,
+      connection,
+      env: found.env,
+      version,
+    });
     if (restore === undefined) return [];
-    return [...fetchSteps(place, { ...known, remotes: found.remotes }), ...restore];
+    return [...downloadSteps(locations, { ...known, remotes: found.remotes }), ...restore];
   };
   return {
-    ...{ ...place, newest, passphrase },
+    ...{ ...locations, newest, passphrase },
     unread: isRead ? undefined : backups,
     system: definition?.title ?? system,
     address: definition?.secretBinding(connection) ?? '',
@@ -90,11 +97,13 @@ export function sheetCluster(
 }
 
 /** Variables that decide which addresses and remotes a process finds. None is a secret. */
-const LOCATING =
+const LOCATION_VARIABLES =
   /^(HOME|USERPROFILE|APPDATA|XDG_CONFIG_HOME|RCLONE_CONFIG|CONSUL_HTTP_ADDR|DOCKER_HOST|AWS_\w*(PROFILE|REGION|ENDPOINT|CONFIG_FILE|CREDENTIALS_FILE)\w*)$/;
 
-function environmentText({ env, remotes }: Pick<SheetFacts, 'env' | 'remotes'>): string {
-  const names = Object.keys(env).filter((name) => LOCATING.test(name) && (env[name] ?? '') !== '');
+function environmentText({ env, remotes }: Pick<RecoverySheetFacts, 'env' | 'remotes'>): string {
+  const names = Object.keys(env).filter(
+    (name) => LOCATION_VARIABLES.test(name) && (env[name] ?? '') !== '',
+  );
   // A process may have no rclone, or no password for its configuration.
   const hasRclone = [...remotes.values()].some((settings) => 'type' in settings);
   return JSON.stringify([hasRclone, names.sort().map((name) => [name, env[name]])]);
@@ -102,13 +111,13 @@ function environmentText({ env, remotes }: Pick<SheetFacts, 'env' | 'remotes'>):
 
 function rehearsalText(
   definition: SystemDefinition | undefined,
-  backups: SheetFacts['backups'],
+  backups: RecoverySheetFacts['backups'],
 ): string {
   if (definition?.capabilities.hosted?.rehearse === true) {
     return 'not known, because rehearsals run on the platform';
   }
-  if (definition !== undefined && definition.scratch === undefined) {
-    return `restores of ${definition.title} can't be rehearsed here. ${definition.unrehearsed ?? ''}`.trim();
+  if (definition !== undefined && definition.loadRehearsal === undefined) {
+    return `restores of ${definition.title} can't be rehearsed here. ${definition.noRehearsalAdvice ?? ''}`.trim();
   }
   if (typeof backups === 'string') return "not known, because the vault can't be read";
   const [last] = backups
@@ -130,7 +139,7 @@ function timeText(time: string): string {
  * @param missing names of clusters that could not be read from the configuration
  */
 export function recoverySheet(
-  clusters: readonly SheetCluster[],
+  clusters: readonly RecoverySheetCluster[],
   now: Date,
   missing: readonly string[] = [],
 ): string {
@@ -153,22 +162,22 @@ export function recoverySheet(
 }
 
 /** Returns the text whose change makes a printed page outdated: everything except what each new backup changes. */
-export function sheetEssence({
+export function stableSheetText({
   newest: _,
   unread: _unread,
   rehearsal: _rehearsal,
   ...cluster
-}: SheetCluster): string {
+}: RecoverySheetCluster): string {
   return clusterText({ ...cluster, passphrase: undefined });
 }
 
-function clusterText(cluster: SheetCluster): string {
+function clusterText(cluster: RecoverySheetCluster): string {
   const { name, system, address, vault, copies, steps, passphrase } = cluster;
   const facts: [string, string][] = [
     ['Cluster', `${system} at ${markdownCode(address)}`],
     ['Backups', markdownCode(`${vault}/${name}`)],
     ...copies.map((copy): [string, string] => ['Copies', markdownCode(copy)]),
-    ['Encryption', keyText(cluster)],
+    ['Encryption', encryptionText(cluster)],
     ...newestFacts(cluster),
   ];
   if (cluster.rehearsal !== undefined) facts.push(['Last rehearsal', cluster.rehearsal]);
@@ -186,7 +195,7 @@ function clusterText(cluster: SheetCluster): string {
   return lines.join('\n\n');
 }
 
-function newestFacts({ newest, unread, steps }: SheetCluster): [string, string][] {
+function newestFacts({ newest, unread, steps }: RecoverySheetCluster): [string, string][] {
   if (steps.length === 0) return [];
   if (newest === undefined) {
     const why = unread === undefined ? 'there was none' : `not known: ${markdownCode(unread)}`;
@@ -203,7 +212,7 @@ function newestFacts({ newest, unread, steps }: SheetCluster): [string, string][
   return facts;
 }
 
-function keyText({ encryption, passphrase }: SheetCluster): string {
+function encryptionText({ encryption, passphrase }: RecoverySheetCluster): string {
   if (encryption === 'none') return 'none';
   if ('passphrase' in encryption) {
     if (passphrase !== undefined) return 'the passphrase below';

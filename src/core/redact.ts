@@ -19,9 +19,9 @@ const MASK = '********';
 const MOUNT_OPTION =
   /(?<![\w-])(pass(?:word|wd)?2?=)(?:,,|\\.?|"(?!\s*(?:[,}\]:]|$))|[^,"\\\n])+/gim;
 /** The password as a separate option, as plugins take it. */
-const OWN_OPTION = /("(?:pass|password|passwd)": ?")(?:\\.|[^"\\])+(?=")/gi;
+const SEPARATE_OPTION = /("(?:pass|password|passwd)": ?")(?:\\.|[^"\\])+(?=")/gi;
 /** `//user:password@host/share`; a password with a slash is encoded there. */
-const IN_ADDRESS = /(\/\/[^\s/:@"']*:)[^\s/"]+@/g;
+const PASSWORD_IN_ADDRESS = /(\/\/[^\s/:@"']*:)[^\s/"]+@/g;
 
 /**
  * Masks the passwords of network shares in mount options and addresses, which engines repeat in their messages. Use it
@@ -35,6 +35,6 @@ export function maskSharePasswords(text: string): string {
       const reason = next === '' || next === '\n' ? match.lastIndexOf(': ') : -1;
       return `${name}${MASK}${reason < 0 ? '' : match.slice(reason)}`;
     })
-    .replace(OWN_OPTION, `$1${MASK}`)
-    .replace(IN_ADDRESS, `$1${MASK}@`);
+    .replace(SEPARATE_OPTION, `$1${MASK}`)
+    .replace(PASSWORD_IN_ADDRESS, `$1${MASK}@`);
 }

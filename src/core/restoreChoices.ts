@@ -15,7 +15,7 @@ export function selectorOf({ id, kind, name }: Pick<PlannedChange, 'id' | 'kind'
 /**
  * Whether a selector matches a change: by kind and name, by stack, or by folder. A folder's final slash is optional.
  */
-export function selects(
+export function selectorMatches(
   selector: ItemSelector,
   change: Pick<PlannedChange, 'id' | 'kind' | 'name' | 'group'>,
 ): boolean {
@@ -35,7 +35,7 @@ export function isChosen(
   change: Pick<PlannedChange, 'id' | 'kind' | 'name' | 'group'>,
 ): boolean {
   if (choices.except?.includes(change.id) === true) return false;
-  return choices.only?.some((selector) => selects(selector, change)) ?? true;
+  return choices.only?.some((selector) => selectorMatches(selector, change)) ?? true;
 }
 
 /** Returns the choices with these changes selected or deselected. */
@@ -57,12 +57,12 @@ export function withChosen(
 }
 
 /** Returns what to do if the object already exists and differs. */
-export function policyOf(choices: RestoreChoices, id: string): ConflictPolicy {
+export function conflictPolicyOf(choices: RestoreChoices, id: string): ConflictPolicy {
   return choices.conflicts?.[id] ?? choices.conflict ?? 'skip';
 }
 
 /** Sets the conflict policy for one change. Undefined resets it to the default. */
-export function withPolicy(
+export function withConflictPolicy(
   choices: RestoreChoices,
   id: string,
   policy: ConflictPolicy | undefined,
@@ -104,7 +104,7 @@ function withEntry<T>(
  * types.
  */
 const NAME_PATTERN = /^[A-Za-z0-9](?:[A-Za-z0-9_.-]*[A-Za-z0-9])?$/;
-const NAME_LENGTH = 63;
+const MAX_NAME_LENGTH = 63;
 
 /** Returns why a new name is invalid. An empty name is valid, and means no rename. */
 export function nameProblem(
@@ -114,23 +114,23 @@ export function nameProblem(
 ): string | undefined {
   const text = name.trim();
   if (text === '') return undefined;
-  if (text.length > NAME_LENGTH) return `A name has at most ${NAME_LENGTH} characters.`;
+  if (text.length > MAX_NAME_LENGTH) return `A name has at most ${MAX_NAME_LENGTH} characters.`;
   if (!NAME_PATTERN.test(text)) {
     return 'A name has letters, digits, "_", "." and "-", and begins and ends with a letter or digit.';
   }
   if (text === change.name) return 'This is the name in the backup; choose another one.';
-  const twin = changes.find(
+  const duplicate = changes.find(
     (other) =>
       other.id !== change.id &&
       other.kind === change.kind &&
-      placeOf(other) === placeOf(change) &&
+      idPrefixOf(other) === idPrefixOf(change) &&
       (other.target ?? other.name) === text,
   );
-  return twin === undefined ? undefined : `${twin.id} already has this name.`;
+  return duplicate === undefined ? undefined : `${duplicate.id} already has this name.`;
 }
 
 /** Returns the part of the ID before the name, because volumes on two nodes may have the same name. */
-function placeOf({ id, name }: PlannedChange): string {
+function idPrefixOf({ id, name }: PlannedChange): string {
   return id.endsWith(name) ? id.slice(0, -name.length) : id;
 }
 
@@ -142,13 +142,16 @@ export function countActions(changes: readonly PlannedChange[]): Record<ChangeAc
 }
 
 /** Whether a change is chosen and has something to do. */
-export function isActive({ chosen, action }: Pick<PlannedChange, 'chosen' | 'action'>): boolean {
+export function isActiveChange({
+  chosen,
+  action,
+}: Pick<PlannedChange, 'chosen' | 'action'>): boolean {
   return chosen && (action === 'create' || action === 'update');
 }
 
 /** Returns the chosen changes that delete or replace existing data. */
 export function destructiveChanges(changes: readonly PlannedChange[]): PlannedChange[] {
-  return changes.filter((change) => isActive(change) && change.destructive === true);
+  return changes.filter((change) => isActiveChange(change) && change.destructive === true);
 }
 
 /** Returns the lines that announce the loss of existing data. */

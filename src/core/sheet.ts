@@ -20,7 +20,7 @@ export interface Sheet {
 export type List<T> = readonly (T | false | null | undefined)[] | undefined;
 
 /** Returns the entries whose condition is true. */
-export function listed<T>(list: List<T>): T[] {
+export function applicableEntries<T>(list: List<T>): T[] {
   return (list ?? []).filter((entry): entry is T => (entry ?? false) !== false);
 }
 
@@ -79,7 +79,7 @@ export interface FactOptions {
 
 /** The facts that have a value. */
 export function knownFacts(facts: List<Fact>): [string, string | number, FactOptions][] {
-  return listed(facts).flatMap(([name, value, options = {}]) =>
+  return applicableEntries(facts).flatMap(([name, value, options = {}]) =>
     value || value === 0 ? [[name, value, options]] : [],
   );
 }
@@ -195,6 +195,6 @@ export function totalsOf({ columns, rows }: Pick<Table, 'columns' | 'rows'>): (n
 /** A notice as sentences, for a notification, a dialog or a tooltip. */
 export function noticeText({ title, text, next, groups }: Notice): string {
   const sentences = [/[.?!:…]$/.test(title) ? title : `${title}.`, text, next];
-  const lines = listed(groups).flatMap((group) => [group.title, ...group.lines]);
-  return [sentences.filter(Boolean).join(' '), ...listed(lines)].join('\n');
+  const lines = applicableEntries(groups).flatMap((group) => [group.title, ...group.lines]);
+  return [sentences.filter(Boolean).join(' '), ...applicableEntries(lines)].join('\n');
 }

@@ -1,13 +1,13 @@
 import { openpgpErrors } from './errors';
-import { endsEarly } from './byteSource';
+import { endsEarlyError } from './byteSource';
 
 const BEGIN = '-----BEGIN PGP MESSAGE-----';
-const LONGEST_LINE = 1 << 16;
+const MAX_LINE_LENGTH = 1 << 16;
 /** The limit for consecutive bytes without encrypted data: headers, empty lines and trailing text. */
-const MOST_OTHER_BYTES = 4 << 20;
+const MAX_OTHER_BYTES = 4 << 20;
 
 /** Drops the zero bytes of UTF-16, in which PowerShell saves a program's output. */
-function textOf(bytes: Uint8Array): string {
+function decodeAscii(bytes: Uint8Array): string {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1');
   return text.includes('\0') ? text.replaceAll('\0', '') : text;
 }
@@ -16,7 +16,7 @@ function textOf(bytes: Uint8Array): string {
 export function isArmored(head: Uint8Array): boolean {
   // A byte-order mark may come first, in any encoding.
   return /^[\xEF\xBB\xBF\xFE\xFF]*\s*-----BEGIN PGP MESSAGE-----/.test(
-    textOf(head.subarray(0, 64)),
+    decodeAscii(head.subarray(0, 64)),
   );
 }
 
@@ -31,11 +31,11 @@ export async function* dearmor(
 ): AsyncGenerator<Buffer, void, undefined> {
   let state: 'before' | 'headers' | 'body' | 'after' = 'before';
   let digits = '';
-  let other = 0;
-  for await (const { lines, bytes } of linesOf(armored)) {
+  let otherBytes = 0;
+  for await (const { lines, bytes } of splitLines(armored)) {
     for (const line of lines) {
       if (line.includes(BEGIN)) {
-        if (state === 'after') throw secondMessage();
+        if (state === 'after') throw secondMessageError();
         if (state === 'before') state = 'headers';
       } else if (state === 'headers') {
         if (line === '') state = 'body';
@@ -44,33 +44,33 @@ export async function* dearmor(
         else if (!line.startsWith('=')) digits += line;
       }
     }
-    const whole = digits.length - (digits.length % 4);
-    other = whole > 0 ? 0 : other + bytes;
-    if (other > MOST_OTHER_BYTES) throw tooMuchText();
-    if (whole > 0) yield decode(digits.slice(0, whole));
-    digits = digits.slice(whole);
+    const decodableLength = digits.length - (digits.length % 4);
+    otherBytes = decodableLength > 0 ? 0 : otherBytes + bytes;
+    if (otherBytes > MAX_OTHER_BYTES) throw tooMuchTextError();
+    if (decodableLength > 0) yield decodeBase64(digits.slice(0, decodableLength));
+    digits = digits.slice(decodableLength);
   }
-  if (state !== 'after') throw endsEarly();
-  yield decode(digits);
+  if (state !== 'after') throw endsEarlyError();
+  yield decodeBase64(digits);
 }
 
-async function* linesOf(
+async function* splitLines(
   chunks: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<{ lines: string[]; bytes: number }, void, undefined> {
   let rest = '';
   for await (const chunk of chunks) {
-    const lines = textOf(chunk).split('\n');
+    const lines = decodeAscii(chunk).split('\n');
     lines[0] = rest + (lines[0] ?? '');
     rest = lines.pop() ?? '';
     // Armor has short lines, so this is other text.
-    if (rest.length > LONGEST_LINE) lines.push(rest.slice(0, -BEGIN.length));
-    if (rest.length > LONGEST_LINE) rest = rest.slice(-BEGIN.length);
+    if (rest.length > MAX_LINE_LENGTH) lines.push(rest.slice(0, -BEGIN.length));
+    if (rest.length > MAX_LINE_LENGTH) rest = rest.slice(-BEGIN.length);
     yield { lines: lines.map((line) => line.trimEnd()), bytes: chunk.length };
   }
   yield { lines: [rest.trimEnd()], bytes: 0 };
 }
 
-function decode(digits: string): Buffer {
+function decodeBase64(digits: string): Buffer {
   if (/^[A-Za-z0-9+/]*={0,2}$/.test(digits)) return Buffer.from(digits, 'base64');
   throw openpgpErrors.damaged({
     message:
@@ -78,12 +78,12 @@ function decode(digits: string): Buffer {
   });
 }
 
-function tooMuchText() {
+function tooMuchTextError() {
   return openpgpErrors.damaged({
-    message: `The encrypted file contains more than ${MOST_OTHER_BYTES >> 20} MiB of other text.`,
+    message: `The encrypted file contains more than ${MAX_OTHER_BYTES >> 20} MiB of other text.`,
   });
 }
 
-function secondMessage() {
+function secondMessageError() {
   return openpgpErrors.damaged({ message: 'A second encrypted message follows the first.' });
 }

@@ -1,11 +1,11 @@
 import { openpgpErrors } from './errors';
 
 /** The maximum that is decrypted at once. Each stage of the pipeline may buffer one chunk. */
-export const PIECE = 1 << 18;
+export const MAX_DECRYPT_CHUNK_BYTES = 1 << 18;
 
 /** Reads bytes from chunks of any size, and copies only when necessary. */
 export class ByteSource {
-  private held: Buffer = Buffer.alloc(0);
+  private buffered: Buffer = Buffer.alloc(0);
   private readonly chunks: AsyncIterator<Uint8Array>;
 
   constructor(chunks: AsyncIterable<Uint8Array>) {
@@ -14,39 +14,41 @@ export class ByteSource {
 
   /** Returns the next bytes without consuming them. Returns fewer than `count` only at the end. */
   async peek(count: number): Promise<Buffer> {
-    await this.hold(count);
-    return this.held.subarray(0, count);
+    await this.fill(count);
+    return this.buffered.subarray(0, count);
   }
 
   /** @throws `openpgp.damaged` if fewer bytes are left */
-  async exactly(count: number): Promise<Buffer> {
-    await this.hold(count);
-    if (this.held.length < count) throw endsEarly();
+  async readExactly(count: number): Promise<Buffer> {
+    await this.fill(count);
+    if (this.buffered.length < count) throw endsEarlyError();
     return this.take(count);
   }
 
   /** @throws `openpgp.damaged` at the end */
-  async byte(): Promise<number> {
-    return (await this.exactly(1)).readUInt8(0);
+  async readByte(): Promise<number> {
+    return (await this.readExactly(1)).readUInt8(0);
   }
 
   /** Reads up to `limit` bytes. Returns undefined at the end. */
-  async some(limit: number): Promise<Buffer | undefined> {
-    await this.hold(1);
-    return this.held.length === 0 ? undefined : this.take(Math.min(limit, this.held.length));
+  async readSome(limit: number): Promise<Buffer | undefined> {
+    await this.fill(1);
+    return this.buffered.length === 0
+      ? undefined
+      : this.take(Math.min(limit, this.buffered.length));
   }
 
   /** As `readSome`, but never returns the last `kept` bytes of the input. */
-  async someBefore(kept: number, limit: number): Promise<Buffer | undefined> {
-    await this.hold(kept + 1);
-    const free = this.held.length - kept;
+  async readSomeBefore(kept: number, limit: number): Promise<Buffer | undefined> {
+    await this.fill(kept + 1);
+    const free = this.buffered.length - kept;
     return free > 0 ? this.take(Math.min(limit, free)) : undefined;
   }
 
   /** Yields the remaining bytes, in chunks of at most `limit` bytes. */
-  async *rest(limit = Infinity): AsyncGenerator<Buffer, void, undefined> {
+  async *readRest(limit = Infinity): AsyncGenerator<Buffer, void, undefined> {
     for (;;) {
-      const chunk = await this.some(limit);
+      const chunk = await this.readSome(limit);
       if (chunk === undefined) return;
       yield chunk;
     }
@@ -57,22 +59,22 @@ export class ByteSource {
   }
 
   private take(count: number): Buffer {
-    const taken = this.held.subarray(0, count);
-    this.held = this.held.subarray(count);
+    const taken = this.buffered.subarray(0, count);
+    this.buffered = this.buffered.subarray(count);
     return taken;
   }
 
-  private async hold(count: number): Promise<void> {
-    while (this.held.length < count) {
+  private async fill(count: number): Promise<void> {
+    while (this.buffered.length < count) {
       const next = await this.chunks.next();
       if (next.done === true) return;
       const { buffer, byteOffset, byteLength } = next.value;
       const chunk = Buffer.from(buffer, byteOffset, byteLength);
-      this.held = this.held.length === 0 ? chunk : Buffer.concat([this.held, chunk]);
+      this.buffered = this.buffered.length === 0 ? chunk : Buffer.concat([this.buffered, chunk]);
     }
   }
 }
 
-export function endsEarly() {
+export function endsEarlyError() {
   return openpgpErrors.damaged({ message: 'The encrypted file is incomplete: it ends too early.' });
 }

@@ -44,10 +44,10 @@ export function cipherOf(algorithm: number, mode: Mode) {
   const cipher = ciphers.get(algorithm);
   const node = nodeName(cipher, mode);
   if (cipher !== undefined && node !== undefined) return { ...cipher, node };
-  throw unreadableCipher(algorithm);
+  throw unsupportedCipherError(algorithm);
 }
 
-export function unreadableCipher(algorithm: number) {
+export function unsupportedCipherError(algorithm: number) {
   const name = ciphers.get(algorithm)?.name ?? `an unknown cipher (${algorithm})`;
   return openpgpErrors.unsupported({
     message: `The backup is encrypted with ${name}, which is not supported.`,
@@ -58,12 +58,12 @@ export function isAes(algorithm: number): boolean {
   return algorithm >= 7 && algorithm <= 9;
 }
 
-export function isReadable(algorithm: number): boolean {
+export function isSupportedCipher(algorithm: number): boolean {
   return nodeName(ciphers.get(algorithm), 'cfb') !== undefined;
 }
 
 /** Whether a key of this length can belong to the cipher. */
-export function fits(algorithm: number, key: Uint8Array): boolean {
+export function keyFitsCipher(algorithm: number, key: Uint8Array): boolean {
   return ciphers.get(algorithm)?.keyBytes === key.length;
 }
 
@@ -80,11 +80,11 @@ export function cfbDecipher(algorithm: number, key: Uint8Array) {
  */
 
 /** Decrypts one chunk. Its bytes are returned before its tag is verified. */
-export interface ChunkOpener {
+export interface ChunkDecryptor {
   update(bytes: Buffer): Buffer;
   /** Returns the last bytes, or undefined if the tag is wrong. */
   end(tag: Buffer): Buffer | undefined;
 }
 
 /** Creates the decryptors for one key. Each chunk has its own nonce and associated data. */
-export type ChunkOpeners = (nonce: Buffer, associated: Buffer) => ChunkOpener;
+export type ChunkDecryptorFactory = (nonce: Buffer, associated: Buffer) => ChunkDecryptor;

@@ -3,16 +3,16 @@ import { createInflate, createInflateRaw } from 'node:zlib';
 import { isClusterBackupError } from '../core/errors';
 import { openpgpErrors } from './errors';
 import { ByteSource } from './byteSource';
-import { readPacket, Tag, wholeBody, type Packet } from './packets';
+import { readPacket, Tag, readWholeBody, type Packet } from './packets';
 
 /** The header of the literal packet: binary, without a name or a time (RFC 4880 section 5.9). */
 export const LITERAL_HEAD = Buffer.from([0x62, 0, 0, 0, 0, 0]);
 
-const CHUNK = 1 << 17;
+const INFLATE_CHUNK_BYTES = 1 << 17;
 /** The limit for signature packets before the content. */
-const MOST_PACKETS = 1000;
+const MAX_LEADING_PACKETS = 1000;
 /** The limit for signatures and padding after the content. */
-const MOST_TRAILING_BYTES = 64 << 20;
+const MAX_TRAILING_BYTES = 64 << 20;
 
 /**
  * Yields the literal data of a decrypted message, decompressed if necessary. Signatures are skipped. The whole message
@@ -26,57 +26,57 @@ export async function* readContent(
 ): AsyncGenerator<Buffer, void, undefined> {
   const source = new ByteSource(message);
   try {
-    const packet = await dataPacket(source);
-    if (packet.tag === Tag.literal) yield* literal(packet);
-    else if (depth < 2) yield* readContent(inflated(packet), depth + 1);
-    else throw noContent();
+    const packet = await findDataPacket(source);
+    if (packet.tag === Tag.literal) yield* readLiteralData(packet);
+    else if (depth < 2) yield* readContent(decompressPacket(packet), depth + 1);
+    else throw noContentError();
     await skipRest(source);
   } finally {
     await source.close();
   }
 }
 
-async function dataPacket(source: ByteSource): Promise<Packet> {
-  for (let count = 0; count < MOST_PACKETS; count++) {
+async function findDataPacket(source: ByteSource): Promise<Packet> {
+  for (let count = 0; count < MAX_LEADING_PACKETS; count++) {
     const packet = await readPacket(source);
     if (packet?.tag === Tag.literal || packet?.tag === Tag.compressed) return packet;
-    const passed: unknown[] = [Tag.marker, Tag.onePassSignature, Tag.signature];
-    if (packet === undefined || !passed.includes(packet.tag)) throw noContent();
-    await wholeBody(packet);
+    const skippedTags: unknown[] = [Tag.marker, Tag.onePassSignature, Tag.signature];
+    if (packet === undefined || !skippedTags.includes(packet.tag)) throw noContentError();
+    await readWholeBody(packet);
   }
-  throw noContent();
+  throw noContentError();
 }
 
 async function skipRest(source: ByteSource): Promise<void> {
   let bytes = 0;
-  for await (const { length } of source.rest()) {
+  for await (const { length } of source.readRest()) {
     bytes += length;
-    if (bytes <= MOST_TRAILING_BYTES) continue;
+    if (bytes <= MAX_TRAILING_BYTES) continue;
     throw openpgpErrors.damaged({
-      message: `The encrypted file is damaged: more than ${MOST_TRAILING_BYTES >> 20} MiB follow its content.`,
+      message: `The encrypted file is damaged: more than ${MAX_TRAILING_BYTES >> 20} MiB follow its content.`,
     });
   }
 }
 
-async function* literal({ body }: Packet): AsyncGenerator<Buffer, void, undefined> {
+async function* readLiteralData({ body }: Packet): AsyncGenerator<Buffer, void, undefined> {
   const source = new ByteSource(body);
-  const nameLength = (await source.exactly(2)).readUInt8(1);
-  await source.exactly(nameLength + 4);
-  yield* source.rest();
+  const nameLength = (await source.readExactly(2)).readUInt8(1);
+  await source.readExactly(nameLength + 4);
+  yield* source.readRest();
 }
 
-async function* inflated({ body }: Packet): AsyncGenerator<Buffer, void, undefined> {
+async function* decompressPacket({ body }: Packet): AsyncGenerator<Buffer, void, undefined> {
   const source = new ByteSource(body);
-  const algorithm = await source.byte();
-  if (algorithm === 0) return yield* source.rest();
+  const algorithm = await source.readByte();
+  if (algorithm === 0) return yield* source.readRest();
   if (algorithm > 2) {
     throw openpgpErrors.unsupported({
       message: 'The encrypted file is compressed with bzip2, which is not supported.',
     });
   }
-  const options = { chunkSize: CHUNK };
+  const options = { chunkSize: INFLATE_CHUNK_BYTES };
   const unzip = algorithm === 1 ? createInflateRaw(options) : createInflate(options);
-  const input = Readable.from(source.rest(CHUNK));
+  const input = Readable.from(source.readRest(INFLATE_CHUNK_BYTES));
   pipeline(input, unzip, () => undefined);
   try {
     for await (const chunk of unzip) yield chunk as Buffer;
@@ -93,7 +93,7 @@ function isZlibError(error: unknown): boolean {
   return error instanceof Error && 'code' in error && /^Z_/.test(String(error.code));
 }
 
-function noContent() {
+function noContentError() {
   return openpgpErrors.damaged({
     message: 'The encrypted file is damaged: it has no readable content.',
   });

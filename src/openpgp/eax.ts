@@ -1,15 +1,15 @@
 import { createCipheriv, createDecipheriv, timingSafeEqual } from 'node:crypto';
-import type { ChunkOpeners } from './ciphers';
+import type { ChunkDecryptorFactory } from './ciphers';
 import { cipherOf } from './ciphers';
-import { double, xor } from './ocb';
+import { doubleBlock, xor } from './ocb';
 
-const BLOCK = 16;
+const BLOCK_BYTES = 16;
 
 /**
  * Decrypts EAX, the default of openpgp.js 4 and 5: counter mode, with CMAC (RFC 4493) over the nonce, the associated
  * data and the ciphertext.
  */
-export function eax(algorithm: number, key: Uint8Array): ChunkOpeners {
+export function eaxDecryptors(algorithm: number, key: Uint8Array): ChunkDecryptorFactory {
   const mac = cmac(cipherOf(algorithm, 'cbc').node, key);
   const counter = cipherOf(algorithm, 'ctr').node;
   return (nonce, data) => {
@@ -23,8 +23,8 @@ export function eax(algorithm: number, key: Uint8Array): ChunkOpeners {
         return decipher.update(bytes);
       },
       end: (tag) => {
-        const own = xor(xor(start, associated), encrypted.end(Buffer.alloc(0)));
-        return timingSafeEqual(tag, own) ? decipher.final() : undefined;
+        const expectedTag = xor(xor(start, associated), encrypted.end(Buffer.alloc(0)));
+        return timingSafeEqual(tag, expectedTag) ? decipher.final() : undefined;
       },
     };
   };
@@ -32,29 +32,29 @@ export function eax(algorithm: number, key: Uint8Array): ChunkOpeners {
 
 /** Computes the CMAC of a block that contains a number, followed by the data. */
 function cmac(cbc: string, key: Uint8Array) {
-  const zero = Buffer.alloc(BLOCK);
-  const whole = double(createCipheriv(cbc, key, zero).update(zero));
+  const zero = Buffer.alloc(BLOCK_BYTES);
+  const subkey = doubleBlock(createCipheriv(cbc, key, zero).update(zero));
   return (kind: number) => {
     const cipher = createCipheriv(cbc, key, zero).setAutoPadding(false);
     // The last block is treated differently, so one block is held back until the end.
-    let held = Buffer.alloc(BLOCK);
-    held[BLOCK - 1] = kind;
+    let pending = Buffer.alloc(BLOCK_BYTES);
+    pending[BLOCK_BYTES - 1] = kind;
     const update = (bytes: Buffer): void => {
       if (bytes.length === 0) return;
-      const all = Buffer.concat([held, bytes]);
-      const end = Math.floor((all.length - 1) / BLOCK) * BLOCK;
+      const all = Buffer.concat([pending, bytes]);
+      const end = Math.floor((all.length - 1) / BLOCK_BYTES) * BLOCK_BYTES;
       cipher.update(all.subarray(0, end));
-      held = Buffer.from(all.subarray(end));
+      pending = Buffer.from(all.subarray(end));
     };
     return {
       update,
       end: (bytes: Buffer): Buffer => {
         update(bytes);
-        if (held.length === BLOCK) return cipher.update(xor(held, whole));
-        const last = Buffer.alloc(BLOCK);
-        held.copy(last);
-        last[held.length] = 0x80;
-        return cipher.update(xor(last, double(whole)));
+        if (pending.length === BLOCK_BYTES) return cipher.update(xor(pending, subkey));
+        const last = Buffer.alloc(BLOCK_BYTES);
+        pending.copy(last);
+        last[pending.length] = 0x80;
+        return cipher.update(xor(last, doubleBlock(subkey)));
       },
     };
   };

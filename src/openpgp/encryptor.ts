@@ -4,22 +4,28 @@ import { coreErrors, isClusterBackupError } from '../core/errors';
 import type { DecryptionSecrets, EncryptionRequest, Encryptor } from '../core/ports';
 import { openpgpErrors } from './errors';
 import { dearmor, isArmored } from './armor';
-import { openChunks } from './aead';
-import { ByteSource, endsEarly } from './byteSource';
+import { decryptAead } from './aead';
+import { ByteSource, endsEarlyError } from './byteSource';
 import { LITERAL_HEAD, readContent } from './content';
 import { streamPacket, Tag } from './packets';
-import { byPassphrase, passphrasePacket } from './passphrasePacket';
-import { byPrivateKeys, needsKey } from './privateKeys';
-import { protect, unlock, unprotect, VERSION, type SessionKey } from './protectedData';
-import { keyWarnings, lockForKeys } from './recipients';
-import { beginsMessage, emptyHead, readHead, type MessageHead } from './session';
+import { sessionKeyFromPassphrase, writePassphrasePacket } from './passphrasePacket';
+import { sessionKeyFromPrivateKeys, needsKeyError } from './privateKeys';
+import {
+  encryptProtectedData,
+  findMatchingKey,
+  decryptProtectedData,
+  PROTECTED_DATA_VERSION,
+  type SessionKey,
+} from './protectedData';
+import { keyWarnings, encryptSessionKeyForRecipients } from './recipients';
+import { startsEncryptedMessage, emptyHead, readMessageHead, type MessageHead } from './session';
 
 export { readPublicKeys, type PublicKeyInfo } from './recipients';
 
 /** Hashes 65,011,712 bytes for a passphrase: the format's maximum, and gpg's default. */
 const S2K_COUNT = 255;
 /** Each attempt takes up to a third of a second. gpg writes only one passphrase packet. */
-const MOST_PASSPHRASES = 16;
+const MAX_PASSPHRASE_PACKETS = 16;
 
 export interface EncryptorOptions {
   /** For the validity of keys. */
@@ -37,35 +43,44 @@ export function createEncryptor(options: EncryptorOptions = {}): Encryptor {
   const { now = () => new Date(), s2kCount = S2K_COUNT } = options;
   return {
     encrypt: async (plain, request) => {
-      holdErrors(plain);
+      deferErrors(plain);
       const sessionKey = randomBytes(32);
-      const { packets, keyIds } = await lockSessionKey(sessionKey, request, now(), s2kCount);
-      return { stream: streamOf(encrypted(plain, sessionKey, packets), plain), keyIds };
+      const { packets, keyIds } = await encryptSessionKey(sessionKey, request, now(), s2kCount);
+      return { stream: streamOf(encryptMessage(plain, sessionKey, packets), plain), keyIds };
     },
     decrypt: async (input, secrets) => {
-      holdErrors(input);
+      deferErrors(input);
       try {
-        return streamOf(await decrypted(input, secrets), input);
+        return streamOf(await decryptMessage(input, secrets), input);
       } catch (error) {
         input.destroy();
         throw error;
       }
     },
-    detect,
+    detect: detectEncryption,
     warnings: async (request) => (request.kind === 'openpgp' ? keyWarnings(request, now()) : []),
   };
 }
 
-async function* encrypted(plain: Readable, sessionKey: Buffer, packets: Uint8Array) {
+async function* encryptMessage(plain: Readable, sessionKey: Buffer, packets: Uint8Array) {
   yield Buffer.from(packets);
   const literal = streamPacket(Tag.literal, LITERAL_HEAD, chunksOf(plain));
-  const packet = streamPacket(Tag.protected, Uint8Array.of(VERSION), protect(sessionKey, literal));
-  for await (const pieces of packet) yield* pieces;
+  const packet = streamPacket(
+    Tag.protected,
+    Uint8Array.of(PROTECTED_DATA_VERSION),
+    encryptProtectedData(sessionKey, literal),
+  );
+  for await (const chunks of packet) yield* chunks;
 }
 
-type LockRequest = Exclude<EncryptionRequest, { kind: 'none' }>;
+type EncryptRequest = Exclude<EncryptionRequest, { kind: 'none' }>;
 
-async function lockSessionKey(data: Uint8Array, request: LockRequest, date: Date, s2k: number) {
+async function encryptSessionKey(
+  data: Uint8Array,
+  request: EncryptRequest,
+  date: Date,
+  s2k: number,
+) {
   if (request.kind === 'passphrase') {
     if (request.passphrase === '') {
       throw coreErrors.needsPassphrase({
@@ -73,45 +88,47 @@ async function lockSessionKey(data: Uint8Array, request: LockRequest, date: Date
         next: 'Enter a passphrase.',
       });
     }
-    return { packets: passphrasePacket(data, request.passphrase, s2k), keyIds: [] };
+    return { packets: writePassphrasePacket(data, request.passphrase, s2k), keyIds: [] };
   }
-  return lockForKeys(data, request, date);
+  return encryptSessionKeyForRecipients(data, request, date);
 }
 
-async function decrypted(
+async function decryptMessage(
   input: Readable,
   secrets: DecryptionSecrets,
 ): Promise<AsyncIterable<Buffer>> {
   const raw = new ByteSource(chunksOf(input));
-  const source = isArmored(await raw.peek(64)) ? new ByteSource(dearmor(raw.rest())) : raw;
-  const head = await readHead(source);
+  const source = isArmored(await raw.peek(64)) ? new ByteSource(dearmor(raw.readRest())) : raw;
+  const head = await readMessageHead(source);
   const { data } = head;
-  if (data === undefined) throw endsEarly();
-  if (data.tag !== Tag.protected && data.tag !== Tag.aeadProtected) throw noProtection(data.tag);
-  const keys = await sessionKeys(head, secrets);
+  if (data === undefined) throw endsEarlyError();
+  if (data.tag !== Tag.protected && data.tag !== Tag.aeadProtected)
+    throw noProtectionError(data.tag);
+  const keys = await findSessionKeys(head, secrets);
   const body = new ByteSource(data.body);
-  return toItsEnd(readContent(await opened(body, data.tag, keys)), source);
+  return rejectTrailingData(readContent(await decryptBody(body, data.tag, keys)), source);
 }
 
 /** @throws `openpgp.wrongPassphrase`, `openpgp.damaged`, `openpgp.unsupported` */
-async function opened(
+async function decryptBody(
   body: ByteSource,
   tag: number,
   { keys, by }: SessionKeys,
 ): Promise<AsyncIterable<Buffer>> {
   const version = (await body.peek(1))[0];
-  if (tag === Tag.aeadProtected || version !== VERSION) return openChunks(body, tag, keys);
-  await body.byte();
-  const unlocked = await unlock(body, keys);
-  if (unlocked !== undefined) return unprotect(body, unlocked);
-  if (by === 'passphrase') throw wrongPassphrase();
+  if (tag === Tag.aeadProtected || version !== PROTECTED_DATA_VERSION)
+    return decryptAead(body, tag, keys);
+  await body.readByte();
+  const unlocked = await findMatchingKey(body, keys);
+  if (unlocked !== undefined) return decryptProtectedData(body, unlocked);
+  if (by === 'passphrase') throw wrongPassphraseError();
   throw openpgpErrors.damaged({
     message: 'The encrypted file is damaged: the private key fits, but its session key does not.',
   });
 }
 
 /** Rejects data after the message, because no integrity check covers it. */
-async function* toItsEnd(content: AsyncIterable<Buffer>, source: ByteSource) {
+async function* rejectTrailingData(content: AsyncIterable<Buffer>, source: ByteSource) {
   yield* content;
   if ((await source.peek(1)).length === 0) return;
   throw openpgpErrors.damaged({
@@ -126,38 +143,41 @@ interface SessionKeys {
 }
 
 /** Returns the session keys that the secrets give. Private keys are tried before the passphrase. */
-async function sessionKeys(head: MessageHead, secrets: DecryptionSecrets): Promise<SessionKeys> {
+async function findSessionKeys(
+  head: MessageHead,
+  secrets: DecryptionSecrets,
+): Promise<SessionKeys> {
   const { passphrase, privateKeys = [] } = secrets;
   const { forKeys, forPassphrases } = head;
-  const byItsPassphrase = forPassphrases.length > 0 && passphrase ? passphrase : undefined;
+  const usablePassphrase = forPassphrases.length > 0 && passphrase ? passphrase : undefined;
   if (forKeys.length > 0 && privateKeys.length > 0) {
     try {
-      return { keys: [await byPrivateKeys(head, secrets)], by: 'key' };
+      return { keys: [await sessionKeyFromPrivateKeys(head, secrets)], by: 'key' };
     } catch (error) {
       // The passphrase may still work.
-      if (byItsPassphrase === undefined) throw error;
+      if (usablePassphrase === undefined) throw error;
     }
   }
-  if (byItsPassphrase !== undefined) {
-    if (forPassphrases.length > MOST_PASSPHRASES) {
+  if (usablePassphrase !== undefined) {
+    if (forPassphrases.length > MAX_PASSPHRASE_PACKETS) {
       throw openpgpErrors.unsupported({
-        message: `The file is encrypted with more than ${MOST_PASSPHRASES} passphrases.`,
+        message: `The file is encrypted with more than ${MAX_PASSPHRASE_PACKETS} passphrases.`,
       });
     }
-    const found = forPassphrases.map((body) => byPassphrase(body, byItsPassphrase));
+    const found = forPassphrases.map((body) => sessionKeyFromPassphrase(body, usablePassphrase));
     const keys = (await Promise.all(found)).filter((key) => key !== undefined);
-    if (keys.length === 0) throw wrongPassphrase();
+    if (keys.length === 0) throw wrongPassphraseError();
     return { keys, by: 'passphrase' };
   }
-  if (forPassphrases.length === 0) throw needsKey(forKeys.map(({ keyId }) => keyId));
+  if (forPassphrases.length === 0) throw needsKeyError(forKeys.map(({ keyId }) => keyId));
   throw coreErrors.needsPassphrase({ message: 'The backup is encrypted with a passphrase.' });
 }
 
-function wrongPassphrase() {
+function wrongPassphraseError() {
   return openpgpErrors.wrongPassphrase({ message: 'The passphrase does not open the backup.' });
 }
 
-function noProtection(tag: number) {
+function noProtectionError(tag: number) {
   if (tag !== Tag.unprotected) {
     return openpgpErrors.damaged({
       message: 'The encrypted file is damaged: no encrypted data follows its session keys.',
@@ -169,12 +189,12 @@ function noProtection(tag: number) {
   });
 }
 
-async function detect(bytes: Uint8Array): ReturnType<Encryptor['detect']> {
+async function detectEncryption(bytes: Uint8Array): ReturnType<Encryptor['detect']> {
   const chunks = isArmored(bytes) ? dearmor(chunksOf([bytes])) : chunksOf([bytes]);
   const source = new ByteSource(chunks);
   const head = emptyHead();
   try {
-    if (beginsMessage(await source.peek(1))) await readHead(source, head);
+    if (startsEncryptedMessage(await source.peek(1))) await readMessageHead(source, head);
   } catch (error) {
     // If the bytes end early, the packets read so far are used.
     if (!isClusterBackupError(error)) throw error;
@@ -201,6 +221,6 @@ function streamOf(bytes: AsyncIterable<Uint8Array>, from: Readable): Readable {
 }
 
 /** Keeps an error before the first read from crashing the process. The read still throws it. */
-function holdErrors(stream: Readable): void {
+function deferErrors(stream: Readable): void {
   stream.on('error', () => undefined);
 }

@@ -1,5 +1,5 @@
 import { openpgpErrors } from './errors';
-import { type ByteSource, endsEarly } from './byteSource';
+import { type ByteSource, endsEarlyError } from './byteSource';
 
 /** Packet tags, RFC 4880 section 4.3, and 20 of draft-ietf-openpgp-rfc4880bis. */
 export const Tag = {
@@ -16,7 +16,7 @@ export const Tag = {
 } as const;
 
 /** Packets that may have partial lengths, because their length is unknown at the start. */
-const streamed: readonly number[] = [
+const STREAMED_TAGS: readonly number[] = [
   Tag.compressed,
   Tag.unprotected,
   Tag.literal,
@@ -38,22 +38,24 @@ export interface Packet {
  */
 export async function readPacket(source: ByteSource): Promise<Packet | undefined> {
   if ((await source.peek(1)).length === 0) return undefined;
-  const header = await source.byte();
-  if ((header & 0x80) === 0) throw notAPacket();
+  const header = await source.readByte();
+  if ((header & 0x80) === 0) throw invalidPacketError();
   const isNew = (header & 0x40) !== 0;
   const tag = isNew ? header & 0x3f : (header & 0x3c) >> 2;
   // The length is read here, so that a damaged header fails at once.
-  const length = isNew ? await newLength(source, tag) : await oldLength(source, header & 3, tag);
+  const length = isNew
+    ? await readNewLength(source, tag)
+    : await readOldLength(source, header & 3, tag);
   return { tag, body: readBody(source, tag, length) };
 }
 
 /** Reads a packet's whole body into memory. @throws `openpgp.damaged` above `limit` bytes */
-export async function wholeBody({ body }: Packet, limit = 1 << 16): Promise<Buffer> {
+export async function readWholeBody({ body }: Packet, limit = 1 << 16): Promise<Buffer> {
   const parts: Buffer[] = [];
   let length = 0;
   for await (const part of body) {
     length += part.length;
-    if (length > limit) throw notAPacket();
+    if (length > limit) throw invalidPacketError();
     parts.push(part);
   }
   return Buffer.concat(parts);
@@ -65,12 +67,12 @@ interface Length {
 }
 
 async function* readBody(source: ByteSource, tag: number, length: Length): Packet['body'] {
-  for (let part = length; ; part = await newLength(source, tag)) {
+  for (let part = length; ; part = await readNewLength(source, tag)) {
     for (let left = part.bytes; left > 0;) {
-      const chunk = await source.some(left);
+      const chunk = await source.readSome(left);
       if (chunk === undefined) {
         if (left === Infinity) return;
-        throw endsEarly();
+        throw endsEarlyError();
       }
       left -= chunk.length;
       yield chunk;
@@ -79,24 +81,24 @@ async function* readBody(source: ByteSource, tag: number, length: Length): Packe
   }
 }
 
-async function newLength(source: ByteSource, tag: number): Promise<Length> {
-  const first = await source.byte();
+async function readNewLength(source: ByteSource, tag: number): Promise<Length> {
+  const first = await source.readByte();
   if (first < 192) return { bytes: first, more: false };
   if (first < 224)
-    return { bytes: ((first - 192) << 8) + (await source.byte()) + 192, more: false };
-  if (first === 255) return { bytes: (await source.exactly(4)).readUInt32BE(), more: false };
-  if (!streamed.includes(tag)) throw notAPacket();
+    return { bytes: ((first - 192) << 8) + (await source.readByte()) + 192, more: false };
+  if (first === 255) return { bytes: (await source.readExactly(4)).readUInt32BE(), more: false };
+  if (!STREAMED_TAGS.includes(tag)) throw invalidPacketError();
   return { bytes: 2 ** (first & 0x1f), more: true };
 }
 
-async function oldLength(source: ByteSource, type: number, tag: number): Promise<Length> {
+async function readOldLength(source: ByteSource, type: number, tag: number): Promise<Length> {
   if (type < 3)
-    return { bytes: (await source.exactly(2 ** type)).readUIntBE(0, 2 ** type), more: false };
-  if (!streamed.includes(tag)) throw notAPacket();
+    return { bytes: (await source.readExactly(2 ** type)).readUIntBE(0, 2 ** type), more: false };
+  if (!STREAMED_TAGS.includes(tag)) throw invalidPacketError();
   return { bytes: Infinity, more: false };
 }
 
-function notAPacket() {
+function invalidPacketError() {
   return openpgpErrors.damaged({
     message: 'The encrypted file is damaged: it contains an invalid OpenPGP packet.',
   });
@@ -104,7 +106,7 @@ function notAPacket() {
 
 /** The size of each part of a written packet. The format requires a power of two. */
 const PART_BITS = 20;
-const PART = 1 << PART_BITS;
+const PART_BYTES = 1 << PART_BITS;
 
 /**
  * Writes a packet of unknown length in parts (RFC 4880 section 4.2.2.4). Each part is yielded as a list of chunks, so
@@ -120,25 +122,25 @@ export async function* streamPacket(
   yield [Uint8Array.of(0xc0 | tag)];
   for await (const chunk of content) {
     for (let from = 0; from < chunk.length;) {
-      const piece = chunk.subarray(from, from + PART - filled);
-      part.push(piece);
-      filled += piece.length;
-      from += piece.length;
-      if (filled < PART) continue;
+      const slice = chunk.subarray(from, from + PART_BYTES - filled);
+      part.push(slice);
+      filled += slice.length;
+      from += slice.length;
+      if (filled < PART_BYTES) continue;
       yield [Uint8Array.of(224 + PART_BITS), ...part];
       part = [];
       filled = 0;
     }
   }
-  yield [lengthOf(filled), ...part];
+  yield [encodeLength(filled), ...part];
 }
 
 /** Returns a complete packet with its header. */
 export function writePacket(tag: number, body: Uint8Array): Buffer {
-  return Buffer.concat([Buffer.from([0xc0 | tag]), lengthOf(body.length), body]);
+  return Buffer.concat([Buffer.from([0xc0 | tag]), encodeLength(body.length), body]);
 }
 
-function lengthOf(bytes: number): Buffer {
+function encodeLength(bytes: number): Buffer {
   const length = Buffer.alloc(5, 0xff);
   length.writeUInt32BE(bytes, 1);
   return length;

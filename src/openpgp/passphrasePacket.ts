@@ -3,10 +3,10 @@ import {
   AES256,
   cfbDecipher,
   cipherOf,
-  fits,
+  keyFitsCipher,
   isAes,
-  isReadable,
-  unreadableCipher,
+  isSupportedCipher,
+  unsupportedCipherError,
 } from './ciphers';
 import { Tag, writePacket } from './packets';
 import type { SessionKey } from './protectedData';
@@ -25,13 +25,13 @@ const ARGON2 = 4;
  * @param sessionKey of AES-256
  * @param count coded, RFC 4880 section 3.7.1.3
  */
-export function passphrasePacket(sessionKey: Uint8Array, passphrase: string, count: number) {
+export function writePassphrasePacket(sessionKey: Uint8Array, passphrase: string, count: number) {
   const salt = randomBytes(8);
-  const key = deriveKey({ hash: SHA256, salt, count: countOf(count) }, passphrase, 32);
+  const key = deriveKey({ hash: SHA256, salt, count: decodeS2kCount(count) }, passphrase, 32);
   const cipher = createCipheriv('aes-256-cfb', key, Buffer.alloc(16));
-  const sealed = cipher.update(Buffer.concat([Uint8Array.of(AES256), sessionKey]));
+  const encryptedKey = cipher.update(Buffer.concat([Uint8Array.of(AES256), sessionKey]));
   const head = Uint8Array.of(VERSION, AES256, ITERATED, SHA256, ...salt, count);
-  return writePacket(Tag.passphraseSession, Buffer.concat([head, sealed, cipher.final()]));
+  return writePacket(Tag.passphraseSession, Buffer.concat([head, encryptedKey, cipher.final()]));
 }
 
 /**
@@ -42,30 +42,33 @@ export function passphrasePacket(sessionKey: Uint8Array, passphrase: string, cou
  * @returns undefined if the passphrase is wrong
  * @throws `openpgp.unsupported`
  */
-export async function byPassphrase(
+export async function sessionKeyFromPassphrase(
   body: Buffer,
   passphrase: string,
 ): Promise<SessionKey | undefined> {
-  if (body[0] !== VERSION) return byAuthenticated(body, passphrase);
+  if (body[0] !== VERSION) return sessionKeyFromAeadPacket(body, passphrase);
   const cipher = body.readUInt8(1);
   const found = readS2k(body.subarray(2));
-  if (found === undefined) throw unknownHash();
+  if (found === undefined) throw unknownHashError();
   const { keyBytes } = cipherOf(cipher, 'cfb');
   const key = deriveKey(found.s2k, passphrase, keyBytes);
-  const sealed = body.subarray(2 + found.length);
-  if (sealed.length === 0) return { cipher, data: key };
-  const opened = cfbDecipher(cipher, key).decipher.update(sealed);
-  const session = { cipher: opened.readUInt8(0), data: opened.subarray(1) };
+  const encryptedKey = body.subarray(2 + found.length);
+  if (encryptedKey.length === 0) return { cipher, data: key };
+  const decryptedKey = cfbDecipher(cipher, key).decipher.update(encryptedKey);
+  const session = { cipher: decryptedKey.readUInt8(0), data: decryptedKey.subarray(1) };
   // A wrong passphrase may produce something that looks like a key of some cipher.
-  const likely = session.cipher === cipher || isReadable(session.cipher);
-  return likely && fits(session.cipher, session.data) ? session : undefined;
+  const likely = session.cipher === cipher || isSupportedCipher(session.cipher);
+  return likely && keyFitsCipher(session.cipher, session.data) ? session : undefined;
 }
 
 /** Versions 5 (gpg 2.4) and 6 (RFC 9580) are left to openpgp.js, which supports Argon2. */
-async function byAuthenticated(body: Buffer, passphrase: string): Promise<SessionKey | undefined> {
+async function sessionKeyFromAeadPacket(
+  body: Buffer,
+  passphrase: string,
+): Promise<SessionKey | undefined> {
   const cipher = body.readUInt8(body[0] === 5 ? 1 : 2);
-  if (!isAes(cipher)) throw unreadableCipher(cipher);
-  assertAffordable(body.subarray(body[0] === 5 ? 3 : 5));
+  if (!isAes(cipher)) throw unsupportedCipherError(cipher);
+  assertArgon2WithinLimits(body.subarray(body[0] === 5 ? 3 : 5));
   const { SymEncryptedSessionKeyPacket } = await import('openpgp');
   // The library's types omit these members.
   const packet = new SymEncryptedSessionKeyPacket() as unknown as {
@@ -76,7 +79,7 @@ async function byAuthenticated(body: Buffer, passphrase: string): Promise<Sessio
   try {
     packet.read(new Uint8Array(body));
   } catch {
-    throw unknownHash();
+    throw unknownHashError();
   }
   try {
     await packet.decrypt(passphrase);
@@ -87,7 +90,7 @@ async function byAuthenticated(body: Buffer, passphrase: string): Promise<Sessio
 }
 
 /** The file sets the cost of Argon2. RFC 9580 section 3.7.1.4 recommends at most one pass over 2 GiB. */
-function assertAffordable(s2k: Buffer): void {
+function assertArgon2WithinLimits(s2k: Buffer): void {
   const [passes = 0, , exponent = 0] = s2k.subarray(17);
   const gibibytes = 2 ** (exponent - 20);
   if (s2k[0] !== ARGON2 || (gibibytes <= 2 && passes * gibibytes <= 16)) return;
@@ -116,7 +119,7 @@ const hashes: ReadonlyMap<number, string> = new Map([
 ]);
 
 const SHA256 = 8;
-const BLOCK = 64 * 1024;
+const HASH_BLOCK_BYTES = 64 * 1024;
 
 /**
  * Reads the S2K specifier at the start of the bytes.
@@ -127,12 +130,12 @@ function readS2k(bytes: Buffer): { s2k: S2k; length: number } | undefined {
   const [kind, hash = 0] = bytes;
   const length = kind === 0 ? 2 : kind === 1 ? 10 : kind === 3 ? 11 : 0;
   if (length === 0 || bytes.length < length) return undefined;
-  const count = kind === 3 ? countOf(bytes.readUInt8(10)) : 0;
+  const count = kind === 3 ? decodeS2kCount(bytes.readUInt8(10)) : 0;
   return { s2k: { hash, salt: bytes.subarray(2, Math.min(length, 10)), count }, length };
 }
 
 /** Decodes the one-octet count into a number of bytes. */
-function countOf(coded: number): number {
+function decodeS2kCount(coded: number): number {
   return (16 + (coded & 15)) * 2 ** ((coded >> 4) + 6);
 }
 
@@ -143,10 +146,13 @@ function countOf(coded: number): number {
  */
 function deriveKey({ hash, salt, count }: S2k, passphrase: string, length: number): Buffer {
   const algorithm = hashes.get(hash);
-  if (algorithm === undefined) throw unknownHash();
+  if (algorithm === undefined) throw unknownHashError();
   const once = Buffer.concat([salt, Buffer.from(passphrase, 'utf8')]);
   const bytes = Math.max(once.length, count);
-  const block = Buffer.alloc(once.length * Math.max(1, Math.floor(BLOCK / once.length)), once);
+  const block = Buffer.alloc(
+    once.length * Math.max(1, Math.floor(HASH_BLOCK_BYTES / once.length)),
+    once,
+  );
   const key: Buffer[] = [];
   for (let made = 0; made < length;) {
     // A key longer than the hash uses more hashes, each prefixed with one more zero byte.
@@ -159,7 +165,7 @@ function deriveKey({ hash, salt, count }: S2k, passphrase: string, length: numbe
   return Buffer.concat(key).subarray(0, length);
 }
 
-function unknownHash() {
+function unknownHashError() {
   return openpgpErrors.unsupported({
     message: 'The backup is encrypted with a passphrase that is hashed by an unknown method.',
   });

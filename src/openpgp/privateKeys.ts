@@ -7,14 +7,14 @@ import {
 } from '../core/errors';
 import type { DecryptionSecrets, KeySource } from '../core/ports';
 import { openpgpErrors } from './errors';
-import { hexId, readKeys } from './keyFiles';
+import { hexKeyId, readKeys } from './keyFiles';
 import type { SessionKey } from './protectedData';
 import type { MessageHead } from './session';
 
 type SecretPacket = SecretKeyPacket | SecretSubkeyPacket;
 
 /** A session key packet of the message, and the private (sub)key that it names. */
-interface Way {
+interface KeyCandidate {
   body: Buffer;
   packet: SecretPacket;
   name: string;
@@ -27,33 +27,33 @@ interface Way {
  * @throws `core.needsKey`, `core.needsPassphrase`, `openpgp.wrongPassphrase`, `openpgp.badPrivateKey`,
  *   `openpgp.unsupported`, `openpgp.damaged`
  */
-export async function byPrivateKeys(
+export async function sessionKeyFromPrivateKeys(
   { forKeys }: MessageHead,
   { privateKeys = [], keyPassphrase }: DecryptionSecrets,
 ): Promise<SessionKey> {
   let problem: ClusterBackupError | undefined;
-  for (const way of await waysFor(forKeys, privateKeys)) {
+  for (const candidate of await findKeyCandidates(forKeys, privateKeys)) {
     try {
-      await unlock(way, keyPassphrase);
-      return await sessionKeyOf(way);
+      await unlockPrivateKey(candidate, keyPassphrase);
+      return await decryptSessionKey(candidate);
     } catch (error) {
       if (!isClusterBackupError(error)) throw error;
       problem ??= error;
     }
   }
-  throw problem ?? needsKey(forKeys.map(({ keyId }) => keyId));
+  throw problem ?? needsKeyError(forKeys.map(({ keyId }) => keyId));
 }
 
 /** @param keyIds the message's recipients */
-export function needsKey(keyIds: readonly string[]) {
+export function needsKeyError(keyIds: readonly string[]) {
   const message = `The backup is encrypted for ${keyIds.join(', ')}, but no matching private key was given.`;
   return coreErrors.needsKey({ message });
 }
 
-async function waysFor(
+async function findKeyCandidates(
   forKeys: MessageHead['forKeys'],
   sources: readonly KeySource[],
-): Promise<Way[]> {
+): Promise<KeyCandidate[]> {
   const read = sources.map((source) => readKeys(source, openpgpErrors.badPrivateKey));
   const keys = (await Promise.all(read)).flat();
   return keys.flatMap(({ key, name }) => {
@@ -63,15 +63,18 @@ async function waysFor(
     return key.getKeys().flatMap((one) =>
       forKeys
         // An ID of zeros hides the recipient, so any key may fit.
-        .filter(({ keyId }) => keyId === hexId(one) || /^0+$/.test(keyId))
+        .filter(({ keyId }) => keyId === hexKeyId(one) || /^0+$/.test(keyId))
         .map(({ body }) => ({ body, packet: one.keyPacket as SecretPacket, name })),
     );
   });
 }
 
-async function unlock({ packet, name }: Way, passphrase: string | undefined): Promise<void> {
+async function unlockPrivateKey(
+  { packet, name }: KeyCandidate,
+  passphrase: string | undefined,
+): Promise<void> {
   if (packet.isDecrypted()) return;
-  if (packet.isMissingSecretKeyMaterial()) throw notInFile(packet, name);
+  if (packet.isMissingSecretKeyMaterial()) throw missingKeyMaterialError(packet, name);
   if (passphrase === undefined || passphrase === '') {
     throw coreErrors.needsPassphrase({
       message: `The private key ${name} is protected by a passphrase.`,
@@ -82,22 +85,22 @@ async function unlock({ packet, name }: Way, passphrase: string | undefined): Pr
     await packet.decrypt(passphrase);
     await packet.validate();
   } catch (cause) {
-    const why = messageOf(cause);
-    if (/^Incorrect key passphrase/.test(why)) {
+    const reason = messageOf(cause);
+    if (/^Incorrect key passphrase/.test(reason)) {
       throw openpgpErrors.wrongPassphrase({
         message: `The passphrase does not open the private key ${name}.`,
         cause,
       });
     }
     throw openpgpErrors.unsupported({
-      message: `The private key ${name} can't be opened: ${why}.`,
+      message: `The private key ${name} can't be opened: ${reason}.`,
       cause,
     });
   }
 }
 
 /** gpg marks omitted key material with "GNU" and a number: 1 if it is stored elsewhere, 2 if it is on a card. */
-function notInFile(packet: SecretPacket, name: string) {
+function missingKeyMaterialError(packet: SecretPacket, name: string) {
   const bytes = Buffer.from(packet.write());
   if (bytes.includes('GNU\x02')) {
     return openpgpErrors.unsupported({
@@ -113,7 +116,7 @@ function notInFile(packet: SecretPacket, name: string) {
       });
 }
 
-async function sessionKeyOf({ body, packet, name }: Way): Promise<SessionKey> {
+async function decryptSessionKey({ body, packet, name }: KeyCandidate): Promise<SessionKey> {
   const { PublicKeyEncryptedSessionKeyPacket } = await import('openpgp');
   // The library's types omit these members.
   const session = new PublicKeyEncryptedSessionKeyPacket() as unknown as {

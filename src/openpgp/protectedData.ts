@@ -6,7 +6,7 @@ import {
   type Decipher,
 } from 'node:crypto';
 import { openpgpErrors } from './errors';
-import { endsEarly, PIECE, type ByteSource } from './byteSource';
+import { endsEarlyError, MAX_DECRYPT_CHUNK_BYTES, type ByteSource } from './byteSource';
 import { cfbDecipher } from './ciphers';
 
 /*
@@ -16,13 +16,13 @@ import { cfbDecipher } from './ciphers';
  * hangs on some damaged messages when it streams. Public key operations are left to openpgp.js.
  */
 
-export const VERSION = 1;
-const BLOCK = 16;
-const PREFIX = BLOCK + 2;
+export const PROTECTED_DATA_VERSION = 1;
+const BLOCK_BYTES = 16;
+const PREFIX_BYTES = BLOCK_BYTES + 2;
 const MDC_HEADER = Buffer.from([0xd3, 0x14]);
-const MDC = MDC_HEADER.length + 20;
+const MDC_BYTES = MDC_HEADER.length + 20;
 /** Chunks shorter than an MDC are collected up to this size. */
-const SMALL = 4096;
+const MAX_COLLECTED_BYTES = 4096;
 
 export interface SessionKey {
   /** The cipher's number. */
@@ -31,20 +31,20 @@ export interface SessionKey {
 }
 
 /** Encrypts the packet's body, without its version byte. */
-export async function* protect(
+export async function* encryptProtectedData(
   key: Uint8Array,
   content: AsyncIterable<Uint8Array[]>,
 ): AsyncGenerator<Buffer, void, undefined> {
-  const cipher = createCipheriv('aes-256-cfb', key, Buffer.alloc(BLOCK));
+  const cipher = createCipheriv('aes-256-cfb', key, Buffer.alloc(BLOCK_BYTES));
   const hash = createHash('sha1');
-  const random = randomBytes(BLOCK);
+  const random = randomBytes(BLOCK_BYTES);
   const prefix = Buffer.concat([random, random.subarray(-2)]);
   hash.update(prefix);
   yield cipher.update(prefix);
-  for await (const pieces of content) {
-    for (const piece of pieces) {
-      hash.update(piece);
-      yield cipher.update(piece);
+  for await (const chunks of content) {
+    for (const chunk of chunks) {
+      hash.update(chunk);
+      yield cipher.update(chunk);
     }
   }
   const mdc = Buffer.concat([MDC_HEADER, hash.update(MDC_HEADER).digest()]);
@@ -52,7 +52,7 @@ export async function* protect(
   yield cipher.final();
 }
 
-export interface Unlocked {
+export interface MatchedKey {
   decipher: Decipher;
   /** The first bytes, decrypted. */
   prefix: Buffer;
@@ -63,18 +63,18 @@ export interface Unlocked {
  *
  * @throws `openpgp.unsupported`
  */
-export async function unlock(
+export async function findMatchingKey(
   source: ByteSource,
   keys: readonly SessionKey[],
-): Promise<Unlocked | undefined> {
-  const encrypted = await source.peek(PREFIX);
+): Promise<MatchedKey | undefined> {
+  const encrypted = await source.peek(PREFIX_BYTES);
   for (const { cipher, data } of keys) {
     const { decipher, blockBytes } = cfbDecipher(cipher, data);
     const length = blockBytes + 2;
     const prefix = decipher.update(encrypted.subarray(0, length));
-    if (prefix.length < length) throw endsEarly();
+    if (prefix.length < length) throw endsEarlyError();
     if (prefix.readUInt16BE(length - 4) !== prefix.readUInt16BE(length - 2)) continue;
-    await source.exactly(length);
+    await source.readExactly(length);
     return { decipher, prefix };
   }
   return undefined;
@@ -86,29 +86,32 @@ export async function unlock(
  *
  * @throws `openpgp.damaged`
  */
-export async function* unprotect(
+export async function* decryptProtectedData(
   source: ByteSource,
-  { decipher, prefix }: Unlocked,
+  { decipher, prefix }: MatchedKey,
 ): AsyncGenerator<Buffer, void, undefined> {
   const hash = createHash('sha1').update(prefix);
   // The last bytes are the MDC, so some bytes are held back until the end.
-  let held: Buffer = Buffer.alloc(0);
-  for await (const chunk of source.rest(PIECE)) {
+  let pending: Buffer = Buffer.alloc(0);
+  for await (const chunk of source.readRest(MAX_DECRYPT_CHUNK_BYTES)) {
     const plain = decipher.update(chunk);
-    const joined = plain.length < MDC ? Buffer.concat([held, plain]) : plain;
-    const sure = joined === plain ? held : joined.subarray(0, joined.length > SMALL ? -MDC : 0);
-    held = joined === plain ? plain : joined.subarray(sure.length);
-    if (sure.length === 0) continue;
-    hash.update(sure);
-    yield sure;
+    const joined = plain.length < MDC_BYTES ? Buffer.concat([pending, plain]) : plain;
+    const releasable =
+      joined === plain
+        ? pending
+        : joined.subarray(0, joined.length > MAX_COLLECTED_BYTES ? -MDC_BYTES : 0);
+    pending = joined === plain ? plain : joined.subarray(releasable.length);
+    if (releasable.length === 0) continue;
+    hash.update(releasable);
+    yield releasable;
   }
-  const end = held.length - MDC;
-  if (end < 0) throw endsEarly();
+  const end = pending.length - MDC_BYTES;
+  if (end < 0) throw endsEarlyError();
   if (end > 0) {
-    hash.update(held.subarray(0, end));
-    yield held.subarray(0, end);
+    hash.update(pending.subarray(0, end));
+    yield pending.subarray(0, end);
   }
-  const tail = held.subarray(end);
+  const tail = pending.subarray(end);
   const digest = hash.update(tail.subarray(0, MDC_HEADER.length)).digest();
   const header = tail.subarray(0, MDC_HEADER.length);
   if (header.equals(MDC_HEADER) && timingSafeEqual(digest, tail.subarray(MDC_HEADER.length)))

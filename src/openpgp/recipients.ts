@@ -2,7 +2,7 @@ import type { Key, PublicKey } from 'openpgp';
 import { messageOf, toErrorInfo } from '../core/errors';
 import type { EncryptionRequest, EncryptionWarning, KeySource } from '../core/ports';
 import { openpgpErrors } from './errors';
-import { hexId, readKeys, type NamedKey } from './keyFiles';
+import { hexKeyId, readKeys, type NamedKey } from './keyFiles';
 
 /** A public key as it is shown to the user. */
 export interface PublicKeyInfo {
@@ -30,7 +30,7 @@ interface Recipient {
 type KeyRequest = Extract<EncryptionRequest, { kind: 'openpgp' }>;
 
 const WARN_BEFORE_DAYS = 30;
-const DAY = 86_400_000;
+const DAY_MS = 86_400_000;
 /** Algorithms of RFC 9580 that gpg does not support: X25519 and X448 in their new formats. */
 const NEW_ALGORITHMS: readonly number[] = [25, 26];
 
@@ -43,7 +43,7 @@ export async function readPublicKeys(source: KeySource): Promise<PublicKeyInfo[]
   const keys = await publicKeys(source);
   return Promise.all(
     keys.map(async ({ key }) => ({
-      keyId: hexId(key),
+      keyId: hexKeyId(key),
       userIds: key.getUserIDs(),
       expires: await expiryOf(key),
     })),
@@ -55,12 +55,16 @@ export async function readPublicKeys(source: KeySource): Promise<PublicKeyInfo[]
  *
  * @throws `openpgp.badKey`, `openpgp.keyExpired` if no key is valid
  */
-export async function lockForKeys(data: Uint8Array, request: KeyRequest, now: Date) {
-  const all = await recipients(request, now);
+export async function encryptSessionKeyForRecipients(
+  data: Uint8Array,
+  request: KeyRequest,
+  now: Date,
+) {
+  const all = await readRecipients(request, now);
   const valid = all.filter(({ invalid }) => invalid === undefined);
   const chosen = valid.length === 0 && request.evenExpired === true ? all : valid;
   const to = chosen.flatMap(({ key, usable }) => (usable === undefined ? [] : { key, ...usable }));
-  if (to.length === 0) throw noneValid(all);
+  if (to.length === 0) throw noValidKeyError(all);
   const { encryptSessionKey } = await import('openpgp');
   const packets = to.map(({ key, at }) =>
     encryptSessionKey({
@@ -83,7 +87,7 @@ export async function lockForKeys(data: Uint8Array, request: KeyRequest, now: Da
 export async function keyWarnings(request: KeyRequest, now: Date): Promise<EncryptionWarning[]> {
   let all: Recipient[];
   try {
-    all = await recipients(request, now);
+    all = await readRecipients(request, now);
   } catch (error) {
     const { code, message, next } = toErrorInfo(error);
     return [{ code, message, next }];
@@ -91,7 +95,7 @@ export async function keyWarnings(request: KeyRequest, now: Date): Promise<Encry
   const valid = all.filter(({ invalid }) => invalid === undefined);
   return all.flatMap((recipient) => [
     ...validityWarning(recipient, valid, now, request.evenExpired === true),
-    ...(isNewFormat(recipient.key) ? [notForGpg(recipient)] : []),
+    ...(isNewFormat(recipient.key) ? [gpgIncompatibleWarning(recipient)] : []),
   ]);
 }
 
@@ -115,17 +119,17 @@ function validityWarning(
     const message = `The key ${name} ${invalid}.`;
     return [{ code: 'openpgp.keyExpired', message, next: `${effect} ${extend}` }];
   }
-  const left = expires === undefined ? Infinity : expires.getTime() - now.getTime();
-  if (expires === undefined || left > WARN_BEFORE_DAYS * DAY) return [];
-  const lasting = valid.some((other) => (other.expires ?? Infinity) > expires);
-  const effect = lasting
+  const remainingMs = expires === undefined ? Infinity : expires.getTime() - now.getTime();
+  if (expires === undefined || remainingMs > WARN_BEFORE_DAYS * DAY_MS) return [];
+  const hasLongerValidKey = valid.some((other) => (other.expires ?? Infinity) > expires);
+  const effect = hasLongerValidKey
     ? 'After that, backups are encrypted only for the other keys.'
     : 'After that, no backups can be made.';
-  const message = `The key ${name} expires on ${dayOf(expires)}.`;
+  const message = `The key ${name} expires on ${isoDayOf(expires)}.`;
   return [{ code: 'openpgp.keyExpires', message, next: `${effect} ${extend}` }];
 }
 
-function notForGpg({ name }: Recipient): EncryptionWarning {
+function gpgIncompatibleWarning({ name }: Recipient): EncryptionWarning {
   return {
     code: 'openpgp.notForGpg',
     message: `gpg can't use the key ${name}, because it has the new format of RFC 9580.`,
@@ -139,7 +143,10 @@ function isNewFormat(key: Key): boolean {
   );
 }
 
-async function recipients({ publicKeys: sources }: KeyRequest, now: Date): Promise<Recipient[]> {
+async function readRecipients(
+  { publicKeys: sources }: KeyRequest,
+  now: Date,
+): Promise<Recipient[]> {
   const keys = (await Promise.all(sources.map(publicKeys))).flat();
   if (keys.length === 0) throw openpgpErrors.badKey({ message: 'No public key was given.' });
   return Promise.all(keys.map((key) => recipient(key, now)));
@@ -158,28 +165,33 @@ async function publicKeys(source: KeySource): Promise<NamedKey[]> {
 
 async function recipient({ key, name }: NamedKey, now: Date): Promise<Recipient> {
   const expires = await expiryOf(key);
-  const known = { key: key.toPublic(), name, expires };
+  const base = { key: key.toPublic(), name, expires };
   const valid = await key.getEncryptionKey(undefined, now).catch(() => undefined);
-  if (valid !== undefined) return { ...known, usable: { keyId: hexId(valid), at: now } };
-  let ever;
+  if (valid !== undefined) return { ...base, usable: { keyId: hexKeyId(valid), at: now } };
+  let encryptionKey;
   try {
-    ever = await key.getEncryptionKey(undefined, null);
+    encryptionKey = await key.getEncryptionKey(undefined, null);
   } catch (cause) {
     if (cause instanceof Error && /revoked/.test(cause.message)) {
-      return { ...known, invalid: 'was revoked' };
+      return { ...base, invalid: 'was revoked' };
     }
-    throw cannotEncrypt(key, name, cause);
+    throw cannotEncryptError(key, name, cause);
   }
   const expired = expires !== undefined && expires <= now;
-  const begins = ever.getCreationTime();
+  const begins = encryptionKey.getCreationTime();
   return {
-    ...known,
-    invalid: expired ? `expired on ${dayOf(expires)}` : `is not valid before ${dayOf(begins)}`,
-    usable: { keyId: hexId(ever), at: expired ? new Date(expires.getTime() - 1000) : begins },
+    ...base,
+    invalid: expired
+      ? `expired on ${isoDayOf(expires)}`
+      : `is not valid before ${isoDayOf(begins)}`,
+    usable: {
+      keyId: hexKeyId(encryptionKey),
+      at: expired ? new Date(expires.getTime() - 1000) : begins,
+    },
   };
 }
 
-function cannotEncrypt(key: Key, name: string, cause: unknown) {
+function cannotEncryptError(key: Key, name: string, cause: unknown) {
   const curve = [key, ...key.subkeys]
     .map((one) => one.getAlgorithmInfo().curve ?? '')
     .find((one) => /^(brainpool|secp256k1)/.test(one));
@@ -196,28 +208,31 @@ function cannotEncrypt(key: Key, name: string, cause: unknown) {
   });
 }
 
-function noneValid(all: readonly Recipient[]) {
-  const why = all.map(({ name, invalid = '' }) => `The key ${name} ${invalid}.`).join(' ');
-  return openpgpErrors.keyExpired({ message: why });
+function noValidKeyError(all: readonly Recipient[]) {
+  const reasons = all.map(({ name, invalid = '' }) => `The key ${name} ${invalid}.`).join(' ');
+  return openpgpErrors.keyExpired({ message: reasons });
 }
 
 /** Returns when the key can no longer encrypt: when the primary key or the last encryption subkey expires. */
 async function expiryOf(key: Key): Promise<Date | undefined> {
-  const own = timeOf(await key.getExpirationTime().catch(() => null));
+  const primaryExpiry = timestampOf(await key.getExpirationTime().catch(() => null));
   const subkeys = await Promise.all(
     key.subkeys.map(async (subkey) => {
       const encrypts = await key.getEncryptionKey(subkey.getKeyID(), null).catch(() => undefined);
-      return encrypts === undefined ? [] : [timeOf(await subkey.getExpirationTime())];
+      return encrypts === undefined ? [] : [timestampOf(await subkey.getExpirationTime())];
     }),
   );
-  const time = Math.min(own, subkeys.length === 0 ? Infinity : Math.max(...subkeys.flat()));
+  const time = Math.min(
+    primaryExpiry,
+    subkeys.length === 0 ? Infinity : Math.max(...subkeys.flat()),
+  );
   return Number.isFinite(time) ? new Date(time) : undefined;
 }
 
-function timeOf(time: Date | number | null): number {
+function timestampOf(time: Date | number | null): number {
   return time instanceof Date ? time.getTime() : Infinity;
 }
 
-function dayOf(date: Date): string {
+function isoDayOf(date: Date): string {
   return date.toISOString().slice(0, 10);
 }

@@ -1,6 +1,6 @@
 import { openpgpErrors } from './errors';
 import type { ByteSource } from './byteSource';
-import { readPacket, Tag, wholeBody, type Packet } from './packets';
+import { readPacket, Tag, readWholeBody, type Packet } from './packets';
 
 /** The packets before the encrypted data, which contain the session key for each recipient and passphrase. */
 export interface MessageHead {
@@ -22,14 +22,17 @@ export function emptyHead(): MessageHead {
  * @param head is filled as far as the bytes go, even if an error follows
  * @throws `openpgp.damaged`
  */
-export async function readHead(source: ByteSource, head = emptyHead()): Promise<MessageHead> {
+export async function readMessageHead(
+  source: ByteSource,
+  head = emptyHead(),
+): Promise<MessageHead> {
   // No real message has more recipients.
   for (let count = 0; count < 1000; count++) {
     const packet = await readPacket(source);
     if (packet === undefined) return head;
     if (packet.tag === Tag.publicKeySession || packet.tag === Tag.passphraseSession) {
-      note(head, packet.tag, await wholeBody(packet));
-    } else if (packet.tag === Tag.marker) await wholeBody(packet);
+      addSessionKeyPacket(head, packet.tag, await readWholeBody(packet));
+    } else if (packet.tag === Tag.marker) await readWholeBody(packet);
     else {
       head.data = packet;
       return head;
@@ -38,9 +41,9 @@ export async function readHead(source: ByteSource, head = emptyHead()): Promise<
   return head;
 }
 
-function note(head: MessageHead, tag: number, body: Buffer): void {
+function addSessionKeyPacket(head: MessageHead, tag: number, body: Buffer): void {
   const versions = tag === Tag.passphraseSession ? [4, 5, 6] : [2, 3, 6];
-  if (!versions.includes(body[0] ?? 0)) throw damagedHead();
+  if (!versions.includes(body[0] ?? 0)) throw damagedHeadError();
   if (tag === Tag.passphraseSession) head.forPassphrases.push(body);
   else head.forKeys.push({ keyId: recipientId(body), body });
 }
@@ -57,14 +60,14 @@ function fingerprintId(body: Buffer): Buffer {
 }
 
 /** Whether the first packet can start an encrypted message. Few other files start with these bytes. */
-export function beginsMessage(head: Uint8Array): boolean {
+export function startsEncryptedMessage(head: Uint8Array): boolean {
   const [first = 0] = head;
   const tag = first & 0x40 ? first & 0x3f : (first & 0x3c) >> 2;
   const begins: unknown[] = [Tag.publicKeySession, Tag.passphraseSession, Tag.marker];
   return (first & 0x80) !== 0 && begins.includes(tag);
 }
 
-function damagedHead() {
+function damagedHeadError() {
   const message = 'The encrypted file is damaged, or has an unknown version.';
   return openpgpErrors.damaged({ message });
 }

@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net';
 import { type State, makeSnapshot, nodeName, readSnapshot } from './standIn/snapshot';
 
-export interface ConsulStandIn {
+export interface ConsulMock {
   readonly address: string;
   readonly stop: () => Promise<void>;
 }
@@ -22,16 +22,16 @@ interface Answer {
 }
 
 const json = (value: unknown): Answer => ({ status: 200, body: JSON.stringify(value) });
-const nothing: Answer = { status: 404, body: '' };
+const NOT_FOUND: Answer = { status: 404, body: '' };
 
 /**
  * Starts a mock of a single Consul server, for trying out the editor where Consul can't be installed. No test uses it
  * in place of Consul.
  */
-export async function startConsulStandIn(): Promise<ConsulStandIn> {
+export async function startConsulMock(): Promise<ConsulMock> {
   const state: State = { index: 10, keys: new Map(), services: new Map(), sessions: new Map() };
   const server = createServer((request, response) => {
-    void answer(state, request)
+    void handleRequest(state, request)
       .catch((error: unknown): Answer => ({ status: 500, body: (error as Error).message }))
       .then((reply) => send(state, response, reply));
   });
@@ -57,7 +57,7 @@ function send(state: State, response: ServerResponse, reply: Answer): void {
   response.end(reply.body);
 }
 
-async function answer(state: State, request: IncomingMessage): Promise<Answer> {
+async function handleRequest(state: State, request: IncomingMessage): Promise<Answer> {
   const chunks: Buffer[] = [];
   for await (const chunk of request) chunks.push(chunk as Buffer);
   const url = new URL(request.url ?? '/', 'http://127.0.0.1');
@@ -68,7 +68,7 @@ async function answer(state: State, request: IncomingMessage): Promise<Answer> {
     const rest = decodeURIComponent(url.pathname.slice(path.length));
     return handle({ state, url, rest, body: Buffer.concat(chunks) });
   }
-  return nothing;
+  return NOT_FOUND;
 }
 
 const routes: Record<string, (call: Call) => Answer | Promise<Answer>> = {
@@ -98,22 +98,27 @@ const routes: Record<string, (call: Call) => Answer | Promise<Answer>> = {
     return json(services);
   },
   'PUT /v1/agent/service/register': ({ state, body }) => {
-    const given = JSON.parse(body.toString()) as {
+    const registration = JSON.parse(body.toString()) as {
       ID?: string;
       Name: string;
       Port?: number;
       Tags?: string[];
     };
-    const id = given.ID ?? given.Name;
-    const service = { id, name: given.Name, port: given.Port ?? 0, tags: given.Tags ?? [] };
+    const id = registration.ID ?? registration.Name;
+    const service = {
+      id,
+      name: registration.Name,
+      port: registration.Port ?? 0,
+      tags: registration.Tags ?? [],
+    };
     state.services.set(id, service);
     state.index += 1;
     return { status: 200, body: '' };
   },
   'PUT /v1/session/create': ({ state, body }) => {
-    const given = JSON.parse(body.toString() || '{}') as { Name?: string };
+    const registration = JSON.parse(body.toString() || '{}') as { Name?: string };
     const id = randomUUID();
-    state.sessions.set(id, given.Name ?? '');
+    state.sessions.set(id, registration.Name ?? '');
     state.index += 1;
     return json({ ID: id });
   },
@@ -124,7 +129,7 @@ const routes: Record<string, (call: Call) => Answer | Promise<Answer>> = {
     const keys = [...state.keys.keys()].filter((key) =>
       many ? key.startsWith(rest) : key === rest,
     );
-    if (keys.length === 0) return nothing;
+    if (keys.length === 0) return NOT_FOUND;
     if (url.searchParams.has('keys')) return json(keys.sort());
     if (url.searchParams.has('raw')) return { status: 200, body: state.keys.get(rest) ?? '' };
     return json(

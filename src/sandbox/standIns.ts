@@ -1,9 +1,9 @@
-import { startDcosStandIn } from '../../test/standins/dcos/server';
+import { startDcosMock } from '../../test/standins/dcos/server';
 import { SHOP } from '../../test/standins/upsun/sample';
-import { startUpsunStandIn } from '../../test/standins/upsun/standIn';
+import { startUpsunMock } from '../../test/standins/upsun/standIn';
 
 /** A sample cluster backed by a mock, for a platform that can't run locally. */
-export interface StandInCluster {
+export interface MockCluster {
   /** The name in the tree, which shows that this is a mock. */
   name: string;
   /** Its entry in the configuration. */
@@ -18,11 +18,11 @@ export interface StandInCluster {
 }
 
 /** The time between the five steps of an Upsun activity, long enough to watch the progress. */
-const STEP = 1500;
+const STEP_MS = 1500;
 
 /** Starts a DC/OS mock with backups in different states. Its operations take a few seconds. */
-export async function dcosStandIn(): Promise<StandInCluster> {
-  const dcos = await startDcosStandIn({ tryOut: true });
+export async function startDcosMockCluster(): Promise<MockCluster> {
+  const dcos = await startDcosMock({ tryOut: true });
   const { user, password } = dcos.admin;
   return {
     name: 'dcos-stand-in',
@@ -43,8 +43,8 @@ export async function dcosStandIn(): Promise<StandInCluster> {
  *
  * @param step milliseconds between the five steps of an activity
  */
-export async function upsunStandIn(step = STEP): Promise<StandInCluster> {
-  const upsun = await startUpsunStandIn({ step });
+export async function startUpsunMockCluster(step = STEP_MS): Promise<MockCluster> {
+  const upsun = await startUpsunMock({ step });
   // `main` already has two manual backups, so the next one replaces the older.
   upsun.project(SHOP).settings.data_retention = {
     production: {

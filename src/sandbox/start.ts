@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsulStandIn } from './consulStandIn';
+import { startConsulMock } from './consulStandIn';
 import { onSignal } from './parts/cleanup';
 import { bareSettings, serveVSCode } from './parts/codeServer';
 import { startConsulContainer } from './parts/consulContainer';
@@ -12,7 +12,7 @@ import { httpRequest } from './parts/http';
 import { MissingPart } from './parts/missing';
 import { findOnPath, plainEnvironment, run, startProcess } from './parts/processes';
 import { seed } from './seed';
-import { dcosStandIn, upsunStandIn } from './standIns';
+import { startDcosMockCluster, startUpsunMockCluster } from './standIns';
 import { startTryOutSwarm } from './tryOutSwarm';
 
 interface TryOutCluster {
@@ -31,14 +31,14 @@ const log = (text: string) =>
   console.log(`${String(Math.round(performance.now() / 1000)).padStart(4)} s  ${text}`);
 
 /** Returns the configuration file for the sample folder. */
-function configuration(clusters: readonly TryOutCluster[]): string {
+function configurationText(clusters: readonly TryOutCluster[]): string {
   const entries = Object.fromEntries(clusters.map(({ name, entry }) => [name, entry]));
   const text = JSON.stringify({ vault: './backups', clusters: entries }, null, 2);
   return text.replace('{', '{\n  // Made for this try-out; it goes away with it.');
 }
 
 /** Starts the first available of: the Consul program, Consul in a container, a mock. */
-async function firstConsul(): Promise<{
+async function startAvailableConsul(): Promise<{
   name: string;
   address: string;
   stop: () => Promise<void>;
@@ -56,11 +56,11 @@ async function firstConsul(): Promise<{
     if (!(error instanceof MissingPart)) throw error;
     log(`${error.message}\nA small stand-in takes Consul's place.`);
   }
-  return { name: 'stand-in', ...(await startConsulStandIn()) };
+  return { name: 'stand-in', ...(await startConsulMock()) };
 }
 
-async function consulCluster(): Promise<TryOutCluster> {
-  const { name, address, stop } = await firstConsul();
+async function startConsulCluster(): Promise<TryOutCluster> {
+  const { name, address, stop } = await startAvailableConsul();
   await seed(async (path, body) => {
     const reply = await httpRequest(`${address}${path}`, { method: 'PUT', body });
     if (reply.status !== 200)
@@ -72,7 +72,7 @@ async function consulCluster(): Promise<TryOutCluster> {
 }
 
 /** Starts a sample swarm, if that needs no installation. */
-async function swarmCluster(): Promise<TryOutCluster | undefined> {
+async function startSwarmCluster(): Promise<TryOutCluster | undefined> {
   try {
     const { host, stop } = await startTryOutSwarm(log);
     return { name: 'try-out-swarm', entry: { system: 'swarm', host }, address: host, stop };
@@ -112,7 +112,7 @@ exports.activate = async () => {
 }
 
 /** Creates a sample backup with the command line. */
-async function firstBackup(folder: string, cluster: string, env: Variables): Promise<void> {
+async function createFirstBackup(folder: string, cluster: string, env: Variables): Promise<void> {
   const cli = join(repositoryRoot, 'dist', 'cli.js');
   const all = {
     ...plainEnvironment(),
@@ -124,7 +124,7 @@ async function firstBackup(folder: string, cluster: string, env: Variables): Pro
     .catch((error: unknown) => log(`${cluster} is not backed up yet: ${String(error)}`));
 }
 
-async function packaged(folder: string, out: string): Promise<string> {
+async function packageExtension(folder: string, out: string): Promise<string> {
   const vsce = join(repositoryRoot, 'node_modules', '@vscode', 'vsce', 'vsce');
   const options = ['--no-dependencies', '--allow-missing-repository', '--skip-license'];
   await run(process.execPath, [vsce, 'package', ...options, '--out', out], {
@@ -190,7 +190,7 @@ async function writeSettings(folder: string): Promise<void> {
 }
 
 // Without a terminal no key can be pressed, so only a signal stops the sandbox.
-function keyPress(): { pressed: Promise<void>; end: () => void } {
+function watchForKeyPress(): { pressed: Promise<void>; end: () => void } {
   const input = process.stdin;
   if (!input.isTTY) {
     const stayAlive = setInterval(() => undefined, 60_000);
@@ -207,7 +207,7 @@ function keyPress(): { pressed: Promise<void>; end: () => void } {
 }
 
 // Resolves when npm is killed. SIGKILL is not passed on, but this process or its shell gets a new parent.
-function npmGone(): Promise<void> {
+function waitForNpmExit(): Promise<void> {
   const parents = (): string => `${process.ppid} ${grandparent(process.ppid)}`;
   const before = parents();
   return new Promise((resolve) => {
@@ -236,10 +236,10 @@ async function main(installed: Promise<unknown>): Promise<void> {
     stops.length = 0;
   };
   onSignal(stopAll);
-  const keys = keyPress();
-  const stopped = Promise.race([keys.pressed, npmGone()]).then(() => 'stop' as const);
+  const keys = watchForKeyPress();
+  const stopped = Promise.race([keys.pressed, waitForNpmExit()]).then(() => 'stop' as const);
   try {
-    const up = bringUp(stops, installed);
+    const up = startSandbox(stops, installed);
     // A key press also stops the sandbox while it is starting.
     const editor = await Promise.race([up, stopped]);
     if (editor === 'stop') {
@@ -256,7 +256,7 @@ async function main(installed: Promise<unknown>): Promise<void> {
   }
 }
 
-async function bringUp(
+async function startSandbox(
   stops: (() => Promise<void>)[],
   installed: Promise<unknown>,
 ): Promise<Editor> {
@@ -269,33 +269,36 @@ async function bringUp(
   const packing =
     code === undefined
       ? Promise.all([
-          packaged(repositoryRoot, join(work.path, 'cluster-backup.vsix')),
-          packaged(guide, join(work.path, 'guide.vsix')),
+          packageExtension(repositoryRoot, join(work.path, 'cluster-backup.vsix')),
+          packageExtension(guide, join(work.path, 'guide.vsix')),
         ])
       : Promise.resolve([]);
   packing.catch(() => undefined);
   log('Starting clusters to try things on, and packaging the extension');
-  const started = [consulCluster, swarmCluster, dcosStandIn, () => upsunStandIn()].map(
-    async (start): Promise<TryOutCluster | undefined> => {
-      const cluster = await start();
-      if (cluster !== undefined) {
-        stops.push(cluster.stop);
-        log(`The cluster ${cluster.name} is at ${cluster.address}`);
-      }
-      return cluster;
-    },
-  );
+  const started = [
+    startConsulCluster,
+    startSwarmCluster,
+    startDcosMockCluster,
+    () => startUpsunMockCluster(),
+  ].map(async (start): Promise<TryOutCluster | undefined> => {
+    const cluster = await start();
+    if (cluster !== undefined) {
+      stops.push(cluster.stop);
+      log(`The cluster ${cluster.name} is at ${cluster.address}`);
+    }
+    return cluster;
+  });
   // Wait for all, so that a failure does not leave another cluster starting.
   await Promise.allSettled(started);
   const clusters = (await Promise.all(started)).filter((one) => one !== undefined);
   const folder = join(work.path, 'cluster-backup-try-out');
   await mkdir(folder);
-  await writeFile(join(folder, 'cluster-backup.jsonc'), configuration(clusters));
+  await writeFile(join(folder, 'cluster-backup.jsonc'), configurationText(clusters));
   const env = Object.assign({}, ...clusters.map((cluster) => cluster.env)) as Variables;
   const extensions = await packing;
   // Only now, because packaging rebuilds the command line.
   const [first] = clusters;
-  if (first !== undefined) await firstBackup(folder, first.name, env);
+  if (first !== undefined) await createFirstBackup(folder, first.name, env);
   if (code === undefined) log('Waiting for VS Code to be installed');
   await installed;
   const editor =

@@ -1,12 +1,12 @@
-import { placeText } from '../core/copyAddress';
-import { copyState } from '../core/copyText';
-import { lacksText, readLiveText } from '../core/model';
+import { locationText } from '../core/copyAddress';
+import { copyStateText } from '../core/copyText';
+import { missingObjectsText, readLiveText } from '../core/model';
 import type { Backup, Differences, Manifest } from '../core/model';
 import type { InspectedFile, SystemDefinition } from '../core/ports';
-import { knownFacts, listed } from '../core/sheet';
+import { knownFacts, applicableEntries } from '../core/sheet';
 import type { Fact, List, Notice, Section, Sheet, Table } from '../core/sheet';
 import { ageText, counted, countText } from '../text/figures';
-import { encryptionText, holdsText, timeText } from '../text/terminal';
+import { encryptionText, contentsSummaryText, utcTimeText } from '../text/terminal';
 
 /** The decision of a cluster's policy about a backup. Part of the `--json` output. */
 export interface PolicyFacts {
@@ -49,7 +49,10 @@ export function backupState({ state, manifest }: Backup): keyof typeof STATES {
 }
 
 /** Returns the label, else the origin, else the time, because scheduled backups differ only in their time. */
-export function nameOfBackup({ label, origin, file, created }: Manifest, time = timeText): string {
+export function backupDisplayName(
+  { label, origin, file, created }: Manifest,
+  time = utcTimeText,
+): string {
   if (label !== undefined) return label;
   if (origin.kind === 'safety') return 'Before a restore';
   return origin.kind === 'adopted' ? file : time(created);
@@ -62,10 +65,13 @@ export function backupSheet(
 ): Sheet & { verdict: Notice & { icon: string } } {
   const { verification, incomplete, readLive, notes = [], counts = {} } = backup.manifest;
   const { tone, icon, title } = STATES[backupState(backup)];
-  const text = listed([verification?.message, incomplete && lacksText(incomplete)]).join(' ');
-  const remarks = listed([readLive && readLiveText(readLive), ...notes]);
+  const text = applicableEntries([
+    verification?.message,
+    incomplete && missingObjectsText(incomplete),
+  ]).join(' ');
+  const remarks = applicableEntries([readLive && readLiveText(readLive), ...notes]);
   return {
-    title: nameOfBackup(backup.manifest, context.time),
+    title: backupDisplayName(backup.manifest, context.time),
     verdict: { tone, icon, title, text, code: verification?.code },
     facts: backupFacts(backup, context),
     notices: remarks.map((remark) => ({ tone: 'info', badge: 'Note', title: remark })),
@@ -78,37 +84,38 @@ export function backupSheet(
 
 /** Shown in the tooltip, on the page, and by `show` and `inspect`; with `row` also in the tree and in picks. */
 function backupFacts(backup: Backup, context: BackupContext): List<Fact> {
-  const { time = timeText, policy = {}, changes } = context;
+  const { time = utcTimeText, policy = {}, changes } = context;
   const { manifest } = backup;
   const { origin, verification, snapshot = {} } = manifest;
   const state = backupState(backup);
-  const doubt = (state === 'unverified' || state === 'stored') && STATES[state].title.toLowerCase();
-  const makers = {
+  const unverifiedText =
+    (state === 'unverified' || state === 'stored') && STATES[state].title.toLowerCase();
+  const originTexts = {
     manual: 'hand',
     schedule: origin.schedule === undefined ? 'a schedule' : `schedule ${origin.schedule}`,
     safety: 'a restore, as a safety backup',
     adopted: 'import of a file',
   };
-  const read = verification?.of === 'stored' ? 'checksum ok (contents not read)' : 'ok';
-  const result = verification?.result === 'damaged' ? 'DAMAGED' : read;
+  const successText = verification?.of === 'stored' ? 'checksum ok (contents not read)' : 'ok';
+  const result = verification?.result === 'damaged' ? 'DAMAGED' : successText;
   return [
     ['ID', manifest.id, { as: 'code' }],
     ['Cluster', manifest.cluster],
-    ['Cluster type', listed([manifest.system.kind, manifest.system.version]).join(' ')],
+    ['Cluster type', applicableEntries([manifest.system.kind, manifest.system.version]).join(' ')],
     ['Label', manifest.label],
     verification === undefined
-      ? ['Verified', 'never', { row: doubt }]
-      : ['Verified', verification.at, { as: 'time', detail: result, row: doubt }],
+      ? ['Verified', 'never', { row: unverifiedText }]
+      : ['Verified', verification.at, { as: 'time', detail: result, row: unverifiedText }],
     ['Verification', policy.checkOverdue && 'OVERDUE', { row: 'verification overdue' }],
     ['Pinned', manifest.pin && 'yes', { row: 'pinned' }],
-    ['Made by', makers[origin.kind], { row: origin.kind === 'schedule' }],
+    ['Made by', originTexts[origin.kind], { row: origin.kind === 'schedule' }],
     policy.keep
       ? ['Kept', policy.why]
       : ['To be deleted', policy.why, { row: 'will be deleted at the next prune' }],
     ['Created', manifest.created, { as: 'time', row: true }],
     changes && ['Since previous backup', changesText(changes), { row: changeSigns(changes) }],
     ['Size', manifest.bytes, { as: 'bytes', row: true }],
-    ['Raft index', snapshot.index, { row: holdsText(snapshot.index, {}) }],
+    ['Raft index', snapshot.index, { row: contentsSummaryText(snapshot.index, {}) }],
     ['Raft term', snapshot.term],
     ['Snapshot', snapshot.id, { as: 'code' }],
     ['Unpacked', snapshot.size, { as: 'bytes' }],
@@ -118,8 +125,8 @@ function backupFacts(backup: Backup, context: BackupContext): List<Fact> {
     ['Restored', manifest.restored, { as: 'time' }],
     ['File', backup.path, { as: 'code' }],
     ...(manifest.copies ?? []).map((copy): Fact => {
-      const address = context.fullAddresses ? copy.at : placeText(copy.at);
-      return ['Copy', address, { detail: `made ${time(copy.made)}, ${copyState(copy, time)}` }];
+      const address = context.fullAddresses ? copy.at : locationText(copy.at);
+      return ['Copy', address, { detail: `made ${time(copy.made)}, ${copyStateText(copy, time)}` }];
     }),
   ];
 }
@@ -141,20 +148,20 @@ function storageSection({ manifest }: Backup, { vault }: BackupContext): Section
 /** Builds the sheet of a file that was just read. Its contents take precedence over its manifest. */
 export function fileSheet(file: InspectedFile, context: BackupContext = {}): Sheet {
   const { sheet, backup, verification, error } = file;
-  const by = `by version ${verification.by}`;
+  const versionText = `by version ${verification.by}`;
   const facts: Fact[] = [
     ...knownFacts(sheet.facts),
     ['Size', file.size, { as: 'bytes' }],
     encryptionFact(file.encryption, file.exposes),
-    ['Verified', !error && verification.at, { as: 'time', detail: by }],
+    ['Verified', !error && verification.at, { as: 'time', detail: versionText }],
     ['File', file.path, { as: 'code' }],
   ];
   const names = new Set(facts.map(([name]) => name));
-  const stored = listed(backup && backupFacts(backup, context));
+  const stored = applicableEntries(backup && backupFacts(backup, context));
   return {
     ...sheet,
     facts: [...facts, ...stored.filter(([name]) => !names.has(name))],
-    tables: listed(sheet.tables).filter(({ rows }) => rows.length > 0),
+    tables: applicableEntries(sheet.tables).filter(({ rows }) => rows.length > 0),
   };
 }
 
@@ -173,16 +180,16 @@ export function backupsTable(
     const { manifest } = backup;
     const policy = policies.get(manifest.id);
     const state = backupState(backup);
-    const verified = listed([
+    const verified = applicableEntries([
       state === 'incomplete' && !manifest.verification && STATES.unverified.cell,
       STATES[state].cell,
       policy?.checkOverdue && STATES[state].tone !== 'bad' && 'overdue',
     ]);
     const keptBy = policy && (policy.keep ? policy.holds.join(', ') : 'nothing');
-    const cells = listed([
+    const cells = applicableEntries([
       manifest.id,
       manifest.cluster,
-      timeText(manifest.created),
+      utcTimeText(manifest.created),
       ageText(manifest.created, now),
       manifest.bytes,
       manifest.snapshot?.index ?? '-',
@@ -194,12 +201,12 @@ export function backupsTable(
     ]);
     return { cells };
   });
-  const titled = (titles: List<string>) => listed(titles).map((title) => ({ title }));
+  const toColumns = (titles: List<string>) => applicableEntries(titles).map((title) => ({ title }));
   const columns: Table['columns'] = [
-    ...titled(['ID', 'Cluster', 'Created', 'Age']),
+    ...toColumns(['ID', 'Cluster', 'Created', 'Age']),
     { title: 'Size', figures: 'bytes' },
     { title: 'Index', figures: 'count' },
-    ...titled(['Mode', 'Encrypted', 'Verified', showsKept && 'Kept by', 'Label']),
+    ...toColumns(['Mode', 'Encrypted', 'Verified', showsKept && 'Kept by', 'Label']),
   ];
   return { id: 'backups', title: '', noun: ['backup', 'backups'], columns, rows };
 }
@@ -216,42 +223,55 @@ function encryptionFact(
 }
 
 /** The result of the last rehearsal; for a cluster type without rehearsals, what was verified instead. */
-function rehearsalFact(manifest: Manifest, { system, time = timeText }: BackupContext): Fact {
+function rehearsalFact(manifest: Manifest, { system, time = utcTimeText }: BackupContext): Fact {
   const { drill, verification, counts, sha256 } = manifest;
   if (drill !== undefined) {
     const { seconds, message = '', code = '' } = drill;
     const took = seconds === undefined ? 'ok' : `ok, restored in ${seconds} s`;
-    const passed = listed([took, holdsText(undefined, drill.restored)]).join(': ');
+    const passed = applicableEntries([took, contentsSummaryText(undefined, drill.restored)]).join(
+      ': ',
+    );
     const detail = drill.result === 'ok' ? passed : `FAILED: ${message} [${code}]`;
     return ['Rehearsal', drill.at, { as: 'time', detail }];
   }
-  if (!system?.unrehearsed || system.capabilities.exports || verification?.result === 'damaged') {
+  if (
+    !system?.noRehearsalAdvice ||
+    system.capabilities.exports ||
+    verification?.result === 'damaged'
+  ) {
     return ['Rehearsal', undefined];
   }
-  let instead = 'To check this backup, run "cluster-backup verify".';
+  let alternative = 'To check this backup, run "cluster-backup verify".';
   if (verification?.of === 'stored') {
-    instead = 'Only the checksum of the stored file was verified, not its contents.';
+    alternative = 'Only the checksum of the stored file was verified, not its contents.';
   } else if (verification !== undefined) {
-    const objects = holdsText(undefined, counts);
-    const sums = sha256.content && 'and the checksums match';
-    const read = listed([time(verification.at), objects && `(${objects})`, sums]).join(' ');
-    instead = `The backup was verified instead: all data was read at ${read}.`;
+    const objects = contentsSummaryText(undefined, counts);
+    const checksumText = sha256.content && 'and the checksums match';
+    const successText = applicableEntries([
+      time(verification.at),
+      objects && `(${objects})`,
+      checksumText,
+    ]).join(' ');
+    alternative = `The backup was verified instead: all data was read at ${successText}.`;
   }
-  return ['Rehearsal', `not available for ${system.title}. ${instead} ${system.unrehearsed}`];
+  return [
+    'Rehearsal',
+    `not available for ${system.title}. ${alternative} ${system.noRehearsalAdvice}`,
+  ];
 }
 
 const SIGNS = { added: '+', removed: '−', changed: '~' };
-const kindsOf = (changes: Differences) =>
+const changeKindsOf = (changes: Differences) =>
   (['added', 'removed', 'changed'] as const).filter((kind) => changes[kind] > 0);
 
 /** `12 added, 3 removed`. */
 export function changesText(changes: Differences): string {
-  const parts = kindsOf(changes).map((kind) => `${countText(changes[kind])} ${kind}`);
+  const parts = changeKindsOf(changes).map((kind) => `${countText(changes[kind])} ${kind}`);
   return parts.join(', ') || 'unchanged';
 }
 
 /** `+12 −3`. */
 export function changeSigns(changes: Differences): string {
-  const parts = kindsOf(changes).map((kind) => SIGNS[kind] + countText(changes[kind]));
+  const parts = changeKindsOf(changes).map((kind) => SIGNS[kind] + countText(changes[kind]));
   return parts.join(' ') || 'unchanged';
 }

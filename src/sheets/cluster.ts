@@ -1,38 +1,46 @@
 import type { ClusterEntry } from '../app/clusterEntry';
 import type { PolicyConfig } from '../core/config/policy';
 import type { ClusterStatus, HostedBackup } from '../core/model';
-import { rhythmText } from '../core/retention/interval';
-import { listed } from '../core/sheet';
+import { formatIntervalText } from '../core/retention/interval';
+import { applicableEntries } from '../core/sheet';
 import type { Fact, Notice, Tone } from '../core/sheet';
 import { ageText, counted, spanText } from '../text/figures';
 import { backupState } from './backup';
-import { FLAWS, nextText } from './clusterState';
+import { BACKUP_PROBLEM_LABELS, nextBackupText } from './clusterState';
 import type { ClusterState } from './clusterState';
-import { newestRestorable } from './hosted';
+import { newestRestorableTime } from './hosted';
 import type { RowSheet } from './row';
-import { backupCount, isUnknown, vaultWords } from './vault';
+import { backupCountText, hasUnknownBackups, vaultLabels } from './vault';
 
-export const HEALTH = {
+export const HEALTH_DISPLAY = {
   healthy: { word: 'healthy', icon: 'server-environment', tone: 'good' },
   degraded: { word: 'degraded', icon: 'warning', tone: 'warning' },
   noLeader: { word: 'no leader', icon: 'error', tone: 'bad' },
 } as const;
 
 /** Keyed by the second part of an error code, which all cluster types share. */
-const FAILURES: Record<string, string> = {
+const FAILURE_LABELS: Record<string, string> = {
   denied: 'access denied',
   noLeader: 'no leader',
   wrongDatacenter: 'wrong datacenter',
 };
 
-export function healthText({ health }: ClusterEntry): { word: string; icon: string; tone: Tone } {
-  if (health.state === 'known') return HEALTH[health.status.health];
+export function healthDisplay({ health }: ClusterEntry): {
+  word: string;
+  icon: string;
+  tone: Tone;
+} {
+  if (health.state === 'known') return HEALTH_DISPLAY[health.status.health];
   if (health.state === 'unknown')
     return { word: 'connecting…', icon: 'loading~spin', tone: 'info' };
   const { code } = health.error;
   return code === 'config.secretMissing'
     ? { word: 'needs a secret', icon: 'lock', tone: 'warning' }
-    : { word: FAILURES[code.split('.')[1] ?? ''] ?? 'unreachable', icon: 'error', tone: 'bad' };
+    : {
+        word: FAILURE_LABELS[code.split('.')[1] ?? ''] ?? 'unreachable',
+        icon: 'error',
+        tone: 'bad',
+      };
 }
 
 /** The warnings about the configuration, and those that the cluster reports. */
@@ -54,28 +62,31 @@ export function clusterSheet(
 ): RowSheet {
   const { config, definition, health } = cluster;
   const { name, encryption, policy } = config;
-  const { word, icon, tone } = healthText(cluster);
+  const { word, icon, tone } = healthDisplay(cluster);
   // The excluded problems are shown by the health and by the rows below the cluster.
   const problems = (state?.lines ?? []).filter(
     ({ code }) => !['manifest', 'unreachable', 'noLeader'].includes(code),
   );
-  const flaw = cluster.backups[0] && FLAWS[backupState(cluster.backups[0])];
-  const worst = problems[0]?.severity ?? (flaw ? 'warning' : undefined);
+  const flaw = cluster.backups[0] && BACKUP_PROBLEM_LABELS[backupState(cluster.backups[0])];
+  const worstSeverity = problems[0]?.severity ?? (flaw ? 'warning' : undefined);
   const warnings = clusterWarnings(cluster);
-  const newest = newestText(cluster, hosted, now);
-  const vault = vaultWords(definition);
+  const newest = newestBackupText(cluster, hosted, now);
+  const vault = vaultLabels(definition);
   const error = health.state === 'unreachable' ? health.error : undefined;
-  const key = encryption !== 'none' && ('passphrase' in encryption ? 'passphrase' : 'OpenPGP keys');
+  const encryptionLabel =
+    encryption !== 'none' && ('passphrase' in encryption ? 'passphrase' : 'OpenPGP keys');
   return {
     title: name,
-    spoken: `Cluster ${name}${newest && !newest.startsWith('no ') ? ', newest backup' : ''}`,
+    screenReaderTitle: `Cluster ${name}${newest && !newest.startsWith('no ') ? ', newest backup' : ''}`,
     // A healthy cluster shows the state of its backups instead.
-    ...(tone === 'good' && worst ? { icon: 'archive', tone: worst } : { icon, tone }),
+    ...(tone === 'good' && worstSeverity
+      ? { icon: 'archive', tone: worstSeverity }
+      : { icon, tone }),
     // A narrow view cuts off the end: the age of the newest backup and the problems come first.
     words: [
       newest,
       (tone === 'bad' || tone === 'warning') && word,
-      ...problems.map(({ words }) => words),
+      ...problems.map(({ label }) => label),
       flaw,
       word,
       definition.title,
@@ -89,11 +100,11 @@ export function clusterSheet(
       ['What to do', error?.next],
       ...(health.state === 'known' ? statusFacts(health.status, health.at) : []),
       ['Newest backup', newest ?? 'not loaded yet'],
-      vault && [vault.plural, backupCount(cluster)],
+      vault && [vault.plural, backupCountText(cluster)],
       vault && ['Vault', config.vault],
-      vault && ['Encryption', key || 'none'],
-      ['Policy', policy && policyText(policy)],
-      ['Next backup', state?.next !== undefined && nextText(state.next, now)],
+      vault && ['Encryption', encryptionLabel || 'none'],
+      ['Policy', policy && policySummary(policy)],
+      ['Next backup', state?.next !== undefined && nextBackupText(state.next, now)],
       rehearsalFact(cluster, now),
     ],
     notices: [
@@ -123,18 +134,26 @@ function statusFacts({ quorum, servers, ...status }: ClusterStatus, at: Date): F
 /**
  * Returns undefined if unknown: a platform is only queried when its backups are shown, and a vault may be unreachable.
  */
-function newestText(cluster: ClusterEntry, hosted: readonly HostedBackup[] | undefined, now: Date) {
+function newestBackupText(
+  cluster: ClusterEntry,
+  hosted: readonly HostedBackup[] | undefined,
+  now: Date,
+) {
   const isHosted = cluster.definition.capabilities.storage === 'hosted';
-  const created = isHosted ? newestRestorable(hosted ?? []) : cluster.backups[0]?.manifest.created;
+  const created = isHosted
+    ? newestRestorableTime(hosted ?? [])
+    : cluster.backups[0]?.manifest.created;
   if (created !== undefined) return ageText(created, now);
   if (isHosted) return hosted && 'no backup that can be restored';
-  return cluster.listed && !isUnknown(cluster) ? 'no backup yet' : undefined;
+  return cluster.listed && !hasUnknownBackups(cluster) ? 'no backup yet' : undefined;
 }
 
 /** "every day, the newest 7; every week, the newest 4; by hand, the newest 10; 40 in total". */
-function policyText({ schedules = [], manualCount, maxBackups }: PolicyConfig): string {
-  const parts = listed([
-    ...schedules.map(({ interval, count }) => `${rhythmText(interval)}, the newest ${count}`),
+function policySummary({ schedules = [], manualCount, maxBackups }: PolicyConfig): string {
+  const parts = applicableEntries([
+    ...schedules.map(
+      ({ interval, count }) => `${formatIntervalText(interval)}, the newest ${count}`,
+    ),
     manualCount !== undefined && `by hand, the newest ${manualCount}`,
     maxBackups !== undefined && `${maxBackups} in total`,
   ]);
@@ -155,7 +174,7 @@ function rehearsalFact({ definition, backups, ...vault }: ClusterEntry, now: Dat
   if (definition.capabilities.hosted?.rehearse) {
     return [name, 'runs on the platform, see the Activity view for results'];
   }
-  if (!definition.scratch) return [name, "this cluster type can't be rehearsed here"];
+  if (!definition.loadRehearsal) return [name, "this cluster type can't be rehearsed here"];
   const isKnown = vault.listed && !vault.vaultError;
   return [name, isKnown ? 'none yet' : 'not known, because the vault was not read'];
 }

@@ -1,42 +1,42 @@
 import { defined } from '../core/defined';
 import type { ErrorInfo } from '../core/errors';
 import type { Activity } from '../core/operations/activity';
-import type { Standing, StandingLine } from '../core/policy/standing';
-import { listed } from '../core/sheet';
-import { localTimeText, momentText } from '../text/localTime';
-import { vaultTrouble } from './vault';
+import type { PolicyStatus, PolicyStatusLine } from '../core/policy/standing';
+import { applicableEntries } from '../core/sheet';
+import { localTimeText, shortTimeText } from '../text/localTime';
+import { vaultErrorLabel } from './vault';
 import type { ClusterEntry } from '../app/clusterEntry';
 
 /** A problem of a cluster that needs the user's attention. */
-export interface StateLine extends StandingLine {
+export interface ClusterProblem extends PolicyStatusLine {
   /** A few words for a row: "backup missed". */
-  words: string;
+  label: string;
 }
 
 /** The status of a cluster and its backups, for its row and the status bar. */
-export interface ClusterState extends Pick<Standing, 'newest' | 'next'> {
+export interface ClusterState extends Pick<PolicyStatus, 'newest' | 'next'> {
   /** `none`: there is no policy, and nothing is wrong. */
-  severity: Standing['state'];
+  severity: PolicyStatus['state'];
   /** Worst first. */
-  lines: StateLine[];
+  lines: ClusterProblem[];
 }
 
-const RANKS = { bad: 0, warning: 1, good: 2, none: 3 };
+const SEVERITY_RANKS = { bad: 0, warning: 1, good: 2, none: 3 };
 
 /** The fields of a store entry that the state is computed from. */
-export type StateFacts = Pick<ClusterEntry, 'health' | 'vaultError' | 'vaultProblems'>;
+export type ClusterStateInput = Pick<ClusterEntry, 'health' | 'vaultError' | 'vaultProblems'>;
 
 /** The labels for the problems of a single backup. */
-export const FLAWS: Record<string, string> = {
+export const BACKUP_PROBLEM_LABELS: Record<string, string> = {
   damaged: 'backup damaged',
   missing: 'backup file missing',
   incomplete: 'backup incomplete',
 };
 
-const WORDS: Record<string, string> = {
+const PROBLEM_LABELS: Record<string, string> = {
   noBackup: 'no backup yet',
   missed: 'backup missed',
-  ...FLAWS,
+  ...BACKUP_PROBLEM_LABELS,
   checkOverdue: 'verification overdue',
   unverified: 'newest not verified',
   pruneStopped: 'pruning stopped',
@@ -44,7 +44,7 @@ const WORDS: Record<string, string> = {
 };
 
 /** Schedules that nothing seems to run. */
-export interface Idle {
+export interface IdleSchedules {
   /** The first scheduled time that got no backup. Only set if a schedule has ever made one. */
   since?: Date;
 }
@@ -54,29 +54,31 @@ export interface Idle {
  * @param idle undefined if the schedules are running, or there are none
  */
 export function clusterState(
-  { health, vaultError, vaultProblems }: StateFacts,
-  standing: Standing | undefined,
-  idle?: Idle,
+  { health, vaultError, vaultProblems }: ClusterStateInput,
+  policyStatus: PolicyStatus | undefined,
+  idle?: IdleSchedules,
 ): ClusterState {
   const [problem] = vaultProblems;
   const error = health.state === 'unreachable' ? health.error : undefined;
   const status = health.state === 'known' ? health.status : undefined;
-  const words = error?.code === 'config.secretMissing' ? 'needs a secret' : 'not reachable';
+  const label = error?.code === 'config.secretMissing' ? 'needs a secret' : 'not reachable';
   // The cause comes before its effects.
-  const lines = listed([
-    idle && notRunning(idle),
-    vaultError && lineOf('bad', 'vault', vaultTrouble(vaultError), vaultError),
+  const lines = applicableEntries([
+    idle && idleSchedulesProblem(idle),
+    vaultError && problemFromError('bad', 'vault', vaultErrorLabel(vaultError), vaultError),
     // If a manifest can't be read, a backup may exist.
-    ...(standing?.lines ?? []).filter(({ code }) => code !== 'noBackup' || !problem).map(stateLine),
-    problem && lineOf('warning', 'manifest', 'manifest not readable', problem),
-    error && lineOf('warning', 'unreachable', words, error),
+    ...(policyStatus?.lines ?? [])
+      .filter(({ code }) => code !== 'noBackup' || !problem)
+      .map(toClusterProblem),
+    problem && problemFromError('warning', 'manifest', 'manifest not readable', problem),
+    error && problemFromError('warning', 'unreachable', label, error),
     status?.health === 'noLeader' &&
-      lineOf('warning', 'noLeader', 'no leader', {
+      problemFromError('warning', 'noLeader', 'no leader', {
         message: status.reason ?? 'The cluster has no leader.',
         next: 'Bring its servers back online. Until then, no backup can be made.',
       }),
-  ]).sort((a, b) => RANKS[a.severity] - RANKS[b.severity]);
-  const { state = 'none', newest, next } = standing ?? {};
+  ]).sort((a, b) => SEVERITY_RANKS[a.severity] - SEVERITY_RANKS[b.severity]);
+  const { state = 'none', newest, next } = policyStatus ?? {};
   const severity = lines[0]?.severity ?? (state === 'none' ? state : 'good');
   return { severity, lines, ...defined({ newest, next }) };
 }
@@ -87,40 +89,47 @@ export function hasFailed({ state }: Pick<Activity, 'state'>): boolean {
 }
 
 /** Sorts the worst state first. Equal states keep the order of the configuration. */
-export function worstFirst<T extends { state: ClusterState }>(all: readonly T[]): T[] {
-  return [...all].sort((a, b) => RANKS[a.state.severity] - RANKS[b.state.severity]);
+export function sortWorstFirst<T extends { state: ClusterState }>(all: readonly T[]): T[] {
+  return [...all].sort(
+    (a, b) => SEVERITY_RANKS[a.state.severity] - SEVERITY_RANKS[b.state.severity],
+  );
 }
 
 /** Formats the time of the next scheduled backup. */
-export function nextText(next: number, now: Date): string {
-  return next <= now.getTime() ? 'due now' : momentText(new Date(next).toISOString(), now);
+export function nextBackupText(next: number, now: Date): string {
+  return next <= now.getTime() ? 'due now' : shortTimeText(new Date(next).toISOString(), now);
 }
 
 /** The code of the problem that a button can fix. */
-export const NOT_RUNNING = 'notRunning';
+export const SCHEDULES_NOT_RUNNING = 'notRunning';
 
-function notRunning({ since }: Idle): StateLine {
-  const seen =
+function idleSchedulesProblem({ since }: IdleSchedules): ClusterProblem {
+  const evidence =
     since === undefined
       ? 'none of them has made a backup yet'
       : `they have made no backup since ${localTimeText(since.toISOString())}`;
-  return lineOf(since === undefined ? 'warning' : 'bad', NOT_RUNNING, 'schedules off', {
-    message: `Schedules don't seem to be running: ${seen}.`,
-    next: 'Run them in this editor, or start an agent on a server (cluster-backup agent).',
-  });
+  return problemFromError(
+    since === undefined ? 'warning' : 'bad',
+    SCHEDULES_NOT_RUNNING,
+    'schedules off',
+    {
+      message: `Schedules don't seem to be running: ${evidence}.`,
+      next: 'Run them in this editor, or start an agent on a server (cluster-backup agent).',
+    },
+  );
 }
 
 /** Converts the core's UTC times in the text to the user's time zone. */
-function stateLine(line: StandingLine): StateLine {
+function toClusterProblem(line: PolicyStatusLine): ClusterProblem {
   const text = line.text.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, localTimeText);
-  return { ...line, text, words: WORDS[line.code] ?? line.text };
+  return { ...line, text, label: PROBLEM_LABELS[line.code] ?? line.text };
 }
 
-function lineOf(
-  severity: StateLine['severity'],
+function problemFromError(
+  severity: ClusterProblem['severity'],
   code: string,
-  words: string,
+  label: string,
   { message, next }: Pick<ErrorInfo, 'message' | 'next'>,
-): StateLine {
-  return { severity, code, words, text: message, next };
+): ClusterProblem {
+  return { severity, code, label, text: message, next };
 }

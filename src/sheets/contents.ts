@@ -1,7 +1,13 @@
 import type { ContentsGroup, ContentsItem } from '../core/model';
 import type { Row, Sheet, Table } from '../core/sheet';
 
-const STATES = { good: 'ok', warning: 'WARNING', bad: 'BAD', idle: '-', unknown: '-' } as const;
+const STATE_LABELS = {
+  good: 'ok',
+  warning: 'WARNING',
+  bad: 'BAD',
+  idle: '-',
+  unknown: '-',
+} as const;
 
 /** Builds the sheet of a cluster's objects: a table for each group, and a warning for each incomplete list. */
 export function contentsSheet(groups: readonly ContentsGroup[]): Pick<Sheet, 'tables' | 'notices'> {
@@ -21,13 +27,13 @@ function groupTable({ id, title, items, warning }: ContentsGroup): Table {
     title: '',
     noun: ['object', 'objects'],
     columns: (isEmpty ? [head] : [head, 'State', 'ID', '']).map((name) => ({ title: name })),
-    rows: isEmpty ? [{ cells: ['none'] }] : rows(items, 0),
+    rows: isEmpty ? [{ cells: ['none'] }] : itemRows(items, 0),
   };
 }
 
-function rows(items: readonly ContentsItem[], depth: number): Row[] {
+function itemRows(items: readonly ContentsItem[], depth: number): Row[] {
   return items.flatMap(({ id, name, state, description = '', children = [] }) => [
-    { cells: [`${'  '.repeat(depth)}${name}`, STATES[state], id, description] },
-    ...rows(children, depth + 1),
+    { cells: [`${'  '.repeat(depth)}${name}`, STATE_LABELS[state], id, description] },
+    ...itemRows(children, depth + 1),
   ]);
 }

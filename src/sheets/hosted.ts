@@ -2,11 +2,11 @@ import type { ErrorInfo } from '../core/errors';
 import type { HostedBackup, HostedPart, HostedRestore, HostedState } from '../core/model';
 import type { SystemDefinition } from '../core/ports';
 import type { RetentionDecision } from '../core/retention/decide';
-import { listed } from '../core/sheet';
+import { applicableEntries } from '../core/sheet';
 import type { Fact, Notice, Sheet, Table, Tone } from '../core/sheet';
 import { ageText, bytesText, spanText } from '../text/figures';
 import { localTimeText } from '../text/localTime';
-import { timeText } from '../text/terminal';
+import { utcTimeText } from '../text/terminal';
 import type { RowSheet } from './row';
 
 /** A backup on a platform, and its cluster. */
@@ -34,18 +34,20 @@ export const HOSTED_STATES: Record<HostedState, { word: string; icon: string; to
  *
  * @param successLabel the word for the state `ready`
  */
-export function hostedState({ state, stateText, error }: WithState, ready = 'ready') {
-  const known = HOSTED_STATES[state];
-  const word = state === 'ready' ? ready : (state === 'unknown' && stateText) || known.word;
+export function hostedStateDisplay({ state, stateText, error }: WithState, successLabel = 'ready') {
+  const display = HOSTED_STATES[state];
+  const word =
+    state === 'ready' ? successLabel : (state === 'unknown' && stateText) || display.word;
   const text = stateText === '' || stateText === word ? word : `${word} (${stateText})`;
   const noReason = state === 'failed' ? 'The platform does not say why it failed.' : undefined;
-  return { ...known, word, text, reason: error ?? noReason };
+  return { ...display, word, text, reason: error ?? noReason };
 }
 
-const either = (value: boolean | undefined, yes = 'yes', no = 'no') =>
+const booleanText = (value: boolean | undefined, yes = 'yes', no = 'no') =>
   value === undefined ? undefined : value ? yes : no;
 
-export const madeBy = ({ automated }: HostedBackup) => either(automated, 'automated', 'manual');
+export const hostedOriginText = ({ automated }: HostedBackup) =>
+  booleanText(automated, 'automated', 'manual');
 
 const isUnusable = ({ state, restore }: HostedBackup) =>
   state === 'ready' && typeof restore === 'string';
@@ -67,13 +69,13 @@ export function hostedFacts(
   now: Date,
 ): Fact[] {
   const { id, name, state, finished, encrypted, where, restore, expires } = backup;
-  const { word, text } = hostedState(backup);
+  const { word, text } = hostedStateDisplay(backup);
   // A platform that reports whether a backup can be restored may not report when it finished.
   const isUnfinished = finished === undefined && restore === undefined;
-  const left = (Date.parse(expires ?? '') - now.getTime()) / 1000;
+  const secondsLeft = (Date.parse(expires ?? '') - now.getTime()) / 1000;
   const reported = new Map(backup.facts);
-  const expiry = expires && (left > 0 ? `expires in ${spanText(left)}` : 'expired');
-  const possible = (can?: true | string) =>
+  const expiry = expires && (secondsLeft > 0 ? `expires in ${spanText(secondsLeft)}` : 'expired');
+  const possibilityText = (can?: true | string) =>
     can === true ? 'possible' : can && `not possible: ${can}`;
   return [
     ['ID', id, { as: 'code' }],
@@ -87,20 +89,20 @@ export function hostedFacts(
     ['Created', backup.created, { as: 'time', row: true }],
     ['Finished', finished, { as: 'time' }],
     ['Size', backup.bytes, { as: 'bytes', row: true }],
-    ['Encrypted', either(encrypted), { row: encrypted && 'encrypted' }],
-    ['Origin', madeBy(backup), { row: true }],
+    ['Encrypted', booleanText(encrypted), { row: encrypted && 'encrypted' }],
+    ['Origin', hostedOriginText(backup), { row: true }],
     ['Mode', reported.get('Mode') ?? backup.mode, { row: backup.mode }],
     ['Expires', reported.get('Expires') ?? expires, { row: expiry }],
     ['Location', where, { row: where !== backup.group }],
-    ['Restore', possible(restore)],
-    ['Download', possible(backup.fetch)],
+    ['Restore', possibilityText(restore)],
+    ['Download', possibilityText(backup.fetch)],
     ...backup.facts.filter(([fact]) => fact !== 'Mode' && fact !== 'Expires'),
   ];
 }
 
-function verdictOf({ entry, hosted }: HostedSubject): Notice {
+function hostedVerdict({ entry, hosted }: HostedSubject): Notice {
   const { state, restore } = hosted;
-  const { tone, icon, word, reason } = hostedState(hosted);
+  const { tone, icon, word, reason } = hostedStateDisplay(hosted);
   const restores = entry.definition.capabilities.hosted?.restore === true;
   if (state === 'failed') return { tone, title: 'This backup failed', text: reason };
   if (tone === 'info') return { tone, icon, title: `This backup is ${word}`, text: reason };
@@ -124,22 +126,22 @@ export function hostedRow(subject: HostedSubject, now: Date): RowSheet {
   return {
     ...(isUnusable(hosted) ? { tone: 'warning' } : HOSTED_STATES[hosted.state]),
     title,
-    spoken: `Backup ${title}`,
-    verdict: verdictOf(subject),
+    screenReaderTitle: `Backup ${title}`,
+    verdict: hostedVerdict(subject),
     // Last, because the ID is copied and searched for, not read.
     facts: [...facts, ['ID', hosted.id, { as: 'code', row: title !== hosted.name }]],
   };
 }
 
 /** Builds the row of a restore, or of a component of a backup or restore. */
-export function partRow(part: HostedPart | HostedRestore): RowSheet {
+export function hostedPartRow(part: HostedPart | HostedRestore): RowSheet {
   const { name, at }: Partial<HostedPart & HostedRestore> = part;
-  const { tone, icon, word, text, reason } = hostedState(part, name ? 'ready' : 'done');
+  const { tone, icon, word, text, reason } = hostedStateDisplay(part, name ? 'ready' : 'done');
   return {
     tone,
     icon,
     title: name ?? 'Restore',
-    spoken: name && `Component ${name}`,
+    screenReaderTitle: name && `Component ${name}`,
     facts: [
       ['State', text, { row: word }],
       ['Time', at, { as: 'time', row: true }],
@@ -173,22 +175,22 @@ export function hostedSheet(subject: HostedSubject & ListingState, now: Date): S
   const { entry, hosted, gone = false } = subject;
   const { parts = [], restores = [], restore } = hosted;
   const platform = entry.definition.capabilities.hosted;
-  const where = platform?.title.toLowerCase() ?? '';
+  const platformTitle = platform?.title.toLowerCase() ?? '';
   const restorable = !gone && restore === true;
   const partFact = (part: HostedPart): Fact => {
-    const { text, reason, tone } = hostedState(part);
+    const { text, reason, tone } = hostedStateDisplay(part);
     return [part.name, text, { detail: reason, tone }];
   };
   const restoreNotices = restores.map((one, at): Notice => {
-    const { tone, icon, text, reason } = hostedState(one, 'done');
+    const { tone, icon, text, reason } = hostedStateDisplay(one, 'done');
     const facts: Fact[] = [['Time', one.at, { as: 'time' }], ...one.parts.map(partFact)];
     return { tone, icon, title: `Restore ${restores.length - at}: ${text}`, text: reason, facts };
   });
-  const verdict = outdatedNotice(subject) ?? verdictOf(subject);
+  const verdict = outdatedNotice(subject) ?? hostedVerdict(subject);
   const isUpdating = subject.updates === true && verdict.tone === 'info';
   return {
     title: hostedLabel(subject),
-    subtitle: `${entry.definition.title}, cluster ${entry.config.name} · ${where}`,
+    subtitle: `${entry.definition.title}, cluster ${entry.config.name} · ${platformTitle}`,
     verdict: isUpdating ? { ...verdict, next: 'This page updates automatically.' } : verdict,
     facts: [['Covers', platform?.covers], ...hostedFacts(hosted, platform ?? {}, now)],
     sections: [
@@ -240,22 +242,26 @@ export function hostedTable(
   { group, wide }: { group?: string | undefined; wide?: boolean | undefined },
   now: Date,
 ): Table {
-  const word = (of: WithState) => (of.state === 'failed' ? 'FAILED' : hostedState(of).word);
+  const stateLabel = (of: WithState) =>
+    of.state === 'failed' ? 'FAILED' : hostedStateDisplay(of).word;
   const records = backups.map((backup) => {
     const { id, name, created, bytes, restore, restores: [last, ...earlier] = [] } = backup;
     return new Map<string, string | undefined>([
       [group ?? 'Group', group && (backup.group ?? '-')],
       ['ID', id],
       ['Name', name === id ? undefined : name],
-      ['State', word(backup)],
-      ['Components', backup.parts?.map((part) => `${part.name}: ${word(part)}`).join(', ')],
-      ['Restores', last && word(last) + (earlier.length > 0 ? `, ${earlier.length} before` : '')],
-      ['Origin', madeBy(backup)],
-      ['Created', created ? timeText(created) : '-'],
+      ['State', stateLabel(backup)],
+      ['Components', backup.parts?.map((part) => `${part.name}: ${stateLabel(part)}`).join(', ')],
+      [
+        'Restores',
+        last && stateLabel(last) + (earlier.length > 0 ? `, ${earlier.length} before` : ''),
+      ],
+      ['Origin', hostedOriginText(backup)],
+      ['Created', created ? utcTimeText(created) : '-'],
       ['Age', created ? ageText(created, now) : '-'],
       ['Size', bytes === undefined ? '-' : bytesText(bytes)],
-      ['Encrypted', either(backup.encrypted)],
-      ['Restorable', restore && either(restore === true)],
+      ['Encrypted', booleanText(backup.encrypted)],
+      ['Restorable', restore && booleanText(restore === true)],
       ['Location', backup.where],
       ...(wide ? backup.facts : []),
     ]);
@@ -273,13 +279,13 @@ export function hostedTable(
 
 /** Returns the errors of a backup and of its components, one sentence each. */
 export function hostedProblems({ name, error, parts = [] }: HostedBackup): string[] {
-  return listed([
+  return applicableEntries([
     error && `${name} failed: ${error}`,
     ...parts.map((part) => part.error && `${part.name} of ${name} failed: ${part.error}`),
   ]);
 }
 
 /** Returns the creation time of the newest backup that can be restored. */
-export function newestRestorable(backups: readonly HostedBackup[]): string | undefined {
+export function newestRestorableTime(backups: readonly HostedBackup[]): string | undefined {
   return backups.find(({ restore, created }) => restore === true && created !== undefined)?.created;
 }

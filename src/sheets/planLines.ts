@@ -33,13 +33,18 @@ export function planNotice(line: PlanLine, choices: RestoreChoices = {}): Notice
   };
 }
 
-function answerQuestion(question: PlanQuestion, given: string | undefined): Question {
+function answerQuestion(question: PlanQuestion, currentAnswer: string | undefined): Question {
   const { answer, title, value, options, action } = question;
   const flag = `--answer ${answer}=${shellWord(value ?? options?.[0]?.value ?? 'VALUE')}`;
   const common = { key: `answer:${answer}`, title, flag };
   // A typed answer is submitted with a button, so that no plan is made for half a word.
-  if (!options) return { ...common, value: given ?? value, submit: action ?? 'Answer' };
-  return { ...common, value: given, options, submit: options.length === 1 ? action : undefined };
+  if (!options) return { ...common, value: currentAnswer ?? value, submit: action ?? 'Answer' };
+  return {
+    ...common,
+    value: currentAnswer,
+    options,
+    submit: options.length === 1 ? action : undefined,
+  };
 }
 
 export function secretQuestion(id: string, asks: { title: string; given: boolean }): Question {

@@ -8,7 +8,7 @@ import { pageText } from '../text/escape';
 import { counted } from '../text/figures';
 
 /** Builds everything around the form fields of a cluster's policy or a platform's retention. */
-export function formSheet(shown: ShownPolicy): Sheet {
+export function policyFormSheet(shown: ShownPolicy): Sheet {
   const { cluster, system, file, busy, platform, settings, fileSettings } = shown;
   const isPlatform = file === undefined;
   return {
@@ -16,7 +16,7 @@ export function formSheet(shown: ShownPolicy): Sheet {
     subtitle: isPlatform
       ? `${system} makes and deletes these backups according to the settings below.`
       : `${system} · ${pageText(file)}`,
-    verdict: verdictOf(shown),
+    verdict: policyFormVerdict(shown),
     notices: [
       shown.draft !== undefined && {
         tone: 'warning',
@@ -41,36 +41,36 @@ export function formSheet(shown: ShownPolicy): Sheet {
         text: platform.settings
           ? 'The platform makes and deletes backups according to its own schedules, not this policy. Here you set notifications, and how backups are verified.'
           : 'Here you set when backups are made, and how long scheduled backups are kept. All other backups stay on the platform.',
-        actions: [platform.settings && EDIT_RETENTION],
+        actions: [platform.settings && EDIT_RETENTION_ACTION],
       },
     ],
     actions: [
       !isPlatform && { id: 'open', on: 'policy', title: 'Open Configuration', icon: 'go-to-file' },
       { id: 'refresh', title: 'Refresh', icon: 'refresh', busy: busy !== undefined },
-      isPlatform && busy && busy !== 'asked' && CANCEL,
+      isPlatform && busy && busy !== 'asked' && CANCEL_ACTION,
     ],
     tables: [fileSettings && fileSettingsTable(fileSettings)],
   };
 }
 
-const EDIT_RETENTION = {
+const EDIT_RETENTION_ACTION = {
   id: 'platform',
   title: 'Edit Retention on the Platform…',
   icon: 'calendar',
 };
-const CANCEL = { id: 'cancel', title: 'Cancel', icon: 'circle-slash' };
+const CANCEL_ACTION = { id: 'cancel', title: 'Cancel', icon: 'circle-slash' };
 
-const STEPS = {
+const BUSY_TEXTS = {
   reading: ['Loading from the platform', 'Reading the settings and the existing backups.'],
   planning: ['Planning the change', 'Nothing is changed yet.'],
   asked: ['Waiting for your answer in the editor', 'Nothing has been changed.'],
   saving: ['The change is being sent', 'You can also follow or cancel it in the notification.'],
 } as const;
 
-function verdictOf(shown: ShownPolicy): Notice | undefined {
+function policyFormVerdict(shown: ShownPolicy): Notice | undefined {
   const { file, busy, problem, overtaken, saved, settings } = shown;
   if (busy) {
-    const [title, text] = STEPS[busy];
+    const [title, text] = BUSY_TEXTS[busy];
     if (busy === 'asked') return { tone: 'info', icon: 'question', title, text };
     // A file is read and saved so fast that a banner would only flicker.
     return file ? undefined : { tone: 'info', icon: 'sync', title, text };
@@ -90,7 +90,7 @@ function verdictOf(shown: ShownPolicy): Notice | undefined {
   return { tone: 'good', title, text: 'The new policy is in effect from now on.' };
 }
 
-const SET_IN = {
+const SOURCE_LABELS = {
   cluster: 'Set for this cluster',
   file: 'Set for all clusters of the file',
   nobody: 'Default',
@@ -107,7 +107,7 @@ function fileSettingsTable(settings: readonly FileSetting[]): Table {
       const tone = text === NOT_ENCRYPTED ? 'warning' : undefined;
       const open = `Open ${title.toLowerCase()} in the configuration`;
       return {
-        cells: [title, { text, lines, tone }, SET_IN[setIn]],
+        cells: [title, { text, lines, tone }, SOURCE_LABELS[setIn]],
         actions: [{ id: 'open', on: field, title: open, icon: 'go-to-file' }],
       };
     }),
@@ -125,7 +125,12 @@ export function fileSettingsOf(config: ClusterConfig, written: WrittenPolicy): F
   });
   return [
     { field: 'vault', title: 'Vault', values: [config.vault], setIn: vault },
-    { field: 'encryption', title: 'Encryption', values: [keyText(config)], setIn: encryption },
+    {
+      field: 'encryption',
+      title: 'Encryption',
+      values: [encryptionSummary(config)],
+      setIn: encryption,
+    },
     hooks('before', 'Hooks before a backup'),
     hooks('after', 'Hooks after a backup'),
     hooks('notices', 'Notifications'),
@@ -141,7 +146,7 @@ function hookText(hook: Hook): string {
 
 const NOT_ENCRYPTED = 'Not encrypted: anyone who can read the vault can read the secrets in it';
 
-function keyText({ encryption }: ClusterConfig): string {
+function encryptionSummary({ encryption }: ClusterConfig): string {
   if (encryption === 'none') return NOT_ENCRYPTED;
   if ('passphrase' in encryption) return 'With a passphrase (OpenPGP)';
   return `With ${counted(encryption.publicKeys.length, 'OpenPGP key')}`;

@@ -1,40 +1,40 @@
 import type { ShownPolicy } from '../app/messages/policyMessages';
 import type { EditedPolicy } from '../core/config/policyText';
-import { placeText } from '../core/copyAddress';
+import { locationText } from '../core/copyAddress';
 import { forecastCopies } from '../core/policy/copyForecast';
-import { goingNow } from '../core/policy/effective';
+import { prunableNow } from '../core/policy/effective';
 import { forecastVault, storageOver } from '../core/retention/forecastVault';
-import { dueOf } from '../core/schedule/planned';
-import { listed } from '../core/sheet';
+import { backupDueOf } from '../core/schedule/planned';
+import { applicableEntries } from '../core/sheet';
 import type { Cell, Fact, Section, Table } from '../core/sheet';
 import { pageText } from '../text/escape';
 import { ageText, bytesText, copiesText, counted, countText } from '../text/figures';
-import { capitalized, momentText, titled } from './retention';
+import { capitalized, dateTimeText, textColumns } from './retention';
 
-export type Outlook = ReturnType<typeof outlookOf>;
+export type PolicyForecast = ReturnType<typeof forecastPolicy>;
 
 /**
  * Forecasts what a policy does with a cluster's backups.
  *
  * @param range the period for the storage forecast; without it, storage is not forecast
  */
-export function outlookOf(
+export function forecastPolicy(
   shown: ShownPolicy,
   policy: EditedPolicy | undefined,
   from: Date,
   range?: { until: Date; name: string },
 ) {
   const { backups = [], key = '', platform } = shown;
-  const due = policy && dueOf(policy, key, backups, from);
+  const due = policy && backupDueOf(policy, key, backups, from);
   return {
     due,
     next: (due?.due ? from : due?.next)?.getTime(),
-    pruned: goingNow(policy, platform?.settings ? [] : backups, from),
-    storage: range && storageOf(shown, policy ?? {}, { from, ...range }),
+    pruned: prunableNow(policy, platform?.settings ? [] : backups, from),
+    storage: range && forecastStorage(shown, policy ?? {}, { from, ...range }),
   };
 }
 
-function storageOf(
+function forecastStorage(
   { backups = [], copies = [], key = '' }: ShownPolicy,
   policy: EditedPolicy,
   range: { from: Date; until: Date; name: string },
@@ -44,11 +44,11 @@ function storageOf(
   const peak =
     highest.bytes <= now
       ? `no increase within the ${range.name}`
-      : `highest within the ${range.name}: ${bytesText(highest.bytes)}, on ${momentText(highest.at)}`;
+      : `highest within the ${range.name}: ${bytesText(highest.bytes)}, on ${dateTimeText(highest.at)}`;
   const samples = counted(size.count, size.of === 'scheduled' ? 'scheduled backup' : 'backup');
   const detail = `Estimate for future backups, based on the last ${samples}: ${bytesText(size.bytes)} each.`;
   const locations = forecastCopies(copies, policy, backups, { ...range, key }).map((one) =>
-    copiesText({ ...one, place: pageText(placeText(one.to)) }, range.name),
+    copiesText({ ...one, place: pageText(locationText(one.to)) }, range.name),
   );
   const facts: Fact[] = [
     size.of === 'none'
@@ -60,10 +60,14 @@ function storageOf(
 }
 
 /** Builds the section with the next and the last run, what runs the schedules, and what a prune would delete. */
-export function outlookSection(shown: ShownPolicy, current: Outlook, changed?: Outlook): Section {
+export function forecastSection(
+  shown: ShownPolicy,
+  current: PolicyForecast,
+  changed?: PolicyForecast,
+): Section {
   const { due, pruned, storage } = changed ?? current;
-  const missed = due?.missedSince && `No backup was made at ${momentText(due.missedSince)}`;
-  const next = due?.due ? 'Due now' : due && momentText(due.next);
+  const missed = due?.missedSince && `No backup was made at ${dateTimeText(due.missedSince)}`;
+  const next = due?.due ? 'Due now' : due && dateTimeText(due.next);
   const stopped = pruned.ids.size > 0 && pruned.stopped;
   const [title, button] = shown.runs?.here
     ? ['This editor runs the schedules while it is open.', 'Open Setting']
@@ -73,7 +77,7 @@ export function outlookSection(shown: ShownPolicy, current: Outlook, changed?: O
     title: changed ? 'With the change, from now on' : 'From now on',
     facts: [
       ['Next scheduled backup', next ?? 'None: there is no schedule', { detail: missed }],
-      lastRun(shown),
+      lastRunFact(shown),
       [
         'Deleted at the next prune',
         pruned.ids.size ? counted(pruned.ids.size, 'backup') : 'Nothing',
@@ -92,17 +96,21 @@ export function outlookSection(shown: ShownPolicy, current: Outlook, changed?: O
   };
 }
 
-function lastRun({ runs, backups = [] }: ShownPolicy): Fact {
+function lastRunFact({ runs, backups = [] }: ShownPolicy): Fact {
   const newest = backups.reduce((at, one) => (one.scheduled ? Math.max(at, one.created) : at), 0);
   const logged = runs?.last && { ...runs.last, at: Date.parse(runs.last.started) };
   const { at, state } = logged && logged.at >= newest ? logged : { at: newest, state: 'done' };
   if (at === 0) return ['Last scheduled run', 'No runs yet'];
   const result = state === 'done' ? 'Succeeded' : capitalized(state);
-  return ['Last scheduled run', `${result}, ${ageText(at)}`, { detail: momentText(at) }];
+  return ['Last scheduled run', `${result}, ${ageText(at)}`, { detail: dateTimeText(at) }];
 }
 
-export function prunedTable(shown: ShownPolicy, current: Outlook, changed?: Outlook): Table {
-  const { ids, why } = (changed ?? current).pruned;
+export function prunedTable(
+  shown: ShownPolicy,
+  current: PolicyForecast,
+  changed?: PolicyForecast,
+): Table {
+  const { ids, why: reasons } = (changed ?? current).pruned;
   const cause = (id: string): Cell =>
     current.pruned.ids.has(id)
       ? 'also without the change'
@@ -111,28 +119,40 @@ export function prunedTable(shown: ShownPolicy, current: Outlook, changed?: Outl
     .filter(({ id }) => ids.has(id))
     .sort((a, b) => b.created - a.created)
     .map(({ id, created, label, bytes }) => {
-      const backup = { text: momentText(created), value: created, lines: listed([label]) };
-      return { cells: listed([backup, bytes, why.get(id) ?? '', changed && cause(id)]) };
+      const backup = {
+        text: dateTimeText(created),
+        value: created,
+        lines: applicableEntries([label]),
+      };
+      return {
+        cells: applicableEntries([backup, bytes, reasons.get(id) ?? '', changed && cause(id)]),
+      };
     });
   const size = { title: 'Size', figures: 'bytes' } as const;
-  const columns = [{ title: 'Backup' }, size, ...titled('Why', changed && 'The change')];
+  const columns = [{ title: 'Backup' }, size, ...textColumns('Why', changed && 'The change')];
   const title = 'Backups deleted at the next prune';
   return { id: 'pruned', title, noun: ['backup', 'backups'], columns, rows };
 }
 
 /** Describes the effect of a change, in up to three sentences. */
-export function effectText({ backups = [] }: ShownPolicy, before: Outlook, after: Outlook): string {
+export function policyChangeText(
+  { backups = [] }: ShownPolicy,
+  before: PolicyForecast,
+  after: PolicyForecast,
+): string {
   const count = [...after.pruned.ids].filter((id) => !before.pruned.ids.has(id)).length;
-  const [was, bytes = 0] = [before.storage?.highest, after.storage?.highest];
-  const instead = was === undefined ? '' : ` instead of ${bytesText(was)}`;
-  return listed([
+  const [previousBytes, bytes = 0] = [before.storage?.highest, after.storage?.highest];
+  const comparison = previousBytes === undefined ? '' : ` instead of ${bytesText(previousBytes)}`;
+  return applicableEntries([
     count > 0
       ? `${countText(count)} of ${counted(backups.length, 'backup')} will be deleted at the next prune.`
       : 'No backups will be deleted.',
     after.next !== before.next &&
       (after.next === undefined
         ? 'No more backups will be made automatically.'
-        : `The next one is made ${momentText(after.next)}.`),
-    bytes > 0 && bytes !== was && `The backups will take ${bytesText(bytes)} at most${instead}.`,
+        : `The next one is made ${dateTimeText(after.next)}.`),
+    bytes > 0 &&
+      bytes !== previousBytes &&
+      `The backups will take ${bytesText(bytes)} at most${comparison}.`,
   ]).join(' ');
 }

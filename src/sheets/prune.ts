@@ -1,19 +1,19 @@
 import type { PruneItem, PrunePlan, PruneResult } from '../core/operations/prune';
-import { listed } from '../core/sheet';
+import { applicableEntries } from '../core/sheet';
 import type { Table } from '../core/sheet';
 import { bytesText, counted } from '../text/figures';
-import { table } from '../text/terminal';
+import { formatTable } from '../text/terminal';
 
 /** The terminal shows times in UTC, the editor in the local zone. */
-type TimeText = (iso: string) => string;
+type TimeFormatter = (iso: string) => string;
 
 /** Returns the backups to delete, oldest first, which is the order of deletion. */
-export function toDelete({ items }: PrunePlan): PruneItem[] {
+export function itemsToDelete({ items }: PrunePlan): PruneItem[] {
   return items.filter(({ keep }) => !keep).reverse();
 }
 
 /** Returns a plan that deletes only the chosen backups. */
-export function narrowed(plan: PrunePlan, chosen: ReadonlySet<string>): PrunePlan {
+export function narrowPrunePlan(plan: PrunePlan, chosen: ReadonlySet<string>): PrunePlan {
   const items = plan.items.map((item) =>
     item.keep || chosen.has(item.id) ? item : { ...item, keep: true, why: 'you chose to keep it' },
   );
@@ -22,7 +22,7 @@ export function narrowed(plan: PrunePlan, chosen: ReadonlySet<string>): PrunePla
 }
 
 /** Uses the names as labels, because backups on a platform are known by their names. */
-export function named(plan: PrunePlan): PrunePlan {
+export function withNamesAsLabels(plan: PrunePlan): PrunePlan {
   return { ...plan, items: plan.items.map((item) => ({ ...item, label: item.file })) };
 }
 
@@ -30,33 +30,33 @@ export function named(plan: PrunePlan): PrunePlan {
 const withSize = (text: string, bytes: number) => (bytes ? `${text} (${bytesText(bytes)})` : text);
 
 /** `2 of 14 backups (3 MB)`. */
-export function pruneAmount(plan: PrunePlan): string {
+export function pruneAmountText(plan: PrunePlan): string {
   return withSize(
-    `${toDelete(plan).length} of ${counted(plan.items.length, 'backup')}`,
+    `${itemsToDelete(plan).length} of ${counted(plan.items.length, 'backup')}`,
     plan.frees,
   );
 }
 
 /** Describes what a prune would delete, or why it would delete nothing. */
-export function pruneSummary(plan: PrunePlan, timeText: TimeText): string {
+export function pruneSummary(plan: PrunePlan, timeText: TimeFormatter): string {
   const { cluster, items, stopped, lastGood } = plan;
   if (stopped) return `Pruning of cluster "${cluster}" is paused. ${stopped.text} ${stopped.next}`;
   if (items.length === 0) return `Cluster "${cluster}" has no backups to prune.`;
-  const deleted = toDelete(plan);
+  const deleted = itemsToDelete(plan);
   const kept = counted(items.length - deleted.length, 'backup');
   if (deleted.length === 0) return `Nothing to prune: cluster "${cluster}" keeps its ${kept}.`;
-  const ends = new Set(listed([deleted[0], deleted.at(-1)]));
-  const span = [...ends].map(({ label, created }) =>
-    listed([label, !!created && timeText(created)]).join(', '),
+  const firstAndLast = new Set(applicableEntries([deleted[0], deleted.at(-1)]));
+  const span = [...firstAndLast].map(({ label, created }) =>
+    applicableEntries([label, !!created && timeText(created)]).join(', '),
   );
-  const good = lastGood
+  const lastGoodText = lastGood
     ? ` That includes the newest backup that can be restored, made ${timeText(lastGood)}.`
     : '';
-  return `Pruning "${cluster}" deletes ${pruneAmount(plan)}: ${span.join(' to ')}. It keeps ${kept}.${good}`;
+  return `Pruning "${cluster}" deletes ${pruneAmountText(plan)}: ${span.join(' to ')}. It keeps ${kept}.${lastGoodText}`;
 }
 
 /** Builds a table of every backup of a cluster: whether it is kept, and why. */
-export function pruneTable({ cluster, at, items }: PrunePlan, timeText: TimeText) {
+export function pruneTable({ cluster, at, items }: PrunePlan, timeText: TimeFormatter) {
   return {
     id: 'prune',
     title: `Prune plan of cluster "${cluster}", made ${timeText(at)}`,
@@ -76,7 +76,7 @@ export function pruneTable({ cluster, at, items }: PrunePlan, timeText: TimeText
 }
 
 /** Describes what a prune has done. */
-export function prunedText(cluster: string, { removed, frees, stopped }: PruneResult): string {
+export function pruneResultText(cluster: string, { removed, frees, stopped }: PruneResult): string {
   const why = stopped === undefined ? '' : ` ${stopped.text} ${stopped.next}`;
   return removed.length === 0
     ? `No backups of cluster "${cluster}" were deleted: the policy now keeps all of them.${why}`
@@ -84,8 +84,8 @@ export function prunedText(cluster: string, { removed, frees, stopped }: PruneRe
 }
 
 /** Formats the whole plan as a text document for the editor. */
-export function pruneDocument(plan: PrunePlan, timeText: TimeText): string {
+export function pruneDocument(plan: PrunePlan, timeText: TimeFormatter): string {
   const { title, columns, rows } = pruneTable(plan, timeText);
   const cells = rows.map((row) => row.cells);
-  return [title, pruneSummary(plan, timeText), table(columns, cells)].join('\n\n');
+  return [title, pruneSummary(plan, timeText), formatTable(columns, cells)].join('\n\n');
 }

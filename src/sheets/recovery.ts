@@ -33,7 +33,7 @@ const STEP_STATES: Record<RecoveryStep['state'], Omit<Notice, 'title'>> = {
   blocked: { tone: 'bad', badge: 'Blocked' },
 };
 
-const HANDOVERS = {
+const HANDOVER_ACTIONS = {
   backup: { title: 'Back Up…', icon: 'cloud-download' },
   restore: { title: 'Restore from a Backup…', icon: 'history' },
 };
@@ -48,9 +48,9 @@ export function answerFlag({ field, value, options, secret }: RecoveryQuestion):
 export function stepQuestions(step: RecoveryStep, page?: RecoveryState) {
   return (step.questions ?? []).map((question) => {
     const key = `${page?.stepsRun ?? 0}.${step.id}.${question.field}`;
-    const given = page?.answers?.[key];
-    const isOffered = question.options?.some(({ value }) => value === given) ?? true;
-    const value = (isOffered ? given : undefined) ?? question.value ?? '';
+    const savedAnswer = page?.answers?.[key];
+    const isOffered = question.options?.some(({ value }) => value === savedAnswer) ?? true;
+    const value = (isOffered ? savedAnswer : undefined) ?? question.value ?? '';
     const disabled = page?.busy !== undefined;
     return { ...question, key, value, disabled, flag: answerFlag(question) } satisfies Question;
   });
@@ -60,7 +60,7 @@ export function stepQuestions(step: RecoveryStep, page?: RecoveryState) {
  * Builds a notice for each step. A page shows questions only for steps that can run now, and never for a secret. A
  * terminal lists all questions.
  */
-export function recoverySteps(recovery: Recovery, page?: RecoveryState): Notice[] {
+export function recoveryStepNotices(recovery: Recovery, page?: RecoveryState): Notice[] {
   const current = recovery.steps.find(({ state }) => state === 'next');
   return recovery.steps.map((step, at) => {
     const { id, state, automatic, destructive, handover, commands } = step;
@@ -92,7 +92,7 @@ export function recoverySteps(recovery: Recovery, page?: RecoveryState): Notice[
           hint: destructive ? 'Asks you to confirm before anything is changed' : step.title,
           command: `--step ${id}`,
         },
-        isOffered && handover && { ...button, id: 'handover', ...HANDOVERS[handover] },
+        isOffered && handover && { ...button, id: 'handover', ...HANDOVER_ACTIONS[handover] },
       ],
     };
   });
@@ -118,7 +118,7 @@ function activityNotice({ busy, problem, taken }: RecoveryState): Notice | undef
 }
 
 /** Builds the sheet for recovering a lost quorum. `focus` is the title of the step to run now. */
-export function quorumSheet(page: RecoveryState): Sheet & { focus: string | undefined } {
+export function quorumRecoverySheet(page: RecoveryState): Sheet & { focus: string | undefined } {
   const { cluster, recovery, at, busy } = page;
   const state = recovery && { ...RECOVERY_VERDICTS[recovery.state], text: recovery.summary };
   const activity = activityNotice(page);
@@ -129,7 +129,7 @@ export function quorumSheet(page: RecoveryState): Sheet & { focus: string | unde
     notices: [activity && state],
     focus: recovery?.steps.find((step) => step.state === 'next')?.title,
     sections: [
-      { id: 'steps', title: 'Steps', notices: recovery && recoverySteps(recovery, page) },
+      { id: 'steps', title: 'Steps', notices: recovery && recoveryStepNotices(recovery, page) },
       { id: 'checked', title: 'Details', facts: [['Checked', at, { as: 'time' }]] },
     ],
     actions: [

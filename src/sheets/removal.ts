@@ -1,6 +1,6 @@
-import { isStored } from '../core/operations/remove';
+import { isInVault } from '../core/operations/remove';
 import type { RemovePlan } from '../core/plan';
-import { listed } from '../core/sheet';
+import { applicableEntries } from '../core/sheet';
 import type { Notice, Sheet } from '../core/sheet';
 import { bytesText, firstNames } from '../text/figures';
 import { backupSheet } from './backup';
@@ -11,7 +11,7 @@ import { mainHostedFacts } from './restore';
 export type NamedRemoval = RemovePlan & { name: string; cluster: string };
 
 /** The context for a terminal, which has room for all facts about a backup, and has no trash. */
-interface InTerminal {
+interface TerminalContext {
   vault: string;
   /** The platform's term for its groups. */
   group?: string | undefined;
@@ -21,27 +21,28 @@ interface InTerminal {
 /** Builds the confirmation for deleting backups. Its verdict says what will happen to them. */
 export function removalSheet(
   plans: readonly NamedRemoval[],
-  terminal?: InTerminal,
+  terminal?: TerminalContext,
 ): Sheet & { verdict: Notice } {
-  const only = plans.length === 1 ? plans[0] : undefined;
-  const stored = plans.map(({ backup }) => backup).filter(isStored);
-  const hosted = plans.length - stored.length;
+  const singlePlan = plans.length === 1 ? plans[0] : undefined;
+  const stored = plans.map(({ backup }) => backup).filter(isInVault);
+  const hostedCount = plans.length - stored.length;
   const size = bytesText(stored.reduce((sum, { manifest }) => sum + manifest.bytes, 0));
   const lines = new Map(plans.flatMap(({ items }) => items).map((l) => [JSON.stringify(l), l]));
-  const effects = listed([
+  const effects = applicableEntries([
     stored.length > 0 &&
       `${size} will be moved to the trash. If there is no trash, deletion is permanent.`,
-    hosted > 0 && `The platform deletes ${only ? 'it' : `${hosted} of them`} permanently.`,
+    hostedCount > 0 &&
+      `The platform deletes ${singlePlan ? 'it' : `${hostedCount} of them`} permanently.`,
   ]);
   const names = plans.map(({ name, cluster }) => `${name} (${cluster})`);
-  const about = only ? aboutBackup(only, terminal) : {};
+  const details = singlePlan ? backupDetails(singlePlan, terminal) : {};
   return {
-    title: only
-      ? `Delete backup "${only.name}" of cluster "${only.cluster}"?`
+    title: singlePlan
+      ? `Delete backup "${singlePlan.name}" of cluster "${singlePlan.cluster}"?`
       : `Delete ${plans.length} backups?`,
     facts: [['Backups', firstNames(names, 12)]],
-    ...about,
-    notices: [...listed(about.notices), ...planNotices([...lines.values()])],
+    ...details,
+    notices: [...applicableEntries(details.notices), ...planNotices([...lines.values()])],
     verdict: {
       tone: 'warning',
       title: terminal ? 'This permanently deletes the backup.' : effects.join(' '),
@@ -49,13 +50,18 @@ export function removalSheet(
   };
 }
 
-function aboutBackup({ backup, cluster }: NamedRemoval, terminal?: InTerminal): Partial<Sheet> {
+function backupDetails(
+  { backup, cluster }: NamedRemoval,
+  terminal?: TerminalContext,
+): Partial<Sheet> {
   if (terminal === undefined) {
-    return { facts: isStored(backup) ? [['File', backup.manifest.file]] : mainHostedFacts(backup) };
+    return {
+      facts: isInVault(backup) ? [['File', backup.manifest.file]] : mainHostedFacts(backup),
+    };
   }
-  if (isStored(backup)) {
+  if (isInVault(backup)) {
     const { facts, sections, notices, verdict } = backupSheet(backup, { vault: terminal.vault });
-    return { facts, sections, notices: [...listed(notices), verdict] };
+    return { facts, sections, notices: [...applicableEntries(notices), verdict] };
   }
   // The title is not a question, because this is also the result of a dry run.
   const title = `Plan: delete a backup on the platform of cluster "${cluster}"`;

@@ -1,15 +1,15 @@
 import type { ChangeResult, HostedBackup, RestoreChoices } from '../core/model';
 import type { RestoreResult } from '../core/operations/itemisedRestore';
-import { isHosted } from '../core/plan';
+import { isHostedPlan } from '../core/plan';
 import type { AnyPlan, PlanLine, RestoreComparison, RestorePlan } from '../core/plan';
 import type { RestoreCheck } from '../core/ports';
 import { countActions, destructiveChanges, destructiveLines } from '../core/restoreChoices';
-import { listed } from '../core/sheet';
+import { applicableEntries } from '../core/sheet';
 import type { Fact, List, Notice, Sheet, Table, Tone } from '../core/sheet';
 import { shellWord } from '../text/escape';
 import { ageText, bytesText, counted, countText, firstNames, pluralOf } from '../text/figures';
-import { holdsText } from '../text/terminal';
-import { changeSections, countsText, resultsSection } from './changes';
+import { contentsSummaryText } from '../text/terminal';
+import { changeSections, statusCountsText, resultsSection } from './changes';
 import { hostedFacts } from './hosted';
 import { planNotice, planNotices } from './planLines';
 
@@ -17,19 +17,22 @@ const notice = (tone: Tone, title: string, text?: string): Notice => ({ tone, ti
 
 /** Builds the sheet of a restore plan. */
 export function restoreSheet(plan: AnyPlan): Sheet {
-  const replaced = replacedSheet(plan);
+  const replaced = replacedContentsSheet(plan);
   return {
     title: `Restore plan: ${plan.cluster}`,
     verdict: restoreVerdict(plan),
     facts: restoreFacts(plan),
     tables: replaced.tables,
     sections: plan.changes ? changeSections(plan.changes, plan.choices) : replaced.sections,
-    notices: [...restoreNotices(plan), plan.possible && { ...safetyNotice(plan), text: undefined }],
+    notices: [
+      ...restoreNotices(plan),
+      plan.possible && { ...safetyBackupNotice(plan), text: undefined },
+    ],
   };
 }
 
 export function restoreFacts(plan: AnyPlan): Fact[] {
-  if (isHosted(plan))
+  if (isHostedPlan(plan))
     return [['Backup', `${plan.source}, on the platform`], ...mainHostedFacts(plan.backup)];
   const { identity, stats, counts, totalSize, contentBytes } = plan.content;
   const records = stats.reduce((sum, { count }) => sum + count, 0);
@@ -42,11 +45,11 @@ export function restoreFacts(plan: AnyPlan): Fact[] {
     // A format without records has counts of its own.
     [
       'Content',
-      records ? `${size} in ${counted(records, 'record')}` : holdsText(undefined, counts),
+      records ? `${size} in ${counted(records, 'record')}` : contentsSummaryText(undefined, counts),
     ],
     ['Index', identity.index],
     ['Cluster index', plan.current.index],
-    ['Objects', plan.changes && countsText(plan.changes)],
+    ['Objects', plan.changes && statusCountsText(plan.changes)],
   ];
 }
 
@@ -65,14 +68,17 @@ export function restoreNotices(
     const answers = { ...choices.answers };
     // On a platform, the proposed answer applies until another one is given.
     for (const { answer, value, action } of line.questions ?? []) {
-      if (isHosted(plan) && value && !action) answers[answer] ??= value;
+      if (isHostedPlan(plan) && value && !action) answers[answer] ??= value;
     }
-    return { ...planNotice(line, { ...choices, answers }), actions: [nextRestore(plan, line)] };
+    return {
+      ...planNotice(line, { ...choices, answers }),
+      actions: [followUpRestoreAction(plan, line)],
+    };
   });
 }
 
-function nextRestore(plan: AnyPlan, line: PlanLine) {
-  if (line.afterwards === undefined || isHosted(plan)) return undefined;
+function followUpRestoreAction(plan: AnyPlan, line: PlanLine) {
+  if (line.afterwards === undefined || isHostedPlan(plan)) return undefined;
   const { only, action: title } = line.afterwards;
   const flags = only.map(({ kind, name }) => `--only ${shellWord(`${kind}/${name}`)}`).join(' ');
   const command = `cluster-backup restore ${plan.backupId ?? 'FILE'} --to ${plan.cluster} ${flags}`;
@@ -80,7 +86,7 @@ function nextRestore(plan: AnyPlan, line: PlanLine) {
 }
 
 /** Whether every chosen object already exists and matches the backup. */
-export function nothingToDo({ changes = [], items }: AnyPlan): boolean {
+export function isAlreadyRestored({ changes = [], items }: AnyPlan): boolean {
   const chosen = changes.filter((change) => change.chosen);
   if (chosen.length === 0 || items.some(({ severity }) => severity === 'blocker')) return false;
   return chosen.every(({ action }) => action === 'leave');
@@ -88,7 +94,8 @@ export function nothingToDo({ changes = [], items }: AnyPlan): boolean {
 
 export function restoreVerdict(plan: AnyPlan): Notice {
   const { changes = [], items } = plan;
-  const count = (wanted: string) => items.filter(({ severity }) => severity === wanted).length;
+  const count = (wantedSeverity: string) =>
+    items.filter(({ severity }) => severity === wantedSeverity).length;
   const { conflict, cannot } = countActions(changes);
   const seeList = 'The list shows the reason and your options for each object.';
   if (!plan.possible) {
@@ -98,16 +105,19 @@ export function restoreVerdict(plan: AnyPlan): Notice {
       return notice('bad', 'This restore is not possible', blockers);
     if (conflict > 0) return notice('info', differ, 'Choose what to replace.');
     if (cannot > 0) return notice('bad', 'None of the chosen objects can be restored', seeList);
-    return nothingToDo(plan)
+    return isAlreadyRestored(plan)
       ? notice('good', 'Nothing to do', 'Everything you chose already matches the backup.')
       : notice('info', 'Nothing is chosen', 'Choose what to restore.');
   }
-  const [lost, left] = [destructiveChanges(changes).length, conflict + cannot];
-  const effects = listed([
-    plan.changes && effectText(plan),
-    lost > 0 && `${counted(lost, 'object')} will lose existing data.`,
-    left > 0 &&
-      `${counted(left, 'chosen object')} can’t be restored until you resolve a conflict or blocker.`,
+  const [destructiveCount, unresolvedCount] = [
+    destructiveChanges(changes).length,
+    conflict + cannot,
+  ];
+  const effects = applicableEntries([
+    plan.changes && restoreEffectText(plan),
+    destructiveCount > 0 && `${counted(destructiveCount, 'object')} will lose existing data.`,
+    unresolvedCount > 0 &&
+      `${counted(unresolvedCount, 'chosen object')} can’t be restored until you resolve a conflict or blocker.`,
   ]);
   const verdict = (tone: Tone, title: string, end: string) =>
     notice(tone, title, [...effects, end].join('\n'));
@@ -115,24 +125,30 @@ export function restoreVerdict(plan: AnyPlan): Notice {
     const advice = `Read the ${count('warning') === 1 ? 'warning' : 'warnings'} before you go on.`;
     return verdict('warning', `Possible, with ${counted(count('warning'), 'warning')}`, advice);
   }
-  if (left > 0)
-    return verdict('warning', `Possible, except for ${counted(left, 'object')}`, seeList);
-  const ready = isHosted(plan) ? 'The platform can restore this backup.' : 'The backup is intact.';
+  if (unresolvedCount > 0)
+    return verdict(
+      'warning',
+      `Possible, except for ${counted(unresolvedCount, 'object')}`,
+      seeList,
+    );
+  const ready = isHostedPlan(plan)
+    ? 'The platform can restore this backup.'
+    : 'The backup is intact.';
   return verdict('good', 'Ready to restore', `${ready} There are no blockers.`);
 }
 
-function effectText({ changes = [] }: AnyPlan): string {
+function restoreEffectText({ changes = [] }: AnyPlan): string {
   const { create, update } = countActions(changes);
   const part = (verb: string, count: number) => count > 0 && `${verb} ${counted(count, 'object')}`;
-  return `This restore will ${listed([part('create', create), part('change', update)]).join(' and ')}.`;
+  return `This restore will ${applicableEntries([part('create', create), part('change', update)]).join(' and ')}.`;
 }
 
-function safetyNotice(plan: AnyPlan): Notice {
+function safetyBackupNotice(plan: AnyPlan): Notice {
   const { safetyBackup, noSafetyBackup = 'You can’t undo the restore.', changes } = plan;
   if (!safetyBackup || plan.noSafetyBackup) {
     return { tone: 'warning', badge: 'Warning', title: `No safety backup: ${noSafetyBackup}` };
   }
-  const title = isHosted(plan)
+  const title = isHostedPlan(plan)
     ? 'The platform makes a safety backup first.'
     : `A safety backup${changes ? ' of the objects to change' : ''} is made first.`;
   const text =
@@ -160,14 +176,14 @@ const STEPS = {
 /** Returns the steps that follow the confirmation, in order. */
 export function restoreSteps(plan: AnyPlan): List<Notice> {
   const { asksForSecret: asks, items, changes } = plan;
-  const steps = STEPS[isHosted(plan) ? 'hosted' : changes ? 'objects' : 'whole'];
+  const steps = STEPS[isHostedPlan(plan) ? 'hosted' : changes ? 'objects' : 'whole'];
   return [
     asks && {
       tone: 'info',
       title: `You will be asked for a ${asks.field} to check the restore with`,
       text: `${asks.reason}. Have one ready from the time of the backup.`,
     },
-    safetyNotice(plan),
+    safetyBackupNotice(plan),
     ...destructiveLines(items).map(({ title, detail }) => notice('warning', title, detail)),
     ...Object.entries(steps).map(([title, text]) => notice('info', title, text)),
   ];
@@ -207,8 +223,11 @@ function countsTable(
 }
 
 /** Compares the cluster's contents with the backup's, largest change first. */
-export function replacedSheet(plan: AnyPlan, isDone = false): Pick<Sheet, 'sections' | 'tables'> {
-  if (isHosted(plan) || plan.changes) return {};
+export function replacedContentsSheet(
+  plan: AnyPlan,
+  isDone = false,
+): Pick<Sheet, 'sections' | 'tables'> {
+  if (isHostedPlan(plan) || plan.changes) return {};
   const growth = ({ now = 0, after }: RestoreComparison) => after - now;
   const sorted = plan.comparison.toSorted((a, b) => Math.abs(growth(b)) - Math.abs(growth(a)));
   const rows = sorted.map((row) => {
@@ -216,15 +235,17 @@ export function replacedSheet(plan: AnyPlan, isDone = false): Pick<Sheet, 'secti
     const text = value
       ? `${countText(Math.abs(value))} ${value > 0 ? 'more' : 'fewer'}`
       : 'same number';
-    const what = RECORD_NAMES[name] ? `${RECORD_NAMES[name]} (${name})` : name;
-    return { cells: [what, now ?? 'not known', after, now === undefined ? '' : { text, value }] };
+    const typeLabel = RECORD_NAMES[name] ? `${RECORD_NAMES[name]} (${name})` : name;
+    return {
+      cells: [typeLabel, now ?? 'not known', after, now === undefined ? '' : { text, value }],
+    };
   });
-  const [be, before] = isDone ? ['was', 'Before'] : ['will be', 'Now'];
+  const [tense, before] = isDone ? ['was', 'Before'] : ['will be', 'Now'];
   const uncounted = rows.length === 0 ? ' The current contents could not be counted.' : '';
-  const text = `Everything in "${plan.cluster}" ${be} replaced with the backup, even where the numbers are the same. Anything written since the backup was made ${be} lost.${uncounted}`;
+  const text = `Everything in "${plan.cluster}" ${tense} replaced with the backup, even where the numbers are the same. Anything written since the backup was made ${tense} lost.${uncounted}`;
   return {
     sections: [
-      { id: 'comparison', title: `What ${be} replaced`, text, facts: differenceFacts(plan) },
+      { id: 'comparison', title: `What ${tense} replaced`, text, facts: differenceFacts(plan) },
     ],
     tables: [rows.length > 0 && countsTable('Contents', ['What', before, 'After', 'Change'], rows)],
   };
@@ -251,29 +272,32 @@ function differenceFacts({ differences, comparedWith }: RestorePlan): Fact[] | u
 /** Builds the final confirmation of a restore. `losses` are repeated even directly below the plan. */
 export function restoreConfirmation(plan: AnyPlan) {
   const { cluster, changes, items, source } = plan;
-  const lost = destructiveChanges(changes ?? []).map(({ id, target }) =>
-    listed([id, target]).join(' as '),
+  const overwritten = destructiveChanges(changes ?? []).map(({ id, target }) =>
+    applicableEntries([id, target]).join(' as '),
   );
-  const data = lost.length
-    ? `Existing data will be lost from: ${firstNames(lost, 8)}.`
+  const dataLossText = overwritten.length
+    ? `Existing data will be lost from: ${firstNames(overwritten, 8)}.`
     : 'No existing data will be lost.';
   const warnings = items.filter((line) => line.severity === 'warning' && !line.destructive);
   return {
-    question: isHosted(plan)
+    question: isHostedPlan(plan)
       ? `Restore ${source} on the platform of cluster "${cluster}"?`
       : changes
-        ? `Restore into cluster "${cluster}"? ${effectText(plan)}`
+        ? `Restore into cluster "${cluster}"? ${restoreEffectText(plan)}`
         : `Replace everything in cluster "${cluster}"?`,
     accept: `Restore ${cluster}`,
-    losses: listed([
-      safetyNotice(plan).title,
+    losses: applicableEntries([
+      safetyBackupNotice(plan).title,
       // Only these lines say what a platform replaces.
       ...destructiveLines(items).map(({ title, detail }) =>
-        listed([`${title}.`, isHosted(plan) && detail]).join(' '),
+        applicableEntries([`${title}.`, isHostedPlan(plan) && detail]).join(' '),
       ),
-      changes && `${data} All other objects stay unchanged.`,
+      changes && `${dataLossText} All other objects stay unchanged.`,
     ]),
-    facts: [...restoreFacts(plan), ...(isHosted(plan) ? answerFacts(plan) : changedFacts(plan))],
+    facts: [
+      ...restoreFacts(plan),
+      ...(isHostedPlan(plan) ? answerFacts(plan) : changedFacts(plan)),
+    ],
     warnings: warnings.map(({ title }) => `Warning: ${title}.`),
   };
 }
@@ -302,7 +326,9 @@ export function answerFact(
     .flatMap((line) => line.questions ?? [])
     .find(({ answer }) => answer === key);
   const [kind = '', name] = key.split(/(?<=^[^:]*:)/);
-  const title = titles[kind] ? listed([titles[kind], name]).join(' ') : (question?.title ?? key);
+  const title = titles[kind]
+    ? applicableEntries([titles[kind], name]).join(' ')
+    : (question?.title ?? key);
   const option = question?.action
     ? undefined
     : question?.options?.find((one) => one.value === value);
@@ -310,7 +336,7 @@ export function answerFact(
 }
 
 /** Builds the sheet of a finished or failed restore, with any follow-up restores. */
-export function resultSheet(
+export function restoreResultSheet(
   plan: AnyPlan,
   changes?: ChangeResult[],
   checks: RestoreCheck[] = [],
@@ -323,7 +349,11 @@ export function resultSheet(
     sections: [changes && resultsSection(changes)],
     notices: plan.items.map(
       (line) =>
-        line.afterwards && { tone: 'info', title: line.title, actions: [nextRestore(plan, line)] },
+        line.afterwards && {
+          tone: 'info',
+          title: line.title,
+          actions: [followUpRestoreAction(plan, line)],
+        },
     ),
   };
 }
@@ -332,20 +362,20 @@ export function resultSheet(
 export function restoredNotice(
   plan: AnyPlan,
   { safetyBackup }: RestoreResult,
-  took?: string,
+  duration?: string,
 ): Notice {
-  const title = `Restored "${plan.cluster}" from ${plan.source}${took ? ` in ${took}` : ''}.`;
-  const where = isHosted(plan) ? ' on the platform' : '';
+  const title = `Restored "${plan.cluster}" from ${plan.source}${duration ? ` in ${duration}` : ''}.`;
+  const locationText = isHostedPlan(plan) ? ' on the platform' : '';
   return notice(
     'good',
     title,
-    safetyBackup && `The previous state is in safety backup ${safetyBackup}${where}.`,
+    safetyBackup && `The previous state is in safety backup ${safetyBackup}${locationText}.`,
   );
 }
 
 /** Describes the checks after a restore, for a notification. */
-export function checksText(plan: AnyPlan, { changes, checks }: RestoreResult): string {
-  if (isHosted(plan)) return 'The platform reports success.';
+export function restoreChecksText(plan: AnyPlan, { changes, checks }: RestoreResult): string {
+  if (isHostedPlan(plan)) return 'The platform reports success.';
   const select = (isCount: boolean, isFound: boolean) =>
     checks.filter(
       (c) => c.name in plan.content.counts === isCount && (c.found !== undefined) === isFound,
@@ -353,14 +383,16 @@ export function checksText(plan: AnyPlan, { changes, checks }: RestoreResult): s
   const names = (title: string, list: RestoreCheck[]) =>
     list.length > 0 && `${title}: ${list.map(({ name }) => name).join(', ')}.`;
   const counts = select(true, true).map(({ name, expected }) => `${name} ${expected}`);
-  const whole = [
+  const fullRestoreLines = [
     `The cluster responds${counts.length ? ` and matches the snapshot: ${counts.join(', ')}` : ''}.`,
     ...select(false, true).map(
       (c) => !!(c.expected || c.found) && `${c.name}: ${c.found} of ${c.expected}.`,
     ),
   ];
-  return listed([
-    ...(changes ? [`Of ${counted(changes.length, 'object')}: ${countsText(changes)}.`] : whole),
+  return applicableEntries([
+    ...(changes
+      ? [`Of ${counted(changes.length, 'object')}: ${statusCountsText(changes)}.`]
+      : fullRestoreLines),
     names('Could not be compared', select(true, false)),
     names('Not checked', select(false, false)),
   ]).join(' ');

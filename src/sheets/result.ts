@@ -1,48 +1,56 @@
 // The result of a command. A terminal shows it as a line, the editor as a notification.
-import { lacksText, readLiveText } from '../core/model';
+import { missingObjectsText, readLiveText } from '../core/model';
 import type { Backup, HostedBackup, Verification } from '../core/model';
 import type { VerifyResult } from '../core/operations/verifySource';
 import type { Capabilities } from '../core/ports';
-import { listed } from '../core/sheet';
+import { applicableEntries } from '../core/sheet';
 import type { Fact, Notice, Sheet } from '../core/sheet';
 import { counted } from '../text/figures';
-import { encryptionText, holdsText } from '../text/terminal';
-import { hostedState } from './hosted';
+import { encryptionText, contentsSummaryText } from '../text/terminal';
+import { hostedStateDisplay } from './hosted';
 
 const note = (title: string): Notice => ({ tone: 'info', badge: 'Note', title });
-const durationFact = (took?: string): Fact => ['Duration', took, { row: `in ${took ?? ''}` }];
+const durationFact = (duration?: string): Fact => [
+  'Duration',
+  duration,
+  { row: `in ${duration ?? ''}` },
+];
 
 /** The first words of the result of a backup. Scripts search for them. */
-export function backedUp(of: string, capabilities?: Capabilities): string {
-  return `${capabilities?.exports === undefined ? 'Backed up' : 'Exported'} ${of}`;
+export function backedUpTitle(subject: string, capabilities?: Capabilities): string {
+  return `${capabilities?.exports === undefined ? 'Backed up' : 'Exported'} ${subject}`;
 }
 
 /**
  * Builds the result for a new or downloaded backup. It has a warning if the backup is incomplete or less consistent
  * than requested.
  */
-export function newBackupSheet(title: string, { manifest, path }: Backup, took?: string): Sheet {
+export function newBackupSheet(
+  title: string,
+  { manifest, path }: Backup,
+  duration?: string,
+): Sheet {
   const { cluster, incomplete, readLive, notes = [] } = manifest;
   const encrypted = encryptionText(manifest.encryption);
-  const flaws = listed([
+  const problems = applicableEntries([
     readLive && `not fully consistent. ${readLiveText(readLive)}`,
-    incomplete && `incomplete. ${lacksText(incomplete)}`,
+    incomplete && `incomplete. ${missingObjectsText(incomplete)}`,
   ]);
   return {
     title,
     facts: [
       ['ID', manifest.id, { as: 'code', row: true }],
       ['Size', manifest.bytes, { as: 'bytes', row: true }],
-      ['Contents', holdsText(manifest.snapshot?.index, manifest.counts), { row: true }],
+      ['Contents', contentsSummaryText(manifest.snapshot?.index, manifest.counts), { row: true }],
       ['State', incomplete ? 'verified, INCOMPLETE' : 'verified', { row: true }],
       ['Encrypted', encrypted, { row: `encrypted: ${encrypted}` }],
-      durationFact(took),
+      durationFact(duration),
       ['File', path, { as: 'code' }],
     ],
     notices: [
-      ...flaws.map((flaw): Notice => ({
+      ...problems.map((problem): Notice => ({
         tone: 'warning',
-        title: `The backup of "${cluster}" is ${flaw}`,
+        title: `The backup of "${cluster}" is ${problem}`,
       })),
       ...notes.map(note),
     ],
@@ -59,10 +67,10 @@ interface HostedContext {
 
 /** Builds the result for a backup that the platform has just made. */
 export function newHostedSheet(title: string, backup: HostedBackup, context: HostedContext): Sheet {
-  const { cluster, downloads, covers, took } = context;
+  const { cluster, downloads, covers, took: duration } = context;
   const { id, name } = backup;
   const download = downloads ? backup.fetch : undefined;
-  const remarks = listed([
+  const remarks = applicableEntries([
     covers && `Covers: ${covers}`,
     'The backup is stored on the platform, not in the vault.',
     typeof download === 'string' && `The backup can't be downloaded to the vault: ${download}`,
@@ -71,11 +79,11 @@ export function newHostedSheet(title: string, backup: HostedBackup, context: Hos
     title,
     facts: [
       ['ID', id, { as: 'code', row: true }],
-      ['State', hostedState(backup).word, { row: true }],
+      ['State', hostedStateDisplay(backup).word, { row: true }],
       ['Group', backup.group, { row: true }],
       ['Location', backup.where, { row: true }],
       ['Size', backup.bytes, { as: 'bytes', row: true }],
-      durationFact(took),
+      durationFact(duration),
       ['Name', name !== id && name, { as: 'code' }],
     ],
     notices: [
@@ -110,7 +118,7 @@ export function verificationSheet(
  *
  * @param incomplete the objects that its manifest lists as missing
  */
-export function verifiedSheet(
+export function verifyResultSheet(
   name: string,
   { verification, report, storedBytes, error }: VerifyResult,
   incomplete?: readonly string[],
@@ -123,25 +131,25 @@ export function verifiedSheet(
   const records = report.stats.reduce((sum, { count }) => sum + count, 0);
   const files = report.counts['File'];
   // A format that contains files has objects, not records.
-  const read =
+  const countsText =
     files === undefined
       ? counted(records, 'record')
       : `${counted(records, 'object')} and ${counted(files, 'file')}`;
   const intact = incomplete ? `The rest of ${name} is intact` : verdict.title;
-  const were = files === undefined && records === 1 ? 'was' : 'were';
+  const verb = files === undefined && records === 1 ? 'was' : 'were';
   return {
     title: name,
-    verdict: { ...verdict, title: `${intact}: checksums match, and ${read} ${were} read.` },
+    verdict: { ...verdict, title: `${intact}: checksums match, and ${countsText} ${verb} read.` },
     facts: [
       ['Size', storedBytes, { as: 'bytes', row: true }],
       // A format without records has counts of its own.
       ['Records', records > 0 && records, { row: counted(records, 'record') }],
-      ['Contents', holdsText(report.identity.index, report.counts), { row: true }],
+      ['Contents', contentsSummaryText(report.identity.index, report.counts), { row: true }],
     ],
     notices: [
       incomplete && {
         tone: 'warning',
-        title: `The backup is incomplete. ${lacksText(incomplete)}`,
+        title: `The backup is incomplete. ${missingObjectsText(incomplete)}`,
       },
     ],
   };

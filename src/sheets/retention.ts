@@ -1,8 +1,8 @@
 import type { ForecastBackup } from '../core/retention/course';
-import { heldAt, present } from '../core/retention/forecast';
-import { rhythmText } from '../core/retention/interval';
+import { keepReasonsAt, presentAt } from '../core/retention/forecast';
+import { formatIntervalText } from '../core/retention/interval';
 import type { RetentionPolicy, RetentionSettings } from '../core/retention/settings';
-import { listed } from '../core/sheet';
+import { applicableEntries } from '../core/sheet';
 import type { Cell, Table } from '../core/sheet';
 import { counted, spanText } from '../text/figures';
 
@@ -13,7 +13,7 @@ export const capitalized = (text: string) => text.charAt(0).toUpperCase() + text
 let momentFormat: Intl.DateTimeFormat | undefined;
 
 /** Formats a date and time in the user's time zone. */
-export function momentText(date: Date | number): string {
+export function dateTimeText(date: Date | number): string {
   momentFormat ??= new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'short' });
   return momentFormat.format(date);
 }
@@ -25,10 +25,16 @@ const ageAt = (made: Date, at: Date) =>
   `${spanText(Math.max(0, at.getTime() - made.getTime()) / 1000)} old`;
 
 /** `Every day × 7; 2 made by hand; 20 in total.` */
-export function policyText({ schedules, manualCount, maxBackups }: RetentionPolicy): string {
-  const rhythms = schedules.map(({ interval, count }) => `${rhythmText(interval)} × ${count}`);
-  const parts = listed([
-    rhythms.join(', ') || 'no automatic backups',
+export function retentionPolicyText({
+  schedules,
+  manualCount,
+  maxBackups,
+}: RetentionPolicy): string {
+  const scheduleTexts = schedules.map(
+    ({ interval, count }) => `${formatIntervalText(interval)} × ${count}`,
+  );
+  const parts = applicableEntries([
+    scheduleTexts.join(', ') || 'no automatic backups',
     manualCount !== undefined && `${manualCount} made by hand`,
     maxBackups !== undefined && `${maxBackups} in total`,
   ]);
@@ -36,7 +42,7 @@ export function policyText({ schedules, manualCount, maxBackups }: RetentionPoli
 }
 
 /** Builds a table of a platform's policy and backups for each kind of environment. */
-export function settingsTable({ kinds }: RetentionSettings): Table {
+export function retentionSettingsTable({ kinds }: RetentionSettings): Table {
   const rows = kinds.map(({ id, policy, isDefault, existing }) => {
     const schedules = policy.schedules.map(({ interval, count }) => `${interval}=${count}`);
     const limits = [schedules.join(' ') || 'none', policy.manualCount, policy.maxBackups];
@@ -49,21 +55,22 @@ export function settingsTable({ kinds }: RetentionSettings): Table {
     ];
     return { cells };
   });
-  const columns = titled('Kind', 'Automated', 'Manual', 'Maximum', 'Existing', 'Policy');
+  const columns = textColumns('Kind', 'Automated', 'Manual', 'Maximum', 'Existing', 'Policy');
   return { id: 'kinds', title: '', noun: ['kind', 'kinds'], columns, rows };
 }
 
-export const titled = (...titles: (string | false | undefined)[]) =>
-  listed(titles).map((title) => ({ title }));
+export const textColumns = (...titles: (string | false | undefined)[]) =>
+  applicableEntries(titles).map((title) => ({ title }));
 
 /**
  * Describes how many backups there are, and how old they are.
  *
  * @param backups oldest first
  */
-export function summary(backups: Backups, at: Date): string {
+export function forecastSummaryText(backups: Backups, at: Date): string {
   const [oldest, newest] = [backups[0], backups.at(-1)];
-  const made = (one: ForecastBackup) => `made on ${momentText(one.made)} (${ageAt(one.made, at)})`;
+  const made = (one: ForecastBackup) =>
+    `made on ${dateTimeText(one.made)} (${ageAt(one.made, at)})`;
   if (!oldest || !newest) return 'no backup';
   if (oldest === newest) return `1 backup, ${made(oldest)}`;
   return `${counted(backups.length, 'backup')}, the oldest ${made(oldest)}, the newest ${made(newest)}`;
@@ -73,16 +80,16 @@ export function summary(backups: Backups, at: Date): string {
  * Builds a table of how many backups of a forecast exist on each date. A backup that two schedules keep counts for
  * both.
  */
-export function datesTable(
+export function forecastDatesTable(
   title: string,
   forecast: Backups,
   dates: readonly Date[],
   { compact = false } = {},
 ): Table {
-  const dateText = compact ? dayText : momentText;
+  const dateText = compact ? dayText : dateTimeText;
   const rows = dates.map((at) => {
-    const backups = present(forecast, at);
-    const rules = backups.flatMap((backup) => heldAt(backup, at));
+    const backups = presentAt(forecast, at);
+    const rules = backups.flatMap((backup) => keepReasonsAt(backup, at));
     const count = (rule: string) => `${rule} ${rules.filter((one) => one === rule).length}`;
     const oldest = backups[0]?.made;
     const cells = [
@@ -100,12 +107,12 @@ export function datesTable(
     ];
     return { cells };
   });
-  const columns = titled('Date', 'Backups', 'Manual', 'Oldest', 'Kept by');
+  const columns = textColumns('Date', 'Backups', 'Manual', 'Oldest', 'Kept by');
   return { id: title.replaceAll(' ', '-'), title, noun: ['date', 'dates'], columns, rows };
 }
 
 /** The labels for the reasons to keep a backup, other than a schedule. */
-const RULES: Readonly<Record<string, string>> = {
+const KEEP_REASON_LABELS: Readonly<Record<string, string>> = {
   manual: 'made by hand',
   pin: 'pinned',
   scheduled: 'no limit set',
@@ -122,9 +129,9 @@ const RULES: Readonly<Record<string, string>> = {
  * @param options.after the backups that would exist with a changed policy
  * @param options.end the end of the forecast; adds details that a terminal has no room for
  */
-export function backupsTable(
+export function backupsOnDateTable(
   title: string,
-  now: Backups,
+  current: Backups,
   at: Date,
   {
     after,
@@ -134,8 +141,8 @@ export function backupsTable(
 ): Table {
   // The ID of a future backup depends on the policy.
   const keyOf = ({ id, existing, made }: ForecastBackup) => (existing ? id : made.getTime());
-  const [nowKeys, afterKeys] = [new Set(now.map(keyOf)), new Set(after?.map(keyOf))];
-  const all = [...now.filter((backup) => !afterKeys.has(keyOf(backup))), ...(after ?? [])];
+  const [nowKeys, afterKeys] = [new Set(current.map(keyOf)), new Set(after?.map(keyOf))];
+  const all = [...current.filter((backup) => !afterKeys.has(keyOf(backup))), ...(after ?? [])];
   all.sort((a, b) => b.made.getTime() - a.made.getTime());
   const change = (key: string | number) => {
     if (!afterKeys.has(key)) return { text: 'only without the change', tone: 'warning' as const };
@@ -143,21 +150,23 @@ export function backupsTable(
   };
   const rows = all.slice(0, maxRows).map((backup) => {
     const { id, made, existing, automated, until, why } = backup;
-    const rules = heldAt(backup, at).map((rule) => RULES[rule] ?? rhythmText(rule));
-    const cells = listed<Cell>([
+    const rules = keepReasonsAt(backup, at).map(
+      (rule) => KEEP_REASON_LABELS[rule] ?? formatIntervalText(rule),
+    );
+    const cells = applicableEntries<Cell>([
       { text: made.toISOString(), as: 'time', lines: end && [ageAt(made, at)] },
       { text: existing ? id : 'future', lines: end && [automated ? 'automatic' : 'by hand'] },
       rules.join(', ') || 'nothing',
       end && {
-        text: until ? momentText(until) : `after ${momentText(end)}`,
+        text: until ? dateTimeText(until) : `after ${dateTimeText(end)}`,
         value: (until ?? end).getTime(),
-        lines: listed([until && why]),
+        lines: applicableEntries([until && why]),
       },
       after && change(keyOf(backup)),
     ]);
     return { cells };
   });
   const about = all.length > maxRows ? `The newest ${maxRows} of ${all.length}.` : undefined;
-  const columns = titled('Made', 'ID', 'Kept by', end && 'Deleted', after && 'The change');
+  const columns = textColumns('Made', 'ID', 'Kept by', end && 'Deleted', after && 'The change');
   return { id: 'on-date', title, about, noun: ['backup', 'backups'], columns, rows };
 }

@@ -1,4 +1,4 @@
-import { knownFacts, listed } from '../core/sheet';
+import { knownFacts, applicableEntries } from '../core/sheet';
 import type { List, Notice, Sheet } from '../core/sheet';
 import { ageText, bytesText } from '../text/figures';
 
@@ -7,19 +7,22 @@ export interface RowSheet extends Sheet, Partial<Pick<Notice, 'tone' | 'icon'>> 
   /** The labels that the row shows before its facts. */
   words?: List<string>;
   /** Replaces the title for screen readers: "Volumes of prod". */
-  spoken?: string | undefined;
+  screenReaderTitle?: string | undefined;
   /** What screen readers read last. */
-  spokenHint?: string | undefined;
+  screenReaderHint?: string | undefined;
 }
 
 /** Returns the texts that a row shows next to its title. */
-export function rowFacts({ words, facts }: Pick<RowSheet, 'words' | 'facts'>, now: Date): string[] {
+export function rowFacts(
+  { words: labels, facts }: Pick<RowSheet, 'words' | 'facts'>,
+  now: Date,
+): string[] {
   const texts = knownFacts(facts).map(([, value, { as, row }]) => {
     if (row !== true) return row;
     if (as === 'time') return ageText(value, now);
     return as === 'bytes' ? bytesText(Number(value)) : String(value);
   });
-  return [...new Set(listed([...(words ?? []), ...texts]))].filter(Boolean);
+  return [...new Set(applicableEntries([...(labels ?? []), ...texts]))].filter(Boolean);
 }
 
 /** Formats a result as one line: its title, and the facts of its row. */
@@ -29,5 +32,5 @@ export function resultLine(sheet: Pick<Sheet, 'title' | 'facts'>): string {
 }
 
 export function warningsOf({ notices }: Pick<Sheet, 'notices'>): string[] {
-  return listed(notices).flatMap(({ tone, title }) => (tone === 'warning' ? title : []));
+  return applicableEntries(notices).flatMap(({ tone, title }) => (tone === 'warning' ? title : []));
 }

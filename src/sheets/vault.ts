@@ -3,7 +3,7 @@ import type { SystemDefinition } from '../core/ports';
 import type { ClusterEntry } from '../app/clusterEntry';
 
 /** Returns the terms for a system's files in the vault, or undefined if the system stores none there. */
-export function vaultWords({
+export function vaultLabels({
   format,
   capabilities: { exports },
 }: Pick<SystemDefinition, 'format' | 'capabilities'>):
@@ -15,20 +15,20 @@ export function vaultWords({
 }
 
 /** Returns a row's label for a vault that can't be read, and whose contents are therefore unknown. */
-export function vaultTrouble({ code }: Pick<ErrorInfo, 'code'>): string {
+export function vaultErrorLabel({ code }: Pick<ErrorInfo, 'code'>): string {
   return code === 'vault.notMounted' ? 'vault not found' : 'vault not readable';
 }
 
-type Listed = Pick<ClusterEntry, 'backups' | 'vaultError' | 'vaultProblems'>;
+type VaultListing = Pick<ClusterEntry, 'backups' | 'vaultError' | 'vaultProblems'>;
 
 /** Whether a cluster may have backups although none is listed, because its vault or its manifests can't be read. */
-export function isUnknown({ backups, vaultError, vaultProblems }: Listed): boolean {
+export function hasUnknownBackups({ backups, vaultError, vaultProblems }: VaultListing): boolean {
   return backups.length === 0 && (vaultError !== undefined || vaultProblems.length > 0);
 }
 
 /** Formats the number of a cluster's backups in its vault. */
-export function backupCount(entry: Listed): string {
-  return isUnknown(entry) ? 'unknown' : String(entry.backups.length);
+export function backupCountText(entry: VaultListing): string {
+  return hasUnknownBackups(entry) ? 'unknown' : String(entry.backups.length);
 }
 
 /** Whether the system's files in the vault are backups that can be restored. */

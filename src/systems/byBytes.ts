@@ -1,4 +1,4 @@
-import { openReader } from '../core/contents/openReader';
+import { openContentsReader } from '../core/contents/openReader';
 import type {
   Contents,
   ContentsReader,
@@ -7,7 +7,13 @@ import type {
   SnapshotFormat,
   SnapshotReport,
 } from '../core/ports';
-import { detect, DETECT_HEAD_BYTES, formatById, formatThatTells, readerOf } from './formats';
+import {
+  detectFileKind,
+  DETECT_HEAD_BYTES,
+  formatById,
+  recognizingFormatId,
+  detectFormatId,
+} from './formats';
 
 /** Enough for the first headers of a tar, their extensions, and the start of the first member. */
 const HEAD_BYTES = 8192;
@@ -16,25 +22,27 @@ const HEAD_BYTES = 8192;
  * Returns a format that detects the real one from the first bytes, for files that are encrypted or have no manifest. If
  * detection fails, the checker of `assumed` reports what is wrong.
  */
-export function formatByBytes(assumed: SnapshotFormat): SnapshotFormat {
+export function autoDetectingFormat(assumed: SnapshotFormat): SnapshotFormat {
   return {
     ...assumed,
     byBytes: true,
     borrows: false,
-    checker: () => new CheckerByBytes(assumed, (format) => format.checker()),
-    reader: (scratch, plain) =>
-      Promise.resolve(new ReaderByBytes(assumed, (format) => openReader(format, scratch, plain))),
+    checker: () => new DetectingChecker(assumed, (format) => format.checker()),
+    reader: (tempFile, plain) =>
+      Promise.resolve(
+        new DetectingReader(assumed, (format) => openContentsReader(format, tempFile, plain)),
+      ),
   };
 }
 
-class CheckerByBytes<C extends SnapshotChecker> implements SnapshotChecker {
+class DetectingChecker<C extends SnapshotChecker> implements SnapshotChecker {
   private head: Uint8Array[] = [];
   private headBytes = 0;
   /** The checker of the detected format, once enough bytes have arrived. */
   chosen: C | undefined;
   /** The detected kind of file. Only `FileKindChecker` sets it. */
   kind: FileKind = { id: 'unknown', title: 'file of an unknown kind' };
-  private isOver = false;
+  private isDestroyed = false;
 
   constructor(
     protected readonly assumed: SnapshotFormat,
@@ -45,11 +53,11 @@ class CheckerByBytes<C extends SnapshotChecker> implements SnapshotChecker {
     if (this.chosen !== undefined) return this.chosen.push(chunk);
     this.head.push(chunk);
     this.headBytes += chunk.length;
-    if (this.headBytes >= HEAD_BYTES) await this.choose();
+    if (this.headBytes >= HEAD_BYTES) await this.chooseChecker();
   }
 
   async finish(): Promise<SnapshotReport> {
-    return (this.chosen ?? (await this.choose())).finish();
+    return (this.chosen ?? (await this.chooseChecker())).finish();
   }
 
   partial(): SnapshotReport | Promise<SnapshotReport> {
@@ -57,29 +65,29 @@ class CheckerByBytes<C extends SnapshotChecker> implements SnapshotChecker {
   }
 
   destroy(): void {
-    this.isOver = true;
+    this.isDestroyed = true;
     this.chosen?.destroy();
   }
 
   /** Returns the ID of the detected format, or undefined to use the assumed one. */
   protected formatOf(head: Buffer): string | undefined {
-    return readerOf(head, this.assumed.id);
+    return detectFormatId(head, this.assumed.id);
   }
 
-  private async choose(): Promise<C> {
+  private async chooseChecker(): Promise<C> {
     const head = Buffer.concat(this.head);
     const known = this.formatOf(head);
     const format = known === undefined ? this.assumed : await formatById(known);
     const checker = await this.open(format, this.kind);
     this.chosen = checker;
-    if (this.isOver) checker.destroy();
+    if (this.isDestroyed) checker.destroy();
     this.head = [];
     if (head.length > 0) await checker.push(head);
     return checker;
   }
 }
 
-class ReaderByBytes extends CheckerByBytes<ContentsReader> implements ContentsReader {
+class DetectingReader extends DetectingChecker<ContentsReader> implements ContentsReader {
   contents(): Contents {
     if (this.chosen === undefined) throw new Error('Nothing was read.');
     return this.chosen.contents();
@@ -87,10 +95,10 @@ class ReaderByBytes extends CheckerByBytes<ContentsReader> implements ContentsRe
 }
 
 /** Kinds that do not identify a system. The assumed format has the best messages for them. */
-const GENERAL: readonly string[] = ['openpgp', 'gzip', 'tar', 'unknown'];
+const GENERIC_KINDS: readonly string[] = ['openpgp', 'gzip', 'tar', 'unknown'];
 
 /** Reads a file in the format that its first bytes indicate, and records its kind. */
-export class FileByBytes<C extends SnapshotChecker> extends CheckerByBytes<C> {
+export class FileKindChecker<C extends SnapshotChecker> extends DetectingChecker<C> {
   /** @param name the file name */
   constructor(
     assumed: SnapshotFormat,
@@ -107,8 +115,8 @@ export class FileByBytes<C extends SnapshotChecker> extends CheckerByBytes<C> {
 
   protected override formatOf(head: Buffer): string | undefined {
     const start = head.subarray(0, DETECT_HEAD_BYTES);
-    this.kind = detect(start, this.name);
-    if (GENERAL.includes(this.kind.id)) return undefined;
-    return super.formatOf(head) ?? formatThatTells(start, this.name);
+    this.kind = detectFileKind(start, this.name);
+    if (GENERIC_KINDS.includes(this.kind.id)) return undefined;
+    return super.formatOf(head) ?? recognizingFormatId(start, this.name);
   }
 }

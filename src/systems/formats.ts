@@ -17,7 +17,7 @@ export function editorOf(format: string): string | undefined {
 }
 
 /** The format assumed for unrecognized files. Its checker reports what is wrong. */
-export const usualFormat = formats[0]?.id ?? '';
+export const defaultFormatId = formats[0]?.id ?? '';
 
 /** The number of bytes needed to detect the kind of a file. */
 export const DETECT_HEAD_BYTES = 64 * 1024;
@@ -28,7 +28,7 @@ export const DETECT_HEAD_BYTES = 64 * 1024;
  * @param head the first `DETECT_HEAD_BYTES`, or the whole file if it is shorter
  * @param name used only if the bytes are ambiguous, as for the state.bin of a Raft folder
  */
-export function detect(head: Uint8Array, name = ''): FileKind {
+export function detectFileKind(head: Uint8Array, name = ''): FileKind {
   const bytes = Buffer.from(head.buffer, head.byteOffset, head.byteLength);
   if (isOpenPgp(bytes)) return { id: 'openpgp', title: 'OpenPGP message' };
   const kind = identify(bytes, name.toLowerCase())?.kind;
@@ -53,7 +53,7 @@ export async function detectFile(path: string): Promise<FileKind> {
   try {
     const head = Buffer.alloc(DETECT_HEAD_BYTES);
     const { bytesRead } = await file.read(head, 0, head.length, 0);
-    return detect(head.subarray(0, bytesRead), path.split(/[/\\]/).at(-1));
+    return detectFileKind(head.subarray(0, bytesRead), path.split(/[/\\]/).at(-1));
   } finally {
     await file.close();
   }
@@ -83,7 +83,7 @@ export function formatOfFile(name: string): string | undefined {
  * Returns the ID of the format that can read these bytes, or best explain what is wrong with them. Returns undefined if
  * the bytes do not contradict the assumed format.
  */
-export function readerOf(head: Buffer, assumed: string): string | undefined {
+export function detectFormatId(head: Buffer, assumed: string): string | undefined {
   const packing = packingOf(head);
   const format = identify(head, '')?.format;
   if (format?.packing === packing) return format.id;
@@ -92,7 +92,7 @@ export function readerOf(head: Buffer, assumed: string): string | undefined {
 }
 
 /** Returns the ID of the format that recognized the file, which need not be a backup of that system. */
-export function formatThatTells(head: Buffer, name: string): string | undefined {
+export function recognizingFormatId(head: Buffer, name: string): string | undefined {
   return identify(head, name.toLowerCase())?.format.id;
 }
 

@@ -53,20 +53,20 @@ export function escapeMarkdown(text: string): string {
 /** Inline code, for Markdown that is also read as plain text. */
 export function markdownCode(text: string): string {
   const line = printable(text.replace(/\s*[\n\u2028\u2029]\s*/g, ' '));
-  const fence = '`'.repeat(longestRun(line) + 1);
+  const fence = '`'.repeat(longestBacktickRun(line) + 1);
   // Markdown strips one space on each side.
-  const blank = /^[` ]|[` ]$/.test(line) && line.trim() !== '' ? ' ' : '';
-  return line === '' ? '' : fence + blank + line + blank + fence;
+  const padding = /^[` ]|[` ]$/.test(line) && line.trim() !== '' ? ' ' : '';
+  return line === '' ? '' : fence + padding + line + padding + fence;
 }
 
 /** A Markdown code block, which is shown and copied exactly. @param language for syntax highlighting, such as `sh` */
 export function markdownBlock(text: string, language = ''): string {
-  const fence = '`'.repeat(Math.max(3, longestRun(text) + 1));
+  const fence = '`'.repeat(Math.max(3, longestBacktickRun(text) + 1));
   return `${fence}${language}\n${text.replace(/\r\n?/g, '\n')}\n${fence}`;
 }
 
-const longestRun = (text: string): number =>
-  (text.match(/`+/g) ?? []).reduce((most, { length }) => Math.max(most, length), 0);
+const longestBacktickRun = (text: string): number =>
+  (text.match(/`+/g) ?? []).reduce((max, { length }) => Math.max(max, length), 0);
 
 /** Quotes one word for `sh`. NUL characters are dropped, because a word can't contain them. */
 export function shellWord(text: string): string {
@@ -120,11 +120,11 @@ export function yamlBlock(text: string, indent: number): string {
 /**
  * A length that an environment variable can have on every system. Windows allows 32,767 characters including the name.
  */
-const LONGEST_VARIABLE = 30_000;
+const MAX_VARIABLE_LENGTH = 30_000;
 
 /** For an environment variable, or JSON for unknown programs. Some of them reject a NUL or a lone surrogate. */
 export function messageText(text: string): string {
-  const whole = wellFormed(text.replaceAll('\0', ''));
-  if (whole.length <= LONGEST_VARIABLE) return whole;
-  return `${whole.slice(0, LONGEST_VARIABLE).replace(LONE_SURROGATE, '')}…`;
+  const cleaned = wellFormed(text.replaceAll('\0', ''));
+  if (cleaned.length <= MAX_VARIABLE_LENGTH) return cleaned;
+  return `${cleaned.slice(0, MAX_VARIABLE_LENGTH).replace(LONE_SURROGATE, '')}…`;
 }

@@ -1,26 +1,26 @@
 /* Formats sizes, durations, ages and counts, in the same way for the tree, pages, the command line and plans. */
 
-const SIZES = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
+const SIZE_UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
 
 /** Bytes in powers of ten, three digits: `36.4 kB`. */
 export function bytesText(bytes: number): string {
   let value = bytes;
   let unit = 0;
   // 999.95 would round to 1000.
-  while (value >= 999.5 && unit < SIZES.length - 1) {
+  while (value >= 999.5 && unit < SIZE_UNITS.length - 1) {
     value /= 1000;
     unit++;
   }
   const digits = unit === 0 || value >= 99.95 ? 0 : value >= 9.995 ? 1 : 2;
-  return `${value.toFixed(digits)} ${SIZES[unit] ?? ''}`;
+  return `${value.toFixed(digits)} ${SIZE_UNITS[unit] ?? ''}`;
 }
 
-const DAY = 86_400;
+const DAY_SECONDS = 86_400;
 /** For each unit: its length in seconds, and the smallest count for which it is used. */
-const SPANS: readonly [size: number, from: number, name: string][] = [
-  [365.25 * DAY, 2, 'year'],
-  [30.44 * DAY, 2, 'month'],
-  [DAY, 1, 'day'],
+const TIME_UNITS: readonly [size: number, from: number, name: string][] = [
+  [365.25 * DAY_SECONDS, 2, 'year'],
+  [30.44 * DAY_SECONDS, 2, 'month'],
+  [DAY_SECONDS, 1, 'day'],
   [3600, 1, 'hour'],
   [60, 1, 'minute'],
   [1, 1, 'second'],
@@ -28,7 +28,7 @@ const SPANS: readonly [size: number, from: number, name: string][] = [
 
 /** A duration in one unit, rounded down: `3 days`, `45 days`, `13 months`. @param seconds 0 or more */
 export function spanText(seconds: number): string {
-  const span = SPANS.find(([size, from]) => seconds >= size * from);
+  const span = TIME_UNITS.find(([size, from]) => seconds >= size * from);
   return span === undefined
     ? 'less than a second'
     : counted(Math.floor(seconds / span[0]), span[2]);
@@ -70,7 +70,7 @@ export function counted(count: number, noun: string, plural = `${noun}s`): strin
 }
 
 /** The files that a search skipped: `3 binary files, 1 file over 256 MiB`. Empty if there are none. */
-export function filesLeftText({ binary, large }: { binary: number; large: number }): string {
+export function skippedFilesText({ binary, large }: { binary: number; large: number }): string {
   return [
     ...(binary > 0 ? [counted(binary, 'binary file')] : []),
     ...(large > 0 ? [`${counted(large, 'file')} over 256 MiB`] : []),
@@ -116,9 +116,9 @@ export function pluralOf(noun: string): string {
 }
 
 /** The first names of a list, and how many more there are: "a, b and 3 more". */
-export function someText(names: readonly string[], most = 5): string {
-  const more = names.length > most ? ` and ${names.length - most} more` : '';
-  return names.slice(0, most).join(', ') + more;
+export function truncatedListText(names: readonly string[], maxNames = 5): string {
+  const more = names.length > maxNames ? ` and ${names.length - maxNames} more` : '';
+  return names.slice(0, maxNames).join(', ') + more;
 }
 
 export function capitalised(text: string): string {

@@ -9,7 +9,7 @@ export function localTimeText(iso: string): string {
 }
 
 /** A short time for a title, in the user's time zone: "3 May 10:00". The year is added if it is not the current one. */
-export function momentText(iso: string, now: Date): string {
+export function shortTimeText(iso: string, now: Date): string {
   const date = new Date(iso);
   const day = new Intl.DateTimeFormat('en-GB', {
     day: 'numeric',

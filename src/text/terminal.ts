@@ -7,10 +7,13 @@ export interface Column {
 }
 
 /** Formats a table with a header. Lines have no trailing spaces, and the text ends with a line break. */
-export function table(columns: readonly Column[], rows: readonly (readonly string[])[]): string {
+export function formatTable(
+  columns: readonly Column[],
+  rows: readonly (readonly string[])[],
+): string {
   const clean = rows.map((row) => row.map(oneLine));
   const widths = columns.map((column, i) =>
-    widthOf([column.title, ...clean.map((row) => row[i] ?? '')]),
+    columnWidthOf([column.title, ...clean.map((row) => row[i] ?? '')]),
   );
   const line = (cells: readonly string[]) =>
     columns
@@ -26,14 +29,14 @@ export function table(columns: readonly Column[], rows: readonly (readonly strin
 }
 
 /** Formats lines of `Name  value`. Undefined values are left out. */
-export function fields(pairs: readonly (readonly [string, string | undefined])[]): string {
+export function formatFields(pairs: readonly (readonly [string, string | undefined])[]): string {
   const shown = pairs.filter((p): p is readonly [string, string] => p[1] !== undefined);
-  const width = widthOf(shown.map(([name]) => name));
+  const width = columnWidthOf(shown.map(([name]) => name));
   return shown.map(([name, value]) => `${name.padEnd(width)}  ${oneLine(value)}\n`).join('');
 }
 
 /** Indents each line. */
-export function indented(text: string, by: number): string {
+export function indentLines(text: string, by: number): string {
   return text
     .trimEnd()
     .split('\n')
@@ -44,14 +47,14 @@ export function indented(text: string, by: number): string {
 /**
  * Longer texts overflow their column. Padding 20,000 rows to their length would exceed the maximum size of a string.
  */
-const WIDEST = 200;
+const MAX_COLUMN_WIDTH = 200;
 
-const widthOf = (texts: readonly string[]): number =>
-  longest(texts.filter(({ length }) => length <= WIDEST));
+const columnWidthOf = (texts: readonly string[]): number =>
+  maxTextLength(texts.filter(({ length }) => length <= MAX_COLUMN_WIDTH));
 
 /** Returns the length of the longest text. `Math.max(...)` would fail with a hundred thousand arguments. */
-export function longest(texts: readonly string[]): number {
-  return texts.reduce((most, { length }) => Math.max(most, length), 0);
+export function maxTextLength(texts: readonly string[]): number {
+  return texts.reduce((max, { length }) => Math.max(max, length), 0);
 }
 
 function oneLine(text: string): string {
@@ -59,7 +62,7 @@ function oneLine(text: string): string {
 }
 
 /** An ISO time to the second, in UTC: `2026-11-21 16:00:05Z`. */
-export function timeText(time: string): string {
+export function utcTimeText(time: string): string {
   if (Number.isNaN(Date.parse(time))) return time;
   return `${new Date(time).toISOString().slice(0, 19).replace('T', ' ')}Z`;
 }
@@ -70,13 +73,13 @@ export function encryptionText({ kind }: { kind: 'none' | 'passphrase' | 'openpg
 }
 
 /** Summarizes a backup's contents by its index or its counts, whichever its format has. */
-export function holdsText(
+export function contentsSummaryText(
   index: number | undefined,
   counts: Readonly<Record<string, number>> | undefined,
 ): string | undefined {
   if (index !== undefined) return `index ${index}`;
-  const told = Object.entries(counts ?? {})
+  const countTexts = Object.entries(counts ?? {})
     .filter(([, count]) => count > 0)
     .map(([name, count]) => `${name} ${count}`);
-  return told.length === 0 ? undefined : told.join(', ');
+  return countTexts.length === 0 ? undefined : countTexts.join(', ');
 }

@@ -106,11 +106,11 @@ export const vaultErrors = errorTable('vault', {
   },
 });
 
-type FsReason = 'read' | 'write';
+type AccessKind = 'read' | 'write';
 
 const isWindows = process.platform === 'win32';
 
-const reasons: Record<
+const ERRNO_REASONS: Record<
   string,
   { kind: Exclude<keyof typeof vaultErrors, 'codes'> | 'denied'; why: string }
 > = {
@@ -159,31 +159,31 @@ export function errnoOf(error: unknown): string | undefined {
  */
 export function vaultError(
   error: unknown,
-  what: string,
+  action: string,
   path: string,
-  access: FsReason,
+  access: AccessKind,
 ): ClusterBackupError {
   if (isClusterBackupError(error)) return error;
   if (error instanceof FileLimitError) {
     const make = error.limit === 'time' ? vaultErrors.ioFailed : vaultErrors.notReadable;
     const next = error.limit === 'size' && { next: 'Move what is not a backup out of the vault.' };
-    return make({ message: `${what} failed: ${path} ${error.message}.`, cause: error, ...next });
+    return make({ message: `${action} failed: ${path} ${error.message}.`, cause: error, ...next });
   }
   const code = errnoOf(error);
-  const reason = code === undefined ? undefined : reasons[code];
+  const reason = code === undefined ? undefined : ERRNO_REASONS[code];
   const why = reason?.why ?? messageOf(error);
   const denied = access === 'write' ? 'notWritable' : 'notReadable';
   const kind = reason?.kind ?? 'failed';
   return vaultErrors[kind === 'denied' ? denied : kind]({
-    message: `${what} failed at ${path}: ${why}${code === undefined ? '' : ` (${code})`}.`,
+    message: `${action} failed at ${path}: ${why}${code === undefined ? '' : ` (${code})`}.`,
     cause: error,
   });
 }
 
 /** Returns the result, or undefined if the file does not exist. @throws as `vaultError` */
-export function unlessMissing<T>(reading: Promise<T>, what: string, path: string) {
+export function unlessMissing<T>(reading: Promise<T>, action: string, path: string) {
   return reading.catch((error: unknown) => {
     if (errnoOf(error) === 'ENOENT') return undefined;
-    throw vaultError(error, what, path, 'read');
+    throw vaultError(error, action, path, 'read');
   });
 }

@@ -4,7 +4,7 @@ import { access, chmod, mkdir, stat, statfs } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
-import { open, patiently, rename, rm } from './patient';
+import { open, retryWhileInUse, rename, rm } from './patient';
 import { errnoOf, vaultError } from './errors';
 
 /** Called with the name of each step of a change, before it runs. For tests that kill the process at that step. */
@@ -14,7 +14,7 @@ export type StepHook = (name: string) => void | Promise<void>;
 const FILE_MODE = 0o600;
 export const FOLDER_MODE = 0o700;
 /** A shared folder is writable by its group, and new files inherit that group (setgid). */
-const SHARED = 0o2070;
+const SHARED_MODE_BITS = 0o2070;
 
 // Windows has no such flag, so links are detected only by lstat there.
 export const NO_FOLLOW = process.platform === 'win32' ? 0 : constants.O_NOFOLLOW;
@@ -25,7 +25,7 @@ export function openNoFollow(path: string): Promise<FileHandle> {
 }
 
 /** Plain descriptors: with a hundred thousand manifests, Node's file handles would double the time. */
-const plain = {
+const fdCalls = {
   open: promisify(fs.open),
   stat: promisify<number, fs.Stats>(fs.fstat),
   read: promisify(fs.read),
@@ -37,24 +37,27 @@ const plain = {
  *
  * @param validate receives the file's stats before it is read, and throws to reject it
  */
-export async function readSmall(
+export async function readTextNoFollow(
   path: string,
-  refuse: (stat: fs.Stats) => void,
+  validate: (stat: fs.Stats) => void,
 ): Promise<{ stat: fs.Stats; text: string }> {
-  const file = await patiently(() => plain.open(path, constants.O_RDONLY | NO_FOLLOW), 1_000);
+  const file = await retryWhileInUse(
+    () => fdCalls.open(path, constants.O_RDONLY | NO_FOLLOW),
+    1_000,
+  );
   try {
-    const stat = await plain.stat(file);
-    refuse(stat);
+    const stat = await fdCalls.stat(file);
+    validate(stat);
     const buffer = Buffer.allocUnsafe(stat.size);
-    const { bytesRead } = await plain.read(file, buffer, 0, stat.size, 0);
+    const { bytesRead } = await fdCalls.read(file, buffer, 0, stat.size, 0);
     return { stat, text: buffer.toString('utf8', 0, bytesRead) };
   } finally {
-    await plain.close(file);
+    await fdCalls.close(file);
   }
 }
 
 /** Creates a new file. Fails with EEXIST if anything has that name, including a link. */
-export async function openNew(path: string): Promise<FileHandle> {
+export async function openNewFile(path: string): Promise<FileHandle> {
   const handle = await open(path, 'wx', FILE_MODE);
   // Unlike the mode of a new file, chmod is not limited by the umask.
   if (await isShared(dirname(path))) await handle.chmod(0o660);
@@ -68,17 +71,17 @@ export async function makeFolder(path: string): Promise<void> {
 }
 
 /** Gives a file that a user put into the vault the same mode as the vault's own files. */
-export async function closeToOthers(path: string): Promise<void> {
+export async function restrictPermissions(path: string): Promise<void> {
   await chmod(path, (await isShared(dirname(path))) ? 0o660 : FILE_MODE);
 }
 
 async function isShared(folder: string): Promise<boolean> {
-  return ((await stat(folder)).mode & SHARED) === SHARED;
+  return ((await stat(folder)).mode & SHARED_MODE_BITS) === SHARED_MODE_BITS;
 }
 
 /** Writes a new file and syncs it. The file is deleted if that fails. */
 export async function writeNewFile(path: string, text: string): Promise<void> {
-  const handle = await openNew(path);
+  const handle = await openNewFile(path);
   try {
     await handle.writeFile(text);
     await handle.sync();
@@ -95,15 +98,15 @@ export async function writeNewFile(path: string, text: string): Promise<void> {
  *
  * @throws `vault.diskFull`, `vault.notWritable` …
  */
-export async function mustBeWritable(folder: string): Promise<void> {
+export async function assertFolderWritable(folder: string): Promise<void> {
   try {
     await access(folder, constants.W_OK);
     const { bavail, blocks } = await statfs(folder);
     // Some shares don't report their size.
     if (bavail > 0 || blocks === 0) return;
   } catch (error) {
-    const above = dirname(folder);
-    if (errnoOf(error) === 'ENOENT' && above !== folder) return mustBeWritable(above);
+    const parent = dirname(folder);
+    if (errnoOf(error) === 'ENOENT' && parent !== folder) return assertFolderWritable(parent);
     throw vaultError(error, 'Writing to the vault', folder, 'write');
   }
   const full = Object.assign(new Error('no space left'), { code: 'ENOSPC' });

@@ -5,37 +5,37 @@ import { Worker } from 'node:worker_threads';
 import { NO_FOLLOW } from './files';
 
 /** The stats that show whether a file has changed. */
-export type FileFacts = Pick<Stats, 'size' | 'mtimeMs' | 'ctimeMs' | 'ino'>;
+export type FileStamp = Pick<Stats, 'size' | 'mtimeMs' | 'ctimeMs' | 'ino'>;
 
 /** The manifests to read. Their backup files are checked too. */
-export interface Asked {
+export interface ScanRequest {
   /** Absolute. */
   folder: string;
   names: readonly string[];
   /** The stats of each manifest at the last read. An unchanged one is not read again. */
-  known: readonly (FileFacts | undefined)[];
+  known: readonly (FileStamp | undefined)[];
   /** The suffix that a manifest's name adds to its file's name. */
   ending: string;
   /** The size limit for a manifest. */
-  most: number;
+  maxBytes: number;
 }
 
 /** A manifest on the disk, and its backup file. */
-export interface Seen {
+export interface ScannedManifest {
   /** Its index in `names`. */
   at: number;
-  facts: FileFacts;
+  facts: FileStamp;
   /** Absent if the manifest is unchanged. */
   text?: string;
   /** Absent if there is no regular file. */
-  file?: FileFacts;
+  file?: FileStamp;
 }
 
-interface Task extends Omit<Asked, 'known'> {
+interface ThreadData extends Omit<ScanRequest, 'known'> {
   known: Float64Array;
   flags: number;
   /** How many batches the main thread has handled. */
-  taken: Int32Array;
+  handledBatches: Int32Array;
 }
 
 /**
@@ -45,21 +45,24 @@ interface Task extends Omit<Asked, 'known'> {
  *
  * @param onBatch receives the manifests in batches; unreadable ones and those that are not regular files are left out
  */
-export async function lookThrough(asked: Asked, take: (seen: Seen[]) => void): Promise<void> {
-  const known = new Float64Array(asked.names.length * 4).fill(NaN);
-  asked.known.forEach((facts, at) => {
+export async function scanInThread(
+  request: ScanRequest,
+  onBatch: (batch: ScannedManifest[]) => void,
+): Promise<void> {
+  const known = new Float64Array(request.names.length * 4).fill(NaN);
+  request.known.forEach((facts, at) => {
     if (facts) known.set([facts.size, facts.mtimeMs, facts.ctimeMs, facts.ino], at * 4);
   });
   const flags = constants.O_RDONLY | NO_FOLLOW;
   const taken = new Int32Array(new SharedArrayBuffer(4));
   // The code is passed as text, because an agent may outlive its installation folder.
-  const thread = new Worker(`(${look.toString()})()`, {
+  const thread = new Worker(`(${scanThreadMain.toString()})()`, {
     eval: true,
-    workerData: { ...asked, known, flags, taken } satisfies Task,
+    workerData: { ...request, known, flags, handledBatches: taken } satisfies ThreadData,
     transferList: [known.buffer],
   });
-  thread.on('message', (seen: Seen[]) => {
-    take(seen);
+  thread.on('message', (batch: ScannedManifest[]) => {
+    onBatch(batch);
     Atomics.add(taken, 0, 1);
     Atomics.notify(taken, 0);
   });
@@ -67,11 +70,12 @@ export async function lookThrough(asked: Asked, take: (seen: Seen[]) => void): P
 }
 
 /** Runs in the thread, so it can't use anything from outside this function. */
-function look(): void {
+function scanThreadMain(): void {
   const fs = process.getBuiltinModule('node:fs');
   const thread = process.getBuiltinModule('node:worker_threads');
-  const { folder, names, known, ending, most, flags, taken } = thread.workerData as Task;
-  const factsOf = (path: string): FileFacts | undefined => {
+  const { folder, names, known, ending, maxBytes, flags, handledBatches } =
+    thread.workerData as ThreadData;
+  const stampOf = (path: string): FileStamp | undefined => {
     const stat = fs.lstatSync(path, { throwIfNoEntry: false });
     if (stat?.isFile() !== true) return undefined;
     const { size, mtimeMs, ctimeMs, ino } = stat;
@@ -85,32 +89,32 @@ function look(): void {
       fs.closeSync(file);
     }
   };
-  let seen: Seen[] = [];
+  let batch: ScannedManifest[] = [];
   let sent = 0;
   const send = (): void => {
-    thread.parentPort?.postMessage(seen);
-    seen = [];
+    thread.parentPort?.postMessage(batch);
+    batch = [];
     sent += 1;
     // Keeps only a few batches in memory at a time.
-    let now = Atomics.load(taken, 0);
+    let now = Atomics.load(handledBatches, 0);
     while (sent - now > 16) {
-      Atomics.wait(taken, 0, now);
-      now = Atomics.load(taken, 0);
+      Atomics.wait(handledBatches, 0, now);
+      now = Atomics.load(handledBatches, 0);
     }
   };
   names.forEach((name, at) => {
     const path = `${folder}/${name}`;
     try {
-      const facts = factsOf(path);
-      if (facts === undefined || facts.size > most) return;
+      const facts = stampOf(path);
+      if (facts === undefined || facts.size > maxBytes) return;
       const { size, mtimeMs, ctimeMs, ino } = facts;
       const isKnown = [size, mtimeMs, ctimeMs, ino].every((fact, i) => fact === known[at * 4 + i]);
-      const file = factsOf(path.slice(0, -ending.length));
-      seen.push({ at, facts, ...(!isKnown && { text: textOf(path) }), ...(file && { file }) });
+      const file = stampOf(path.slice(0, -ending.length));
+      batch.push({ at, facts, ...(!isKnown && { text: textOf(path) }), ...(file && { file }) });
     } catch {
       // The caller reads skipped manifests itself, and reports their errors.
     }
-    if (seen.length === 256) send();
+    if (batch.length === 256) send();
   });
   send();
 }

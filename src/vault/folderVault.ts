@@ -5,37 +5,37 @@ import { manifestSchema } from '../core/manifest';
 import type { Backup, Manifest } from '../core/model';
 import type { Clock, Log, Vault } from '../core/ports';
 import { vaultError, vaultErrors } from './errors';
-import { FOLDER_MODE, mustBeWritable, type StepHook } from './files';
+import { FOLDER_MODE, assertFolderWritable, type StepHook } from './files';
 import { lockCluster } from './lock';
 import {
-  keepUnknown,
+  keepUnknownFields,
   replaceManifest,
   type StoredManifest,
   type VaultProblem,
 } from './manifestFile';
 import { ManifestReader } from './manifestReader';
-import { VaultMark, type KnownVaults } from './mark';
+import { VaultIdentity, type KnownVaults } from './mark';
 import { STALE_MS } from './heartbeat';
-import { changingManifest, markerState } from './marker';
-import { noteServed, readServed } from './served';
-import { backupPath, checkClusterName, DELETING, MANIFEST } from './names';
+import { withManifestLock, ownerFileState } from './marker';
+import { writeLastScheduled, readLastScheduled } from './served';
+import { backupPath, assertValidClusterName, DELETING_SUFFIX, MANIFEST_SUFFIX } from './names';
 import { readBackupFile } from './reader';
-import { recoverVault } from './recover';
+import { cleanUpVault } from './recover';
 import { deleteFile, removeBackup } from './remove';
-import { clusterFolders, findAgain, scan, type FoundBackup } from './scan';
-import { adoptStray, findStrays } from './strays';
+import { listClusterFolders, findAtLastLocation, scanVault, type FoundBackup } from './scan';
+import { importUnmanagedFile, findUnmanagedFiles } from './strays';
 import { FolderWatch } from './watch';
 import { FolderWriter } from './writer';
-import { whileResponding } from './smallFile';
+import { withFileTimeout } from './smallFile';
 
 export type { VaultProblem } from './manifestFile';
 
 /** Vaults are opened often and briefly, so the manifest cache and the logged warnings are shared. */
 const reader = new ManifestReader();
-const told = new Set<string>();
+const loggedWarnings = new Set<string>();
 
 /** Enough for 100,000 backups on a network share. */
-const LISTING_MS = 600_000;
+const LISTING_TIMEOUT_MS = 600_000;
 
 export interface FolderVaultOptions {
   /** The vault's folder. It is created with the first backup. */
@@ -79,130 +79,133 @@ export function openFolderVault(options: FolderVaultOptions): FolderVault {
     pollMs = 5_000,
     debounceMs = 150,
   } = options;
-  const mark = new VaultMark(root, options.known);
+  const identity = new VaultIdentity(root, options.known);
   let problems: VaultProblem[] = [];
 
   /** @param isStrict throws if a cluster's folder can't be read, because the requested backup may be in it */
-  async function listFound(cluster?: string, isWhole = true): Promise<FoundBackup[]> {
-    if (cluster !== undefined) checkClusterName(cluster);
-    await mark.mustBeThere();
+  async function listFound(cluster?: string, isStrict = true): Promise<FoundBackup[]> {
+    if (cluster !== undefined) assertValidClusterName(cluster);
+    await identity.assertMounted();
     const folder = join(root, cluster ?? '');
     const scanAll = async () =>
-      scan(root, cluster ? [cluster] : await clusterFolders(root), reader, isWhole);
-    const scanned = await whileResponding(folder, scanAll, LISTING_MS).catch((error: unknown) => {
-      throw vaultError(error, 'Listing the vault', folder, 'read');
-    });
+      scanVault(root, cluster ? [cluster] : await listClusterFolders(root), reader, isStrict);
+    const scanned = await withFileTimeout(folder, scanAll, LISTING_TIMEOUT_MS).catch(
+      (error: unknown) => {
+        throw vaultError(error, 'Listing the vault', folder, 'read');
+      },
+    );
     const others = problems.filter(
       ({ path }) => cluster !== undefined && dirname(path) !== join(root, cluster),
     );
     problems = [...others, ...scanned.problems];
     for (const { path, error } of scanned.problems) {
       // Unreadable folders are reported by the caller that lists all backups.
-      if (!path.endsWith(MANIFEST)) continue;
-      if (!told.has(path + error.code)) log?.warn(`${error.message} ${error.next}`);
-      told.add(path + error.code);
+      if (!path.endsWith(MANIFEST_SUFFIX)) continue;
+      if (!loggedWarnings.has(path + error.code)) log?.warn(`${error.message} ${error.next}`);
+      loggedWarnings.add(path + error.code);
     }
-    if (scanned.found.length > 0) await mark.settle();
+    if (scanned.found.length > 0) await identity.remember();
     return scanned.found;
   }
 
   async function find(id: string): Promise<FoundBackup | undefined> {
-    const known = await findAgain(root, id, reader);
-    return known ?? (await listFound()).find(({ backup }) => backup.manifest.id === id);
+    const cached = await findAtLastLocation(root, id, reader);
+    return cached ?? (await listFound()).find(({ backup }) => backup.manifest.id === id);
   }
 
-  async function mustFind(id: string): Promise<FoundBackup> {
+  async function findOrThrow(id: string): Promise<FoundBackup> {
     const found = await find(id);
     if (found) return found;
     throw coreErrors.unknownBackup({ message: `There is no backup ${id} in the vault ${root}.` });
   }
 
   /** Reads the current manifest. Call it while no other process can change the manifest. */
-  async function readAgain({ backup }: FoundBackup): Promise<StoredManifest> {
+  async function readCurrentManifest({ backup }: FoundBackup): Promise<StoredManifest> {
     const { cluster, file, id } = backup.manifest;
-    const now = await reader.readWhole(root, cluster, file + MANIFEST);
-    const going = (await markerState(backup.path + DELETING)) === 'alive';
-    if (now && 'manifest' in now && now.manifest.id === id && !going) return now;
+    const now = await reader.readForUpdate(root, cluster, file + MANIFEST_SUFFIX);
+    const isBeingDeleted = (await ownerFileState(backup.path + DELETING_SUFFIX)) === 'alive';
+    if (now && 'manifest' in now && now.manifest.id === id && !isBeingDeleted) return now;
     throw coreErrors.unknownBackup({ message: `The backup ${backup.path} no longer exists.` });
   }
 
   async function update(id: string, change: (manifest: Manifest) => Manifest): Promise<Backup> {
-    const found = await mustFind(id);
+    const found = await findOrThrow(id);
     const { path, state } = found.backup;
     try {
-      return await changingManifest(path, async () => {
-        const now = await readAgain(found);
+      return await withManifestLock(path, async () => {
+        const now = await readCurrentManifest(found);
         const changed = manifestSchema.safeParse(change(structuredClone(now.manifest)));
         if (!changed.success || changed.data.id !== id || changed.data.file !== now.manifest.file) {
-          const why = changed.error?.message ?? 'its id or file changed';
+          const reason = changed.error?.message ?? 'its id or file changed';
           throw vaultErrors.badRequest({
-            message: `The new manifest of ${id} is not valid: ${why}`,
+            message: `The new manifest of ${id} is not valid: ${reason}`,
           });
         }
-        await replaceManifest(path, keepUnknown(now.raw, now.manifest, changed.data), step);
+        await replaceManifest(path, keepUnknownFields(now.raw, now.manifest, changed.data), step);
         return { path, state, manifest: changed.data };
       });
     } catch (error) {
-      throw vaultError(error, 'Changing the manifest', path + MANIFEST, 'write');
+      throw vaultError(error, 'Changing the manifest', path + MANIFEST_SUFFIX, 'write');
     }
   }
 
   return {
     location: root,
-    id: () => mark.read(),
+    id: () => identity.read(),
     problems: () => problems,
     list: async (cluster) =>
       (await listFound(cluster, cluster !== undefined)).map(({ backup }) => backup),
     get: async (id) => (await find(id))?.backup,
-    begin: () => mark.begin(),
+    begin: () => identity.begin(),
     create: async (name) => {
-      await mark.mustBeThere();
-      return FolderWriter.open(root, name, step, () => mark.settle());
+      await identity.assertMounted();
+      return FolderWriter.open(root, name, step, () => identity.remember());
     },
     read: async (backup) => readBackupFile(backupPath(root, backup.manifest)),
     update,
-    remove: async (id, discard = deleteFile, still) => {
-      const found = await mustFind(id);
+    remove: async (id, discard = deleteFile, shouldDelete) => {
+      const found = await findOrThrow(id);
       const { path } = found.backup;
       // Uses the current state on the disk: a file that was truncated meanwhile is damaged.
-      const isStill = async () => {
-        const { manifest } = await readAgain(found);
-        const now = await findAgain(root, id, reader);
-        return still?.(now?.backup.manifest ?? manifest) !== false;
+      const isStillDeletable = async () => {
+        const { manifest } = await readCurrentManifest(found);
+        const now = await findAtLastLocation(root, id, reader);
+        return shouldDelete?.(now?.backup.manifest ?? manifest) !== false;
       };
       try {
-        await removeBackup(path, discard, step, isStill);
+        await removeBackup(path, discard, step, isStillDeletable);
       } catch (error) {
         throw vaultError(error, 'Deleting the backup', path, 'write');
       }
     },
     lock: async (cluster, purpose, kind, to) => {
-      checkClusterName(cluster);
-      await mark.mustBeThere();
+      assertValidClusterName(cluster);
+      await identity.assertMounted();
       const folder = join(root, cluster);
       return lockCluster({ folder, cluster, purpose, clock, staleMs, kind, to });
     },
-    mustBeWritable: async () => {
-      await mark.mustBeThere();
-      await mustBeWritable(root);
+    assertWritable: async () => {
+      await identity.assertMounted();
+      await assertFolderWritable(root);
     },
-    lastServed: async (cluster) => {
-      checkClusterName(cluster);
-      return readServed(join(root, cluster));
+    readLastScheduled: async (cluster) => {
+      assertValidClusterName(cluster);
+      return readLastScheduled(join(root, cluster));
     },
-    noteServed: async (cluster, served) => {
-      checkClusterName(cluster);
-      await noteServed(join(root, cluster), served);
+    writeLastScheduled: async (cluster, served) => {
+      assertValidClusterName(cluster);
+      await writeLastScheduled(join(root, cluster), served);
     },
-    strays: () => findStrays(root, { endings, settleMs, staleMs }, reader),
-    adopt: (path, manifest, former) => adoptStray(root, resolve(path), manifest, step, former),
-    recover: async (only) => {
+    findUnmanagedFiles: () => findUnmanagedFiles(root, { endings, settleMs, staleMs }, reader),
+    importFile: (path, manifest, former) =>
+      importUnmanagedFile(root, resolve(path), manifest, step, former),
+    cleanUp: async (only) => {
       try {
-        await mark.mustBeThere();
+        await identity.assertMounted();
         await mkdir(root, { recursive: true, mode: FOLDER_MODE });
-        const clusters = await clusterFolders(root);
-        const meant = clusters.filter((cluster) => only === undefined || cluster === only);
-        const done = await recoverVault(root, meant, staleMs);
+        const clusters = await listClusterFolders(root);
+        const selected = clusters.filter((cluster) => only === undefined || cluster === only);
+        const done = await cleanUpVault(root, selected, staleMs);
         for (const line of done) log?.info(`Vault ${root}: ${line}`);
         return done;
       } catch (error) {
@@ -211,7 +214,7 @@ export function openFolderVault(options: FolderVaultOptions): FolderVault {
     },
     watch: (listener) =>
       new FolderWatch(
-        { root, debounceMs, pollMs, settleMs, mayMake: () => mark.mustBeThere() },
+        { root, debounceMs, pollMs, settleMs, assertCreatable: () => identity.assertMounted() },
         listener,
       ),
   };

@@ -1,7 +1,7 @@
 import { utimes } from 'node:fs/promises';
 
 /** How often a process touches a file that it owns. */
-const BEAT_MS = 2_000;
+const HEARTBEAT_INTERVAL_MS = 2_000;
 /** The owner of a lock, owner file or activity counts as dead after this long without a heartbeat. */
 export const STALE_MS = 15_000;
 
@@ -10,7 +10,7 @@ export function startHeartbeat(path: string): { stop: () => void } {
   const timer = setInterval(() => {
     const now = new Date();
     utimes(path, now, now).catch(() => undefined);
-  }, BEAT_MS);
+  }, HEARTBEAT_INTERVAL_MS);
   timer.unref();
   return { stop: () => clearInterval(timer) };
 }

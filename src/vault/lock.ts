@@ -5,11 +5,11 @@ import { getSystemErrorName } from 'node:util';
 import { setTimeout as delay } from 'node:timers/promises';
 import * as z from 'zod';
 import { rename, rm } from './patient';
-import { readText } from './smallFile';
+import { readSmallText } from './smallFile';
 import type { Clock, VaultLock } from '../core/ports';
 import { errnoOf, vaultError, vaultErrors } from './errors';
 import { writeNewFile } from './files';
-import { CHECK_LOCK, COPY_LOCK, DEAD, LOCK, TEMP } from './names';
+import { CHECK_LOCK, COPY_LOCK, DEAD_SUFFIX, LOCK, TEMP_SUFFIX } from './names';
 import { newOwner, ownerHasEnded, ownerSchema } from './process';
 import { makeClusterFolder } from './writer';
 
@@ -36,9 +36,9 @@ interface LockPaths {
   holder: string;
 }
 
-function pathsOf(folder: string, kind: LockOptions['kind'] = 'work', to?: string): LockPaths {
-  const own = to && `.${createHash('sha256').update(to).digest('hex').slice(0, 16)}`;
-  const name = { work: LOCK, check: CHECK_LOCK, copy: COPY_LOCK }[kind] + (own ?? '');
+function lockPathsOf(folder: string, kind: LockOptions['kind'] = 'work', to?: string): LockPaths {
+  const locationSuffix = to && `.${createHash('sha256').update(to).digest('hex').slice(0, 16)}`;
+  const name = { work: LOCK, check: CHECK_LOCK, copy: COPY_LOCK }[kind] + (locationSuffix ?? '');
   return { lock: join(folder, name), holder: join(folder, `${name}.json`) };
 }
 
@@ -50,26 +50,26 @@ function pathsOf(folder: string, kind: LockOptions['kind'] = 'work', to?: string
  */
 export async function lockCluster(options: LockOptions): Promise<VaultLock> {
   const { folder, cluster, purpose, clock, staleMs, kind, to } = options;
-  const paths = pathsOf(folder, kind, to);
+  const paths = lockPathsOf(folder, kind, to);
   const lost = new AbortController();
   try {
     await makeClusterFolder(folder);
     await freeIfHolderEnded(paths);
-    const wasHeld = await lockTime(paths);
-    const { lock: acquire, lockFiles } = await import('./properLockfile');
+    const wasHeld = await readHeartbeatTime(paths);
+    const { lock: acquire, lockFs } = await import('./properLockfile');
     // The lock's own path is the key: the library allows one lock for each key, and a folder may have several.
     const release = await acquire(paths.lock, {
       lockfilePath: paths.lock,
       realpath: false,
-      fs: lockFiles,
+      fs: lockFs,
       stale: staleMs,
       update: Math.min(5_000, staleMs / 3),
-      onCompromised: (cause) => lost.abort(lockLost(cluster, folder, cause)),
+      onCompromised: (cause) => lost.abort(lockLostError(cluster, folder, cause)),
     });
     const holder: Holder = { ...newOwner(), purpose, since: clock.now().toISOString() };
     try {
       await writeHolder(paths, holder);
-      if (wasHeld !== undefined) await confirm(paths, holder, lost);
+      if (wasHeld !== undefined) await confirmOwnership(paths, holder, lost);
     } catch (error) {
       // If another process won the lock, it must not be released.
       if (errnoOf(error) !== 'ELOCKED') await release().catch(() => undefined);
@@ -86,20 +86,20 @@ export async function lockCluster(options: LockOptions): Promise<VaultLock> {
  * Returns when a living process locked the cluster (ms, by the file system's clock), or undefined if it is not locked.
  * Files written before that time are not that process's work.
  */
-export async function heldSince(
+export async function lockedSince(
   folder: string,
   staleMs: number,
   kind?: LockOptions['kind'],
 ): Promise<number | undefined> {
-  const paths = pathsOf(folder, kind);
-  const beat = await lockTime(paths);
+  const paths = lockPathsOf(folder, kind);
+  const beat = await readHeartbeatTime(paths);
   if (beat === undefined || Date.now() - beat > staleMs) return undefined;
   const holder = await readHolder(paths);
   if (holder === undefined) return beat;
   return ownerHasEnded(holder) ? undefined : holder.written;
 }
 
-async function lockTime({ lock }: LockPaths): Promise<number | undefined> {
+async function readHeartbeatTime({ lock }: LockPaths): Promise<number | undefined> {
   try {
     return (await lstat(lock)).mtimeMs;
   } catch (error) {
@@ -112,7 +112,7 @@ async function readHolder({
   holder: path,
 }: LockPaths): Promise<(Holder & { written: number }) | undefined> {
   try {
-    const holder = holderSchema.parse(JSON.parse(await readText(path)));
+    const holder = holderSchema.parse(JSON.parse(await readSmallText(path)));
     return { ...holder, written: (await lstat(path)).mtimeMs };
   } catch {
     return undefined;
@@ -120,7 +120,7 @@ async function readHolder({
 }
 
 async function writeHolder({ holder: path }: LockPaths, holder: Holder): Promise<void> {
-  const temp = `${path}.${holder.token}${TEMP}`;
+  const temp = `${path}.${holder.token}${TEMP_SUFFIX}`;
   try {
     await writeNewFile(temp, JSON.stringify(holder));
     await rename(temp, path);
@@ -135,24 +135,28 @@ async function freeIfHolderEnded(paths: LockPaths): Promise<void> {
   const holder = await readHolder(paths);
   if (holder === undefined || !ownerHasEnded(holder)) return;
   const path = paths.holder;
-  const aside = `${path}.${newOwner().token}${DEAD}`;
+  const deadPath = `${path}.${newOwner().token}${DEAD_SUFFIX}`;
   try {
-    await rename(path, aside);
-    const taken = holderSchema.safeParse(JSON.parse(await readText(aside))).data;
+    await rename(path, deadPath);
+    const taken = holderSchema.safeParse(JSON.parse(await readSmallText(deadPath))).data;
     // Another process was faster, and this is the new holder's file: put it back.
     if (taken?.token !== holder.token) {
-      await rename(aside, path);
+      await rename(deadPath, path);
       return;
     }
     await rm(paths.lock, { recursive: true, force: true });
-    await rm(aside, { force: true });
+    await rm(deadPath, { force: true });
   } catch (error) {
     if (errnoOf(error) !== 'ENOENT') throw error;
   }
 }
 
 /** Two processes that find a stale lock at once may both acquire it. The last one to write the holder file wins. */
-async function confirm(paths: LockPaths, holder: Holder, lost: AbortController): Promise<void> {
+async function confirmOwnership(
+  paths: LockPaths,
+  holder: Holder,
+  lost: AbortController,
+): Promise<void> {
   await delay(150 + Math.random() * 100);
   const now = await readHolder(paths);
   if (now?.token === holder.token && !lost.signal.aborted) return;
@@ -180,19 +184,19 @@ async function releaseLock(
 
 async function lockedError(paths: LockPaths, { cluster, kind = 'work' }: LockOptions) {
   const holder = await readHolder(paths);
-  const who =
+  const holderText =
     holder === undefined
       ? 'another process'
       : `${holder.host}:${holder.pid} since ${holder.since} (${holder.purpose})`;
   const doing = { work: 'are in use', check: 'are being verified', copy: 'are being copied' }[kind];
-  return vaultErrors.locked({ message: `The backups of "${cluster}" ${doing} by ${who}.` });
+  return vaultErrors.locked({ message: `The backups of "${cluster}" ${doing} by ${holderText}.` });
 }
 
 /**
  * The lock was either taken by another process, or could not be refreshed because the vault became read-only or
  * unavailable.
  */
-function lockLost(cluster: string, folder: string, cause: Error & { errno?: number }) {
+function lockLostError(cluster: string, folder: string, cause: Error & { errno?: number }) {
   const code = cause.errno === undefined ? 'ENOENT' : getSystemErrorName(cause.errno);
   if (code !== 'ENOENT') {
     const failure = Object.assign(new Error(cause.message), { code });

@@ -6,7 +6,7 @@ import type { Manifest } from '../core/model';
 import type { VaultProblem } from '../core/ports';
 import { vaultErrors } from './errors';
 import { syncFolder, writeNewFile, type StepHook } from './files';
-import { isPlainName, MANIFEST, TEMP } from './names';
+import { isPlainName, MANIFEST_SUFFIX, TEMP_SUFFIX } from './names';
 import { newOwner } from './process';
 
 export type { VaultProblem } from '../core/ports';
@@ -29,8 +29,11 @@ export function parseManifest(
   cluster: string,
   file: string,
 ): StoredManifest | VaultProblem {
-  const damaged = (why: string, cause?: unknown) =>
-    problem(path, vaultErrors.damagedManifest({ message: `The manifest ${path} ${why}.`, cause }));
+  const damaged = (reason: string, cause?: unknown) =>
+    vaultProblem(
+      path,
+      vaultErrors.damagedManifest({ message: `The manifest ${path} ${reason}.`, cause }),
+    );
   let raw: unknown;
   try {
     raw = JSON.parse(text);
@@ -40,7 +43,7 @@ export function parseManifest(
   if (!isObject(raw)) return damaged('is not a JSON object');
   if (typeof raw['version'] === 'number' && raw['version'] > 1) {
     const message = `The manifest ${path} has version ${raw['version']}, but this program can read only version 1.`;
-    return problem(path, vaultErrors.newerManifest({ message }));
+    return vaultProblem(path, vaultErrors.newerManifest({ message }));
   }
   const parsed = manifestSchema.safeParse(raw);
   if (!parsed.success) {
@@ -56,14 +59,14 @@ export function parseManifest(
 }
 
 /** Describes why a manifest can't be used. */
-export function problem(path: string, error: unknown): VaultProblem {
+export function vaultProblem(path: string, error: unknown): VaultProblem {
   return { path, error: toErrorInfo(error) };
 }
 
 /** A manifest that is synced under a temporary name. One rename makes it valid. */
 export interface PreparedManifest {
-  put(): Promise<void>;
-  drop(): Promise<void>;
+  commit(): Promise<void>;
+  discard(): Promise<void>;
 }
 
 /**
@@ -77,17 +80,17 @@ export async function prepareManifest(
   raw: Json,
   step: StepHook,
 ): Promise<PreparedManifest> {
-  const temp = `${file}${MANIFEST}.${newOwner().token}${TEMP}`;
+  const temp = `${file}${MANIFEST_SUFFIX}.${newOwner().token}${TEMP_SUFFIX}`;
   await step('manifest:temp');
   await writeNewFile(temp, `${JSON.stringify(raw, undefined, 2)}\n`);
   return {
-    put: async () => {
+    commit: async () => {
       await step('manifest:rename');
-      await rename(temp, file + MANIFEST);
+      await rename(temp, file + MANIFEST_SUFFIX);
       await step('manifest:sync');
       await syncFolder(dirname(file));
     },
-    drop: () => rm(temp, { force: true }),
+    discard: () => rm(temp, { force: true }),
   };
 }
 
@@ -95,9 +98,9 @@ export async function prepareManifest(
 export async function replaceManifest(file: string, raw: Json, step: StepHook): Promise<void> {
   const prepared = await prepareManifest(file, raw, step);
   try {
-    await prepared.put();
+    await prepared.commit();
   } catch (error) {
-    await prepared.drop().catch(() => undefined);
+    await prepared.discard().catch(() => undefined);
     throw error;
   }
 }
@@ -109,12 +112,12 @@ export async function replaceManifest(file: string, raw: Json, step: StepHook): 
  * @param before the fields that this version read from it
  * @param after the fields to write
  */
-export function keepUnknown(raw: Json, before: Json, after: Json): Json {
+export function keepUnknownFields(raw: Json, before: Json, after: Json): Json {
   const merged: Json = {};
   for (const key of new Set([...Object.keys(raw), ...Object.keys(after)])) {
     const [old, known, next] = [raw[key], before[key], after[key]];
     if (isObject(old) && isObject(known) && isObject(next)) {
-      merged[key] = keepUnknown(old, known, next);
+      merged[key] = keepUnknownFields(old, known, next);
     } else if (next !== undefined) merged[key] = next;
     else if (!(key in before)) merged[key] = old;
   }

@@ -3,27 +3,27 @@ import { lstat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Manifest } from '../core/model';
 import { errnoOf, vaultError, vaultErrors } from './errors';
-import { readSmall } from './files';
-import { lookThrough } from './folderThread';
-import type { FileFacts } from './folderThread';
-import { parseManifest, problem } from './manifestFile';
+import { readTextNoFollow } from './files';
+import { scanInThread } from './folderThread';
+import type { FileStamp } from './folderThread';
+import { parseManifest, vaultProblem } from './manifestFile';
 import type { StoredManifest, VaultProblem } from './manifestFile';
-import { MANIFEST } from './names';
+import { MANIFEST_SUFFIX } from './names';
 
 /** A cached manifest. It is frozen, and lacks the raw JSON that only an update needs. */
-export interface KnownManifest {
+export interface CachedManifest {
   manifest: Manifest;
   /** `manifest.created` as a number, to sort by. */
   time: number;
 }
 
 interface CachedReading {
-  facts: FileFacts;
-  reading: KnownManifest | VaultProblem;
+  facts: FileStamp;
+  reading: CachedManifest | VaultProblem;
 }
 
 /** The cache of one vault. */
-interface KnownFolder {
+interface VaultCache {
   /** By cluster, then by the manifest's file name. */
   clusters: Map<string, Map<string, CachedReading>>;
   /** By the backup's id. */
@@ -31,11 +31,11 @@ interface KnownFolder {
 }
 
 /** A manifest is about a page of text, so a larger file is not one. */
-const MAX_BYTES = 1 << 20;
+const MAX_MANIFEST_BYTES = 1 << 20;
 
 /** Reads manifests, and caches each until its file changes. All vaults of a process share one reader. */
 export class ManifestReader {
-  private readonly roots = new Map<string, KnownFolder>();
+  private readonly roots = new Map<string, VaultCache>();
 
   /**
    * Returns undefined if the file does not exist.
@@ -47,23 +47,23 @@ export class ManifestReader {
     cluster: string,
     name: string,
     isFile = false,
-  ): Promise<KnownManifest | VaultProblem | undefined> {
+  ): Promise<CachedManifest | VaultProblem | undefined> {
     const path = join(root, cluster, name);
-    const { known, ids } = this.of(root, cluster);
-    const cached = known.get(name);
+    const { known: cachedByName, ids } = this.cacheOf(root, cluster);
+    const cached = cachedByName.get(name);
     try {
       if (cached !== undefined || !isFile) {
         const stat = await lstat(path);
-        if (cached !== undefined && isSame(cached.facts, stat)) return cached.reading;
-        refuseOther(path, stat);
+        if (cached !== undefined && isSameStamp(cached.facts, stat)) return cached.reading;
+        assertManifestFile(path, stat);
       }
-      const { stat, text } = await readSmall(path, (seen) => refuseOther(path, seen));
-      return this.take(root, cluster, name, stat, text);
+      const { stat, text } = await readTextNoFollow(path, (seen) => assertManifestFile(path, seen));
+      return this.parseAndCache(root, cluster, name, stat, text);
     } catch (error) {
-      forget(ids, cached);
-      known.delete(name);
+      forgetId(ids, cached);
+      cachedByName.delete(name);
       if (errnoOf(error) === 'ENOENT') return undefined;
-      return problem(path, vaultError(error, 'Reading the manifest', path, 'read'));
+      return vaultProblem(path, vaultError(error, 'Reading the manifest', path, 'read'));
     }
   }
 
@@ -77,140 +77,148 @@ export class ManifestReader {
     root: string,
     cluster: string,
     names: readonly string[],
-    take: (reading: KnownManifest | VaultProblem, file: FileFacts | undefined) => void,
+    onManifest: (reading: CachedManifest | VaultProblem, file: FileStamp | undefined) => void,
   ): Promise<ReadonlySet<string>> {
-    const { known } = this.of(root, cluster);
+    const { known: cachedByName } = this.cacheOf(root, cluster);
     const done = new Set<string>();
     if (names.length === 0) return done;
-    const asked = {
+    const request = {
       folder: join(root, cluster),
       names,
-      known: names.map((name) => known.get(name)?.facts),
-      ending: MANIFEST,
-      most: MAX_BYTES,
+      known: names.map((name) => cachedByName.get(name)?.facts),
+      ending: MANIFEST_SUFFIX,
+      maxBytes: MAX_MANIFEST_BYTES,
     };
-    await lookThrough(asked, (seen) => {
+    await scanInThread(request, (seen) => {
       for (const { at, facts, text, file } of seen) {
         const name = names[at] ?? '';
         const reading =
           text === undefined
-            ? known.get(name)?.reading
-            : this.take(root, cluster, name, facts, text);
+            ? cachedByName.get(name)?.reading
+            : this.parseAndCache(root, cluster, name, facts, text);
         if (reading === undefined) continue;
         done.add(name);
-        take(reading, file);
+        onManifest(reading, file);
       }
     });
     return done;
   }
 
   /** Reads a manifest with all its fields, bypassing the cache, for an update. */
-  async readWhole(
+  async readForUpdate(
     root: string,
     cluster: string,
     name: string,
   ): Promise<StoredManifest | VaultProblem | undefined> {
     const path = join(root, cluster, name);
     try {
-      refuseOther(path, await lstat(path));
-      const { text } = await readSmall(path, (seen) => refuseOther(path, seen));
-      return parseManifest(path, text, cluster, fileOf(name));
+      assertManifestFile(path, await lstat(path));
+      const { text } = await readTextNoFollow(path, (seen) => assertManifestFile(path, seen));
+      return parseManifest(path, text, cluster, backupFileOf(name));
     } catch (error) {
       if (errnoOf(error) === 'ENOENT') return undefined;
-      return problem(path, vaultError(error, 'Reading the manifest', path, 'read'));
+      return vaultProblem(path, vaultError(error, 'Reading the manifest', path, 'read'));
     }
   }
 
   /** Returns the cluster and the file name at which a backup's manifest was last read. */
-  placeOf(root: string, id: string): { cluster: string; name: string } | undefined {
+  lastLocationOf(root: string, id: string): { cluster: string; name: string } | undefined {
     const manifest = this.roots.get(root)?.ids.get(id);
-    return manifest && { cluster: manifest.cluster, name: manifest.file + MANIFEST };
+    return manifest && { cluster: manifest.cluster, name: manifest.file + MANIFEST_SUFFIX };
   }
 
   /** Drops the cached manifests that are no longer in a cluster's folder. */
   keepOnly(root: string, cluster: string, names: readonly string[]): void {
-    const { known, ids } = this.of(root, cluster);
-    if (known.size <= names.length) return;
+    const { known: cachedByName, ids } = this.cacheOf(root, cluster);
+    if (cachedByName.size <= names.length) return;
     const present = new Set(names);
-    for (const [name, cached] of known) {
+    for (const [name, cached] of cachedByName) {
       if (present.has(name)) continue;
-      forget(ids, cached);
-      known.delete(name);
+      forgetId(ids, cached);
+      cachedByName.delete(name);
     }
   }
 
-  private take(root: string, cluster: string, name: string, facts: FileFacts, text: string) {
-    const { known, ids } = this.of(root, cluster);
+  private parseAndCache(
+    root: string,
+    cluster: string,
+    name: string,
+    facts: FileStamp,
+    text: string,
+  ) {
+    const { known: cachedByName, ids } = this.cacheOf(root, cluster);
     const { size, mtimeMs, ctimeMs, ino } = facts;
-    const reading = shared(parseManifest(join(root, cluster, name), text, cluster, fileOf(name)));
-    forget(ids, known.get(name));
-    known.set(name, { facts: { size, mtimeMs, ctimeMs, ino }, reading });
+    const reading = toCachedManifest(
+      parseManifest(join(root, cluster, name), text, cluster, backupFileOf(name)),
+    );
+    forgetId(ids, cachedByName.get(name));
+    cachedByName.set(name, { facts: { size, mtimeMs, ctimeMs, ino }, reading });
     if ('manifest' in reading) ids.set(reading.manifest.id, reading.manifest);
     return reading;
   }
 
-  private of(root: string, cluster: string) {
+  private cacheOf(root: string, cluster: string) {
     let folder = this.roots.get(root);
     if (folder === undefined) {
       folder = { clusters: new Map(), ids: new Map() };
       this.roots.set(root, folder);
     }
-    let known = folder.clusters.get(cluster);
-    if (known === undefined) {
-      known = new Map();
-      folder.clusters.set(cluster, known);
+    let cachedByName = folder.clusters.get(cluster);
+    if (cachedByName === undefined) {
+      cachedByName = new Map();
+      folder.clusters.set(cluster, cachedByName);
     }
-    return { known, ids: folder.ids };
+    return { known: cachedByName, ids: folder.ids };
   }
 }
 
-function forget(ids: Map<string, Manifest>, cached: CachedReading | undefined): void {
+function forgetId(ids: Map<string, Manifest>, cached: CachedReading | undefined): void {
   if (cached === undefined || !('manifest' in cached.reading)) return;
   const { manifest } = cached.reading;
   if (ids.get(manifest.id) === manifest) ids.delete(manifest.id);
 }
 
 /** Freezes a manifest, because all callers share it. Copying so many for each caller would cost too much. */
-function shared(reading: StoredManifest | VaultProblem): KnownManifest | VaultProblem {
+function toCachedManifest(reading: StoredManifest | VaultProblem): CachedManifest | VaultProblem {
   if ('error' in reading) return reading;
   const { manifest } = reading;
-  return { manifest: frozen(manifest), time: Date.parse(manifest.created) };
+  return { manifest: deepFreeze(manifest), time: Date.parse(manifest.created) };
 }
 
-function frozen<T>(value: T): T {
+function deepFreeze<T>(value: T): T {
   if (typeof value !== 'object' || value === null) return value;
-  for (const member of Object.values(value)) frozen(member);
+  for (const member of Object.values(value)) deepFreeze(member);
   return Object.freeze(value);
 }
 
 /** Returns the name of the file that a manifest belongs to. */
-export function fileOf(name: string): string {
-  return name.slice(0, -MANIFEST.length);
+export function backupFileOf(name: string): string {
+  return name.slice(0, -MANIFEST_SUFFIX.length);
 }
 
-function isSame(a: FileFacts, b: FileFacts): boolean {
+function isSameStamp(a: FileStamp, b: FileStamp): boolean {
   return a.mtimeMs === b.mtimeMs && a.ctimeMs === b.ctimeMs && a.size === b.size && a.ino === b.ino;
 }
 
 /** Rejects anything but a small regular file. Opening a pipe without a writer would block forever. */
-function refuseOther(path: string, stat: Stats): void {
-  if (stat.isFile() && stat.size <= MAX_BYTES) return;
+function assertManifestFile(path: string, stat: Stats): void {
+  if (stat.isFile() && stat.size <= MAX_MANIFEST_BYTES) return;
   if (stat.isSymbolicLink()) {
     const message = `The manifest ${path} is a link. Links are not allowed in a vault.`;
     throw vaultErrors.outside({ message });
   }
-  const why = stat.isFile() ? `is ${stat.size} bytes long` : 'is not a file';
-  throw vaultErrors.damagedManifest({ message: `The manifest ${path} ${why}.` });
+  const reason = stat.isFile() ? `is ${stat.size} bytes long` : 'is not a file';
+  throw vaultErrors.damagedManifest({ message: `The manifest ${path} ${reason}.` });
 }
 
 /**
  * Reads the manifest of a file at `<vault>/<cluster>/<file>`. Returns undefined if there is no valid manifest for that
  * file.
  */
-export async function manifestBeside(path: string): Promise<Manifest | undefined> {
+export async function readManifestOfFile(path: string): Promise<Manifest | undefined> {
   const folder = dirname(resolve(path));
   const reader = new ManifestReader();
-  const name = basename(path) + MANIFEST;
+  const name = basename(path) + MANIFEST_SUFFIX;
   const reading = await reader.read(dirname(folder), basename(folder), name);
   return reading !== undefined && 'manifest' in reading ? reading.manifest : undefined;
 }

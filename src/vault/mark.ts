@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ulid } from 'ulid';
 import * as z from 'zod';
-import { FileLimitError, readText, whileResponding } from './smallFile';
+import { FileLimitError, readSmallText, withFileTimeout } from './smallFile';
 import { errnoOf, vaultError, vaultErrors } from './errors';
 import { FOLDER_MODE, renameSynced, writeNewFile } from './files';
-import { MARK, TEMP } from './names';
+import { IDENTITY_FILE, TEMP_SUFFIX } from './names';
 import { newOwner } from './process';
 
 /**
@@ -19,19 +19,19 @@ export interface KnownVaults {
   remember(folder: string, id: string): Promise<void>;
 }
 
-const markSchema = z.object({ version: z.literal(1), vault: z.string().min(1) });
+const identitySchema = z.object({ version: z.literal(1), vault: z.string().min(1) });
 /** A larger file is not an identity file. */
-const MAX_BYTES = 4096;
+const MAX_IDENTITY_BYTES = 4096;
 /** Another process may have created the file but not yet written it. */
-const TRIES = 10;
+const MAX_READ_ATTEMPTS = 10;
 /** The identity file is the first file that is read, so the disks of a share may have to spin up. */
-const WAKE_UP_MS = 90_000;
+const SPIN_UP_TIMEOUT_MS = 90_000;
 
 /**
  * Distinguishes a vault from the empty folder of an unmounted disk or share. It compares the ID in the vault's root,
  * which the first backup writes, with the IDs known for that folder.
  */
-export class VaultMark {
+export class VaultIdentity {
   constructor(
     private readonly root: string,
     private readonly known: KnownVaults | undefined,
@@ -42,21 +42,21 @@ export class VaultMark {
    *
    * @throws `vault.notMounted` if a known vault with backups is no longer in the folder
    */
-  async mustBeThere(): Promise<void> {
+  async assertMounted(): Promise<void> {
     const ids = (await this.known?.ids(this.root)) ?? [];
     if (ids.length === 0) return;
     const id = await this.read();
     if (id !== undefined && ids.includes(id)) return;
     // A damaged identity file still counts, because an unmounted folder has none. `remember` repairs it.
-    if (id === undefined && (await this.hasMark())) return;
-    const what = id === undefined ? 'missing' : 'a different vault than before';
+    if (id === undefined && (await this.hasIdentityFile())) return;
+    const state = id === undefined ? 'missing' : 'a different vault than before';
     throw vaultErrors.notMounted({
-      message: `The vault ${this.root} is ${what}: a disk or a share may not be mounted. It contained backups earlier.`,
+      message: `The vault ${this.root} is ${state}: a disk or a share may not be mounted. It contained backups earlier.`,
     });
   }
 
   /** Records that this folder's vault has backups. Never fails, because the backups exist either way. */
-  async settle(): Promise<void> {
+  async remember(): Promise<void> {
     try {
       const ids = await this.known?.ids(this.root);
       const id = (await this.read()) ?? (await this.write(ids?.[0]));
@@ -78,11 +78,11 @@ export class VaultMark {
 
   /** Returns the vault's ID, or undefined if the identity file is missing or damaged. */
   async read(): Promise<string | undefined> {
-    const path = join(this.root, MARK);
+    const path = join(this.root, IDENTITY_FILE);
     try {
-      const stat = await whileResponding(path, () => lstat(path), WAKE_UP_MS);
-      if (!stat.isFile() || stat.size > MAX_BYTES) return undefined;
-      return markSchema.parse(JSON.parse(await readText(path))).vault;
+      const stat = await withFileTimeout(path, () => lstat(path), SPIN_UP_TIMEOUT_MS);
+      if (!stat.isFile() || stat.size > MAX_IDENTITY_BYTES) return undefined;
+      return identitySchema.parse(JSON.parse(await readSmallText(path))).vault;
     } catch (error) {
       const code = errnoOf(error);
       const isDamaged = code === undefined && !(error instanceof FileLimitError);
@@ -91,8 +91,8 @@ export class VaultMark {
     }
   }
 
-  private hasMark(): Promise<boolean> {
-    return lstat(join(this.root, MARK)).then(
+  private hasIdentityFile(): Promise<boolean> {
+    return lstat(join(this.root, IDENTITY_FILE)).then(
       (stat) => stat.isFile(),
       () => false,
     );
@@ -100,7 +100,7 @@ export class VaultMark {
 
   /** Creates the identity file. If several processes do so at once, all get the ID of the first. */
   private async write(vault = ulid()): Promise<string> {
-    const path = join(this.root, MARK);
+    const path = join(this.root, IDENTITY_FILE);
     const text = `${JSON.stringify({ version: 1, vault })}\n`;
     try {
       await writeNewFile(path, text);
@@ -108,13 +108,13 @@ export class VaultMark {
     } catch (error) {
       if (errnoOf(error) !== 'EEXIST') throw error;
     }
-    for (let tries = 0; tries < TRIES; tries++) {
+    for (let attempts = 0; attempts < MAX_READ_ATTEMPTS; attempts++) {
       const first = await this.read();
       if (first !== undefined) return first;
       await delay(50);
     }
     // The process that created the file was interrupted before it wrote the ID.
-    const temp = `${path}.${newOwner().token}${TEMP}`;
+    const temp = `${path}.${newOwner().token}${TEMP_SUFFIX}`;
     await writeNewFile(temp, text);
     await renameSynced(temp, path);
     return vault;

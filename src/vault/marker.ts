@@ -1,20 +1,20 @@
 import { lstat } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { unlessInvalid } from '../core/failures';
+import { tryParse } from '../core/failures';
 import { rename, rm, unlink } from './patient';
-import { readText } from './smallFile';
+import { readSmallText } from './smallFile';
 import { errnoOf, vaultErrors } from './errors';
-import { DEAD, UPDATING } from './names';
-import { openNew } from './files';
+import { DEAD_SUFFIX, UPDATING_SUFFIX } from './names';
+import { openNewFile } from './files';
 import { STALE_MS, startHeartbeat } from './heartbeat';
 import { newOwner, ownerHasEnded, ownerSchema } from './process';
 
-export interface Marker {
+export interface OwnerFile {
   release(): Promise<void>;
 }
 
 /** A full disk must not prevent deleting the files that fill it. */
-const FULL = ['ENOSPC', 'EDQUOT'];
+const DISK_FULL_CODES = ['ENOSPC', 'EDQUOT'];
 
 /**
  * Creates a small file that names this process, with a heartbeat until it is released. On a full disk, the file is
@@ -22,9 +22,9 @@ const FULL = ['ENOSPC', 'EDQUOT'];
  *
  * @throws EEXIST if the file already exists
  */
-export async function createMarker(path: string): Promise<Marker> {
-  const isFull = (error: unknown) => FULL.includes(errnoOf(error) ?? '');
-  const handle = await openNew(path).catch((error: unknown) => {
+export async function createOwnerFile(path: string): Promise<OwnerFile> {
+  const isFull = (error: unknown) => DISK_FULL_CODES.includes(errnoOf(error) ?? '');
+  const handle = await openNewFile(path).catch((error: unknown) => {
     if (isFull(error)) return undefined;
     throw error;
   });
@@ -49,15 +49,15 @@ export async function createMarker(path: string): Promise<Marker> {
 }
 
 /** Returns whether an owner file exists, and whether its process is still alive. */
-export async function markerState(
+export async function ownerFileState(
   path: string,
   staleMs = STALE_MS,
 ): Promise<'absent' | 'alive' | 'dead'> {
   try {
     const { mtimeMs } = await lstat(path);
-    const text = await readText(path);
+    const text = await readSmallText(path);
     // Undefined if the process crashed before it wrote the file's content.
-    const owner = unlessInvalid(() => ownerSchema.parse(JSON.parse(text)));
+    const owner = tryParse(() => ownerSchema.parse(JSON.parse(text)));
     return Date.now() - mtimeMs < staleMs && !(owner && ownerHasEnded(owner)) ? 'alive' : 'dead';
   } catch (error) {
     if (errnoOf(error) === 'ENOENT') return 'absent';
@@ -66,17 +66,17 @@ export async function markerState(
 }
 
 /** Deletes a dead process's owner file. If several processes try, only one succeeds. */
-export async function clearDeadMarker(path: string, staleMs = STALE_MS): Promise<void> {
-  const aside = `${path}.${newOwner().token}${DEAD}`;
+export async function removeDeadOwnerFile(path: string, staleMs = STALE_MS): Promise<void> {
+  const deadPath = `${path}.${newOwner().token}${DEAD_SUFFIX}`;
   try {
-    await rename(path, aside);
+    await rename(path, deadPath);
   } catch (error) {
     if (errnoOf(error) === 'ENOENT') return;
     throw error;
   }
   // Another process was faster, and this is its new file: put it back.
-  if ((await markerState(aside, staleMs)) === 'alive') return rename(aside, path);
-  await unlink(aside);
+  if ((await ownerFileState(deadPath, staleMs)) === 'alive') return rename(deadPath, path);
+  await unlink(deadPath);
 }
 
 /**
@@ -85,26 +85,26 @@ export async function clearDeadMarker(path: string, staleMs = STALE_MS): Promise
  * @param file path of the backup's file
  * @throws `vault.busy` after waiting ten seconds for another process
  */
-export async function changingManifest<T>(file: string, work: () => Promise<T>): Promise<T> {
-  const marker = await takeMarker(file + UPDATING, file);
+export async function withManifestLock<T>(file: string, work: () => Promise<T>): Promise<T> {
+  const ownerFile = await acquireOwnerFile(file + UPDATING_SUFFIX, file);
   try {
     return await work();
   } finally {
-    await marker.release();
+    await ownerFile.release();
   }
 }
 
-async function takeMarker(path: string, file: string): Promise<Marker> {
-  const giveUp = Date.now() + 10_000;
+async function acquireOwnerFile(path: string, file: string): Promise<OwnerFile> {
+  const deadline = Date.now() + 10_000;
   for (;;) {
     try {
-      return await createMarker(path);
+      return await createOwnerFile(path);
     } catch (error) {
       if (errnoOf(error) !== 'EEXIST') throw error;
     }
-    if ((await markerState(path)) === 'dead') {
-      await clearDeadMarker(path);
-    } else if (Date.now() > giveUp) {
+    if ((await ownerFileState(path)) === 'dead') {
+      await removeDeadOwnerFile(path);
+    } else if (Date.now() > deadline) {
       throw vaultErrors.busy({ message: `Another process is changing the manifest of ${file}.` });
     } else {
       await delay(20 + Math.random() * 60);

@@ -1,22 +1,22 @@
 import { join } from 'node:path';
 import { CLUSTER_NAME_PATTERN, labelProblem } from '../core/model';
 import type { Manifest } from '../core/model';
-import { isPart } from '../core/policy/policyBackup';
+import { isPartialScope } from '../core/policy/policyBackup';
 import type { Vault } from '../core/ports';
 import { vaultErrors } from './errors';
 
 /** The manifest next to each backup. */
-export const MANIFEST = '.manifest.json';
+export const MANIFEST_SUFFIX = '.manifest.json';
 /** A backup that is being written. */
-export const PARTIAL = '.partial';
+export const PARTIAL_SUFFIX = '.partial';
 /** The owner file that exists while a manifest is replaced. */
-export const UPDATING = '.updating';
+export const UPDATING_SUFFIX = '.updating';
 /** The owner file that exists from the first step of a deletion to the last. */
-export const DELETING = '.deleting';
+export const DELETING_SUFFIX = '.deleting';
 /** A manifest that has not been renamed yet. */
-export const TEMP = '.tmp';
+export const TEMP_SUFFIX = '.tmp';
 /** A dead process's owner file that is being removed. */
-export const DEAD = '.dead';
+export const DEAD_SUFFIX = '.dead';
 /** A cluster's lock: a folder whose time is the heartbeat, and a file that names the holder. */
 export const LOCK = '.lock';
 export const LOCK_HOLDER = '.lock.json';
@@ -27,9 +27,9 @@ export const CHECK_LOCK_HOLDER = '.verify.lock.json';
 export const COPY_LOCK = '.copy.lock';
 
 /** The file in a vault's root that contains its ID. */
-export const MARK = '.vault.json';
+export const IDENTITY_FILE = '.vault.json';
 /** Records the last scheduled time that got its backup. */
-export const SERVED = '.schedule.json';
+export const LAST_SCHEDULED_FILE = '.schedule.json';
 
 const ULID = /^[0-9A-HJKMNP-TV-Z]{26}$/;
 const ENDING = /^(\.[A-Za-z0-9]{1,16}){1,4}$/;
@@ -43,7 +43,7 @@ export type BackupName = Parameters<Vault['create']>[0];
  * @throws `vault.badRequest` if a part is not valid in a file name
  */
 export function backupFileName({ id, cluster, created, label, ending }: BackupName): string {
-  checkClusterName(cluster);
+  assertValidClusterName(cluster);
   if (!ULID.test(id)) throw vaultErrors.badRequest({ message: `"${id}" is not a ULID.` });
   if (!ENDING.test(ending)) {
     throw vaultErrors.badRequest({ message: `"${ending}" is not a file ending.` });
@@ -69,20 +69,20 @@ export function markedFileName(
 ): string {
   const mark =
     (origin.kind === 'safety' && 'safety') ||
-    (isPart(scope) && 'part') ||
+    (isPartialScope(scope) && 'part') ||
     (incomplete !== undefined && 'incomplete');
   return mark === false ? file : `${file.slice(0, -ending.length)}.${mark}${ending}`;
 }
 
-const OWN_NAME = /-\d{8}T\d{6}Z-(.+-)?[0-9a-hjkmnp-tv-z]{6}\./;
+const GENERATED_NAME = /-\d{8}T\d{6}Z-(.+-)?[0-9a-hjkmnp-tv-z]{6}\./;
 
 /** Whether `backupFileName` generated this name. Such a file is written only once. */
-export function isOwnName(file: string): boolean {
-  return OWN_NAME.test(file);
+export function isGeneratedName(file: string): boolean {
+  return GENERATED_NAME.test(file);
 }
 
 /** @throws `vault.badRequest` for a name that cannot be a folder of the vault */
-export function checkClusterName(cluster: string): void {
+export function assertValidClusterName(cluster: string): void {
   if (CLUSTER_NAME_PATTERN.test(cluster)) return;
   throw vaultErrors.badRequest({ message: `"${cluster}" can't be used as the name of a cluster.` });
 }

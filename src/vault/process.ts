@@ -14,14 +14,14 @@ export const ownerSchema = z.object({
   token: z.string(),
 });
 
-export type Owner = z.infer<typeof ownerSchema>;
+export type ProcessOwner = z.infer<typeof ownerSchema>;
 
 /** Returns this process as the owner of a new file. */
-export function newOwner(): Owner {
+export function newOwner(): ProcessOwner {
   return {
     host: hostname(),
     pid: process.pid,
-    space: processSpace(),
+    space: pidScope(),
     token: randomBytes(8).toString('hex'),
   };
 }
@@ -30,8 +30,8 @@ export function newOwner(): Owner {
  * True only if the owner has certainly ended: same machine, same PID namespace, no such process. The heartbeat decides
  * all other cases.
  */
-export function ownerHasEnded(owner: Owner): boolean {
-  if (owner.space === '' || owner.space !== processSpace() || owner.pid === process.pid) {
+export function ownerHasEnded(owner: ProcessOwner): boolean {
+  if (owner.space === '' || owner.space !== pidScope() || owner.pid === process.pid) {
     return false;
   }
   try {
@@ -44,17 +44,17 @@ export function ownerHasEnded(owner: Owner): boolean {
 
 let space: string | undefined;
 
-function processSpace(): string {
-  space ??= readSpace();
+function pidScope(): string {
+  space ??= readPidScope();
   return space;
 }
 
-function readSpace(): string {
+function readPidScope(): string {
   try {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
     return `${boot} ${readlinkSync('/proc/self/ns/pid')}`;
   } catch {
-    return process.platform === 'linux' ? '' : machine();
+    return process.platform === 'linux' ? '' : readMachineId();
   }
 }
 
@@ -62,7 +62,7 @@ function readSpace(): string {
  * Windows and macOS have one PID space for all users, but no machine ID that can be read without starting a program. A
  * random ID in a file of this user distinguishes machines with the same host name.
  */
-function machine(): string {
+function readMachineId(): string {
   const path = join(tmpdir(), 'cluster-backup-machine');
   try {
     writeFileSync(path, randomUUID(), { flag: 'wx', mode: 0o600 });

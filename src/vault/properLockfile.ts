@@ -1,6 +1,6 @@
 import * as fs from 'node:fs';
 import { callbackify } from 'node:util';
-import { patiently } from './patient';
+import { retryWhileInUse } from './patient';
 
 // Loaded lazily with import(). A bundler exposes only `default` of a lazy CommonJS package, so its names are
 // re-exported here.
@@ -10,8 +10,8 @@ export { lock } from 'proper-lockfile';
  * The file calls for the lock. They retry, because other programs may open the lock folder while it is created or
  * deleted.
  */
-export const lockFiles = {
+export const lockFs = {
   ...fs,
-  mkdir: callbackify((path: string) => patiently(() => fs.promises.mkdir(path))),
-  rmdir: callbackify((path: string) => patiently(() => fs.promises.rmdir(path))),
+  mkdir: callbackify((path: string) => retryWhileInUse(() => fs.promises.mkdir(path))),
+  rmdir: callbackify((path: string) => retryWhileInUse(() => fs.promises.rmdir(path))),
 };

@@ -1,11 +1,11 @@
 import { readSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { Readable } from 'node:stream';
-import { takeBlock } from '../core/lentBlocks';
+import { acquireBuffer } from '../core/lentBlocks';
 import { errnoOf, vaultError, vaultErrors } from './errors';
 import { openNoFollow } from './files';
-import { atOnce, isOnOwnDisk } from './ownDisk';
-import { FileLimitError, whileResponding } from './smallFile';
+import { runSync, isOnLocalDisk } from './ownDisk';
+import { FileLimitError, withFileTimeout } from './smallFile';
 
 /**
  * Opens a backup's file to read it from its start.
@@ -13,10 +13,10 @@ import { FileLimitError, whileResponding } from './smallFile';
  * @throws `vault.missingFile`, `vault.outside` for a link, `vault.notReadable`
  */
 export async function readBackupFile(path: string): Promise<Readable> {
-  const handle = await open(path);
-  let isOwn: boolean;
+  const handle = await openBackupFile(path);
+  let isLocal: boolean;
   try {
-    isOwn = await isOnOwnDisk(path);
+    isLocal = await isOnLocalDisk(path);
     if (!(await handle.stat()).isFile()) {
       throw vaultErrors.outside({ message: `${path} is not a regular file.` });
     }
@@ -24,7 +24,7 @@ export async function readBackupFile(path: string): Promise<Readable> {
     await handle.close().catch(() => undefined);
     throw vaultError(error, 'Reading the backup', path, 'read');
   }
-  return Readable.from(atMinimumRate(path, blocks(handle, path, isOwn))).once(
+  return Readable.from(enforceMinimumRate(path, readBlocks(handle, path, isLocal))).once(
     'close',
     // If the stream is destroyed before its first read, the generator never starts and can't close the file.
     () => void handle.close().catch(() => undefined),
@@ -32,27 +32,27 @@ export async function readBackupFile(path: string): Promise<Readable> {
 }
 
 /** A source must deliver 1 KiB per second, averaged over ten minutes. */
-const MINIMUM = { bytes: 600 * 1024, ms: 600_000 };
+const MINIMUM_RATE = { bytes: 600 * 1024, ms: 600_000 };
 
 /**
  * Passes on a backup's bytes, and fails if the source stalls. Only the time spent waiting for the source counts.
  *
  * @throws `vault.ioFailed`
  */
-export async function* atMinimumRate<T extends Uint8Array>(
+export async function* enforceMinimumRate<T extends Uint8Array>(
   name: string,
   source: AsyncIterable<T>,
 ): AsyncGenerator<T> {
-  const pieces = source[Symbol.asyncIterator]();
-  let left = { ...MINIMUM };
+  const chunks = source[Symbol.asyncIterator]();
+  let budget = { ...MINIMUM_RATE };
   try {
     for (;;) {
       const started = performance.now();
-      const next = await whileResponding(name, () => pieces.next(), Math.max(1, left.ms));
+      const next = await withFileTimeout(name, () => chunks.next(), Math.max(1, budget.ms));
       if (next.done === true) return;
-      left.ms -= performance.now() - started;
-      left.bytes -= next.value.length;
-      if (left.bytes <= 0) left = { ...MINIMUM };
+      budget.ms -= performance.now() - started;
+      budget.bytes -= next.value.length;
+      if (budget.bytes <= 0) budget = { ...MINIMUM_RATE };
       yield next.value;
     }
   } catch (cause) {
@@ -64,11 +64,11 @@ export async function* atMinimumRate<T extends Uint8Array>(
     });
   } finally {
     // Not awaited: a source that has stalled does not close either.
-    pieces.return?.().catch(() => undefined);
+    chunks.return?.().catch(() => undefined);
   }
 }
 
-async function open(path: string): Promise<FileHandle> {
+async function openBackupFile(path: string): Promise<FileHandle> {
   try {
     return await openNoFollow(path);
   } catch (cause) {
@@ -80,11 +80,15 @@ async function open(path: string): Promise<FileHandle> {
 }
 
 /** Reads the next block while the current one is processed. */
-async function* blocks(handle: FileHandle, path: string, isOwn: boolean): AsyncGenerator<Buffer> {
+async function* readBlocks(
+  handle: FileHandle,
+  path: string,
+  isLocal: boolean,
+): AsyncGenerator<Buffer> {
   const read = async () => {
-    const block = takeBlock();
-    const bytes = isOwn
-      ? await atOnce(() => readSync(handle.fd, block))
+    const block = acquireBuffer();
+    const bytes = isLocal
+      ? await runSync(() => readSync(handle.fd, block))
       : (await handle.read(block)).bytesRead;
     return block.subarray(0, bytes);
   };

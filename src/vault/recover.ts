@@ -2,25 +2,25 @@ import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { renameSynced } from './files';
 import { rm } from './patient';
-import { readText } from './smallFile';
-import { heldSince } from './lock';
+import { readSmallText } from './smallFile';
+import { lockedSince } from './lock';
 import { parseManifest } from './manifestFile';
-import { clearDeadMarker, markerState } from './marker';
+import { removeDeadOwnerFile, ownerFileState } from './marker';
 import {
   CHECK_LOCK_HOLDER,
   COPY_LOCK,
-  DEAD,
-  DELETING,
+  DEAD_SUFFIX,
+  DELETING_SUFFIX,
   LOCK_HOLDER,
-  MANIFEST,
-  PARTIAL,
-  SERVED,
-  TEMP,
-  UPDATING,
+  MANIFEST_SUFFIX,
+  PARTIAL_SUFFIX,
+  LAST_SCHEDULED_FILE,
+  TEMP_SUFFIX,
+  UPDATING_SUFFIX,
 } from './names';
 import { finishRemoval } from './remove';
 import { readFolder } from './scan';
-import { writingHere } from './writer';
+import { activePartials } from './writer';
 import { STALE_MS } from './heartbeat';
 
 /**
@@ -30,7 +30,7 @@ import { STALE_MS } from './heartbeat';
  * @param staleMs a process without a heartbeat for this long counts as dead
  * @returns one line for each action
  */
-export async function recoverVault(
+export async function cleanUpVault(
   root: string,
   clusters: readonly string[],
   staleMs: number,
@@ -39,14 +39,14 @@ export async function recoverVault(
   for (const cluster of clusters) {
     const names = (await readFolder(join(root, cluster))).map((entry) => entry.name);
     const context = { root, cluster, folder: join(root, cluster), staleMs, done };
-    await recoverDeletions(context, names);
-    await recoverManifests(context, names);
-    await recoverPartials(context, names);
+    await cleanUpDeletions(context, names);
+    await cleanUpManifests(context, names);
+    await cleanUpPartials(context, names);
   }
   return done;
 }
 
-interface Context {
+interface CleanupContext {
   root: string;
   cluster: string;
   folder: string;
@@ -54,64 +54,66 @@ interface Context {
   done: string[];
 }
 
-async function recoverDeletions(context: Context, names: string[]): Promise<void> {
-  for (const name of names.filter((one) => one.endsWith(DELETING))) {
-    const file = name.slice(0, -DELETING.length);
+async function cleanUpDeletions(context: CleanupContext, names: string[]): Promise<void> {
+  for (const name of names.filter((one) => one.endsWith(DELETING_SUFFIX))) {
+    const file = name.slice(0, -DELETING_SUFFIX.length);
     const result = await finishRemoval(join(context.folder, file), context.staleMs);
     if (result === undefined) continue;
-    const what =
+    const action =
       result === 'kept' ? 'kept a backup whose deletion had not started' : 'deletion completed';
-    say(context, file, what);
+    recordAction(context, file, action);
   }
 }
 
 /** Files that belong to the folder and not to a backup. They are written again when needed. */
-const OF_FOLDER = [LOCK_HOLDER, CHECK_LOCK_HOLDER, COPY_LOCK, SERVED];
+const FOLDER_FILE_PREFIXES = [LOCK_HOLDER, CHECK_LOCK_HOLDER, COPY_LOCK, LAST_SCHEDULED_FILE];
 
 /**
  * Renames new manifests that lacked only that step, and deletes other temporary ones. Then deletes dead owner files.
  */
-async function recoverManifests(context: Context, names: string[]): Promise<void> {
+async function cleanUpManifests(context: CleanupContext, names: string[]): Promise<void> {
   const { folder, staleMs } = context;
-  for (const name of names.filter((one) => one.endsWith(TEMP))) {
+  for (const name of names.filter((one) => one.endsWith(TEMP_SUFFIX))) {
     const path = join(folder, name);
-    if (OF_FOLDER.some((beginning) => name.startsWith(beginning))) {
-      if ((await ageOf(path)) > staleMs) await rm(path, { force: true });
+    if (FOLDER_FILE_PREFIXES.some((prefix) => name.startsWith(prefix))) {
+      if ((await fileAgeMs(path)) > staleMs) await rm(path, { force: true });
       continue;
     }
-    if (!name.includes(MANIFEST)) continue;
-    const file = name.slice(0, name.indexOf(MANIFEST));
+    if (!name.includes(MANIFEST_SUFFIX)) continue;
+    const file = name.slice(0, name.indexOf(MANIFEST_SUFFIX));
     if (await isBeingChanged(join(folder, file), path, staleMs)) continue;
-    if (await completes(context, path, file, names)) {
-      await renameSynced(path, join(folder, file) + MANIFEST);
-      say(context, file, 'backup completed');
+    if (await completesBackup(context, path, file, names)) {
+      await renameSynced(path, join(folder, file) + MANIFEST_SUFFIX);
+      recordAction(context, file, 'backup completed');
     } else {
       await rm(path, { force: true });
-      say(context, name, 'unfinished manifest removed');
+      recordAction(context, name, 'unfinished manifest removed');
     }
   }
-  for (const name of names.filter((one) => one.endsWith(UPDATING) || one.endsWith(DEAD))) {
+  for (const name of names.filter(
+    (one) => one.endsWith(UPDATING_SUFFIX) || one.endsWith(DEAD_SUFFIX),
+  )) {
     const path = join(folder, name);
-    if ((await markerState(path, staleMs)) === 'dead') await clearDeadMarker(path, staleMs);
+    if ((await ownerFileState(path, staleMs)) === 'dead') await removeDeadOwnerFile(path, staleMs);
   }
 }
 
 async function isBeingChanged(file: string, temp: string, staleMs: number): Promise<boolean> {
-  const marker = await markerState(file + UPDATING, staleMs);
-  return marker === 'alive' || (marker === 'absent' && (await ageOf(temp)) < staleMs);
+  const ownerState = await ownerFileState(file + UPDATING_SUFFIX, staleMs);
+  return ownerState === 'alive' || (ownerState === 'absent' && (await fileAgeMs(temp)) < staleMs);
 }
 
 /** Whether the backup's file is complete but has no manifest, and this temporary manifest is valid for it. */
-async function completes(
-  { root, cluster, folder }: Context,
+async function completesBackup(
+  { root, cluster, folder }: CleanupContext,
   temp: string,
   file: string,
   names: string[],
 ): Promise<boolean> {
-  if (names.includes(file + MANIFEST) || !names.includes(file)) return false;
+  if (names.includes(file + MANIFEST_SUFFIX) || !names.includes(file)) return false;
   const stat = await lstat(join(folder, file)).catch(() => undefined);
-  const text = await readText(temp).catch(() => '');
-  const reading = parseManifest(join(root, cluster, file + MANIFEST), text, cluster, file);
+  const text = await readSmallText(temp).catch(() => '');
+  const reading = parseManifest(join(root, cluster, file + MANIFEST_SUFFIX), text, cluster, file);
   return 'manifest' in reading && stat?.isFile() === true && stat.size === reading.manifest.bytes;
 }
 
@@ -119,51 +121,57 @@ async function completes(
  * Yields partial files without a writer. A partial has one while a live work or copy lock exists that was taken before
  * the file was written.
  */
-async function* deadPartials(context: Pick<Context, 'folder' | 'staleMs'>, names: string[]) {
-  const partials = names.filter((one) => one.endsWith(PARTIAL));
+async function* findAbandonedPartials(
+  context: Pick<CleanupContext, 'folder' | 'staleMs'>,
+  names: string[],
+) {
+  const partials = names.filter((one) => one.endsWith(PARTIAL_SUFFIX));
   if (partials.length === 0) return;
-  const held = await Promise.all(
-    (['work', 'copy'] as const).map((kind) => heldSince(context.folder, context.staleMs, kind)),
+  const lockTimes = await Promise.all(
+    (['work', 'copy'] as const).map((kind) => lockedSince(context.folder, context.staleMs, kind)),
   );
   for (const name of partials) {
     const path = join(context.folder, name);
-    if (writingHere.has(path)) continue;
+    if (activePartials.has(path)) continue;
     const stat = await lstat(path).catch(() => undefined);
-    if (stat === undefined || held.some((since) => since !== undefined && stat.mtimeMs >= since)) {
+    if (
+      stat === undefined ||
+      lockTimes.some((since) => since !== undefined && stat.mtimeMs >= since)
+    ) {
       continue;
     }
     yield name;
   }
 }
 
-async function recoverPartials(context: Context, names: string[]): Promise<void> {
-  for await (const name of deadPartials(context, names)) {
+async function cleanUpPartials(context: CleanupContext, names: string[]): Promise<void> {
+  for await (const name of findAbandonedPartials(context, names)) {
     await rm(join(context.folder, name), { force: true });
-    say(context, name, 'unfinished backup removed');
+    recordAction(context, name, 'unfinished backup removed');
   }
 }
 
-async function ageOf(path: string): Promise<number> {
+async function fileAgeMs(path: string): Promise<number> {
   const stat = await lstat(path).catch(() => undefined);
   return stat === undefined ? 0 : Date.now() - stat.mtimeMs;
 }
 
-function say({ cluster, done }: Context, name: string, what: string): void {
-  done.push(`${cluster}/${name}: ${what}`);
+function recordAction({ cluster, done }: CleanupContext, name: string, action: string): void {
+  done.push(`${cluster}/${name}: ${action}`);
 }
 
 /** Names of the unfinished backups, manifests and deletions in a cluster's folder that no process works on. */
-export async function unfinishedFiles(folder: string, staleMs = STALE_MS): Promise<string[]> {
+export async function listUnfinishedFiles(folder: string, staleMs = STALE_MS): Promise<string[]> {
   const names = (await readFolder(folder)).map(({ name }) => name);
-  const left: string[] = [];
-  for await (const name of deadPartials({ folder, staleMs }, names)) left.push(name);
+  const unfinished: string[] = [];
+  for await (const name of findAbandonedPartials({ folder, staleMs }, names)) unfinished.push(name);
   for (const name of names) {
-    const isLeft = name.endsWith(DELETING)
-      ? (await markerState(join(folder, name), staleMs)) === 'dead'
-      : name.endsWith(TEMP) &&
-        name.includes(MANIFEST) &&
-        (await ageOf(join(folder, name))) > staleMs;
-    if (isLeft) left.push(name);
+    const isAbandoned = name.endsWith(DELETING_SUFFIX)
+      ? (await ownerFileState(join(folder, name), staleMs)) === 'dead'
+      : name.endsWith(TEMP_SUFFIX) &&
+        name.includes(MANIFEST_SUFFIX) &&
+        (await fileAgeMs(join(folder, name))) > staleMs;
+    if (isAbandoned) unfinished.push(name);
   }
-  return left;
+  return unfinished;
 }

@@ -5,14 +5,14 @@ import { coreErrors } from '../core/errors';
 import { errnoOf, vaultError, vaultErrors } from './errors';
 import { syncFolder, type StepHook } from './files';
 import {
-  changingManifest,
-  clearDeadMarker,
-  createMarker,
-  markerState,
-  type Marker,
+  withManifestLock,
+  removeDeadOwnerFile,
+  createOwnerFile,
+  ownerFileState,
+  type OwnerFile,
 } from './marker';
-import { DELETING, MANIFEST, PARTIAL } from './names';
-import { kindOf } from './scan';
+import { DELETING_SUFFIX, MANIFEST_SUFFIX, PARTIAL_SUFFIX } from './names';
+import { lstatIfExists } from './scan';
 
 export type Discard = (path: string) => Promise<void>;
 
@@ -28,52 +28,55 @@ export async function removeBackup(
   file: string,
   discard: Discard,
   step: StepHook,
-  still: () => Promise<boolean>,
+  shouldDelete: () => Promise<boolean>,
 ): Promise<void> {
   await step('delete:mark');
-  const marker = await changingManifest(file, async () =>
-    (await still()) ? mark(file) : undefined,
+  const ownerFile = await withManifestLock(file, async () =>
+    (await shouldDelete()) ? markAsDeleting(file) : undefined,
   );
-  if (marker === undefined) return;
+  if (ownerFile === undefined) return;
   try {
     await syncFolder(dirname(file));
     await step('delete:file');
-    if (await isThere(file)) await discardOne(file, discard);
+    if (await existsOnDisk(file)) await discardAndConfirm(file, discard);
     await step('delete:manifest');
-    await discardOne(file + MANIFEST, discard).catch((error: unknown) => {
+    await discardAndConfirm(file + MANIFEST_SUFFIX, discard).catch((error: unknown) => {
       // The file is gone, so a manifest that the trash rejects is deleted permanently.
-      return rm(file + MANIFEST, { force: true }).catch(() => Promise.reject(asError(error)));
+      return rm(file + MANIFEST_SUFFIX, { force: true }).catch(() =>
+        Promise.reject(asError(error)),
+      );
     });
     await step('delete:unmark');
     await syncFolder(dirname(file));
   } finally {
-    await marker.release();
+    await ownerFile.release();
   }
 }
 
-async function mark(file: string): Promise<Marker> {
-  if (!(await isThere(file + MANIFEST))) {
+async function markAsDeleting(file: string): Promise<OwnerFile> {
+  if (!(await existsOnDisk(file + MANIFEST_SUFFIX))) {
     throw coreErrors.unknownBackup({ message: `The backup ${file} is already deleted.` });
   }
-  if ((await markerState(file + DELETING)) === 'dead') await clearDeadMarker(file + DELETING);
+  if ((await ownerFileState(file + DELETING_SUFFIX)) === 'dead')
+    await removeDeadOwnerFile(file + DELETING_SUFFIX);
   try {
-    return await createMarker(file + DELETING);
+    return await createOwnerFile(file + DELETING_SUFFIX);
   } catch (error) {
     if (errnoOf(error) !== 'EEXIST') throw vaultError(error, 'Deleting the backup', file, 'write');
     throw vaultErrors.busy({ message: `Another process is already deleting the backup ${file}.` });
   }
 }
 
-async function discardOne(path: string, discard: Discard): Promise<void> {
+async function discardAndConfirm(path: string, discard: Discard): Promise<void> {
   let cause: unknown;
   try {
     await discard(path);
   } catch (error) {
     cause = error;
   }
-  if (!(await isThere(path))) return;
-  const why = cause instanceof Error ? cause.message : 'it still exists';
-  throw vaultErrors.notRemoved({ message: `${path} could not be removed: ${why}.`, cause });
+  if (!(await existsOnDisk(path))) return;
+  const reason = cause instanceof Error ? cause.message : 'it still exists';
+  throw vaultErrors.notRemoved({ message: `${path} could not be removed: ${reason}.`, cause });
 }
 
 /**
@@ -82,8 +85,8 @@ async function discardOne(path: string, discard: Discard): Promise<void> {
  */
 export const deleteFile: Discard = async (path) => {
   if (process.platform !== 'win32') return rm(path);
-  await rename(path, path + PARTIAL);
-  await rm(path + PARTIAL);
+  await rename(path, path + PARTIAL_SUFFIX);
+  await rm(path + PARTIAL_SUFFIX);
 };
 
 /**
@@ -95,14 +98,14 @@ export async function finishRemoval(
   file: string,
   staleMs: number,
 ): Promise<'kept' | 'removed' | undefined> {
-  if ((await markerState(file + DELETING, staleMs)) !== 'dead') return undefined;
-  const kept = await isThere(file);
+  if ((await ownerFileState(file + DELETING_SUFFIX, staleMs)) !== 'dead') return undefined;
+  const kept = await existsOnDisk(file);
   if (!kept) {
-    await rm(file + MANIFEST, { force: true });
+    await rm(file + MANIFEST_SUFFIX, { force: true });
     await syncFolder(dirname(file));
   }
-  await clearDeadMarker(file + DELETING, staleMs);
+  await removeDeadOwnerFile(file + DELETING_SUFFIX, staleMs);
   return kept ? 'kept' : 'removed';
 }
 
-const isThere = async (path: string) => (await kindOf(path)) !== undefined;
+const existsOnDisk = async (path: string) => (await lstatIfExists(path)) !== undefined;

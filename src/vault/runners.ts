@@ -3,23 +3,23 @@ import { open } from './patient';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { errnoOf } from './errors';
-import { SERVED } from './names';
+import { LAST_SCHEDULED_FILE } from './names';
 import { newOwner, ownerHasEnded, ownerSchema } from './process';
-import { readText } from './smallFile';
+import { readSmallText } from './smallFile';
 
 const KINDS = ['agent', 'editor', 'once'] as const;
 /** What runs the schedules of a cluster; `once` is `agent --once`. */
 export type RunnerKind = (typeof KINDS)[number];
 
-const noteSchema = ownerSchema.extend({ at: z.iso.datetime() });
+const runnerRecordSchema = ownerSchema.extend({ at: z.iso.datetime() });
 /** A record is renewed once a minute. The rest allows for clock differences. */
-const STALE_MS = 5 * 60_000;
+const RUNNER_STALE_MS = 5 * 60_000;
 
 // All releases ignore files whose names start like this.
-const pathOf = (folder: string, kind: RunnerKind) => join(folder, `${SERVED}.${kind}`);
+const pathOf = (folder: string, kind: RunnerKind) => join(folder, `${LAST_SCHEDULED_FILE}.${kind}`);
 
 /** Records that this process runs a cluster's schedules. Creates no folder: the share may not be mounted. */
-export async function noteRunner(folder: string, kind: RunnerKind, now: Date): Promise<void> {
+export async function recordRunner(folder: string, kind: RunnerKind, now: Date): Promise<void> {
   const { O_WRONLY, O_CREAT, O_NOFOLLOW, O_NONBLOCK } = constants;
   const flags = O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK;
   const file = await open(pathOf(folder, kind), flags, 0o600);
@@ -39,10 +39,13 @@ export async function readRunners(folder: string, now: Date) {
   const found = [];
   for (const kind of KINDS) {
     try {
-      const note = noteSchema.parse(JSON.parse(await readText(pathOf(folder, kind))));
-      const at = Date.parse(note.at);
-      const isRunning = kind !== 'once' && now.getTime() - at < STALE_MS && !ownerHasEnded(note);
-      found.push({ kind, host: note.host, at, isRunning });
+      const record = runnerRecordSchema.parse(
+        JSON.parse(await readSmallText(pathOf(folder, kind))),
+      );
+      const at = Date.parse(record.at);
+      const isRunning =
+        kind !== 'once' && now.getTime() - at < RUNNER_STALE_MS && !ownerHasEnded(record);
+      found.push({ kind, host: record.host, at, isRunning });
     } catch (error) {
       // A full disk or a crash leaves an empty record.
       if (errnoOf(error) !== 'ENOENT' && !(error instanceof SyntaxError)) throw error;

@@ -6,17 +6,17 @@ import { storedSizeError } from '../core/operations/verifySource';
 import { VERSION } from '../core/version';
 import { errnoOf, unlessMissing, vaultError } from './errors';
 import { mapLimited } from './files';
-import { markerState } from './marker';
-import { problem, type VaultProblem } from './manifestFile';
-import type { FileFacts } from './folderThread';
-import { fileOf, type KnownManifest, type ManifestReader } from './manifestReader';
-import { DELETING, isOwnName, MANIFEST } from './names';
+import { ownerFileState } from './marker';
+import { vaultProblem, type VaultProblem } from './manifestFile';
+import type { FileStamp } from './folderThread';
+import { backupFileOf, type CachedManifest, type ManifestReader } from './manifestReader';
+import { DELETING_SUFFIX, isGeneratedName, MANIFEST_SUFFIX } from './names';
 import { FileLimitError } from './smallFile';
 
-const READS = 32;
+const PARALLEL_READS = 32;
 /** From this many backups on, a thread reads them. Fewer are read before a thread has started. */
-const MANY = 2_000;
-const MOST_FILES = 2_000_000;
+const MIN_BACKUPS_FOR_THREAD = 2_000;
+const MAX_FILES_PER_CLUSTER = 2_000_000;
 
 export interface FoundBackup {
   backup: Backup;
@@ -24,7 +24,7 @@ export interface FoundBackup {
   time: number;
 }
 
-export interface Scan {
+export interface ScanResult {
   /** Newest first. */
   found: FoundBackup[];
   problems: VaultProblem[];
@@ -40,12 +40,12 @@ export async function readFolder(folder: string): Promise<Dirent[]> {
  * Maps each name in a cluster's folder to whether it is a regular file. It reads in batches, because a hundred thousand
  * backups would block the thread, which may be the editor's.
  */
-async function readCluster(folder: string): Promise<Map<string, boolean>> {
+async function readClusterFolder(folder: string): Promise<Map<string, boolean>> {
   const entries = new Map<string, boolean>();
   try {
     for await (const entry of await opendir(folder, { bufferSize: 512 })) {
       entries.set(entry.name, entry.isFile());
-      if (entries.size > MOST_FILES)
+      if (entries.size > MAX_FILES_PER_CLUSTER)
         throw new FileLimitError('size', 'has more than 2,000,000 files');
     }
     return entries;
@@ -56,7 +56,7 @@ async function readCluster(folder: string): Promise<Map<string, boolean>> {
 }
 
 /** Lists the clusters that have a folder in the vault. Links are ignored. */
-export async function clusterFolders(root: string): Promise<string[]> {
+export async function listClusterFolders(root: string): Promise<string[]> {
   const entries = await readFolder(root);
   return entries
     .filter((entry) => entry.isDirectory() && CLUSTER_NAME_PATTERN.test(entry.name))
@@ -68,16 +68,16 @@ export async function clusterFolders(root: string): Promise<string[]> {
  *
  * @param isStrict throws if a folder can't be read, instead of returning it as a problem
  */
-export async function scan(
+export async function scanVault(
   root: string,
   clusters: readonly string[],
   reader: ManifestReader,
-  isWhole: boolean,
-): Promise<Scan> {
+  isStrict: boolean,
+): Promise<ScanResult> {
   const scans = await mapLimited(clusters, 4, (cluster) =>
-    scanCluster(root, cluster, reader).catch((error: unknown): Scan => {
-      if (isWhole) throw error;
-      return { found: [], problems: [problem(join(root, cluster), error)] };
+    scanCluster(root, cluster, reader).catch((error: unknown): ScanResult => {
+      if (isStrict) throw error;
+      return { found: [], problems: [vaultProblem(join(root, cluster), error)] };
     }),
   );
   const found = scans.flatMap((one) => one.found);
@@ -85,35 +85,39 @@ export async function scan(
   return { found, problems: scans.flatMap((one) => one.problems) };
 }
 
-async function scanCluster(root: string, cluster: string, reader: ManifestReader): Promise<Scan> {
-  const entries = await readCluster(join(root, cluster));
+async function scanCluster(
+  root: string,
+  cluster: string,
+  reader: ManifestReader,
+): Promise<ScanResult> {
+  const entries = await readClusterFolder(join(root, cluster));
   // A Mac leaves a file `._NAME` next to each file on a share.
   const names = [...entries.keys()].filter(
-    (name) => name.endsWith(MANIFEST) && !name.startsWith('._'),
+    (name) => name.endsWith(MANIFEST_SUFFIX) && !name.startsWith('._'),
   );
-  const result: Scan = { found: [], problems: [] };
-  const take = (reading: KnownManifest | VaultProblem, file: FileFacts | undefined): void => {
+  const result: ScanResult = { found: [], problems: [] };
+  const addResult = (reading: CachedManifest | VaultProblem, file: FileStamp | undefined): void => {
     if ('error' in reading) result.problems.push(reading);
-    else result.found.push(foundAt(root, reading, file));
+    else result.found.push(toFoundBackup(root, reading, file));
   };
   const isPlain = (name: string): boolean =>
-    entries.get(name) === true && !entries.has(fileOf(name) + DELETING);
-  const many = names.length < MANY ? [] : names.filter(isPlain);
-  const done = await reader.readMany(root, cluster, many, take);
-  const left = names.filter((name) => !done.has(name));
-  await mapLimited(left, READS, async (name) => {
+    entries.get(name) === true && !entries.has(backupFileOf(name) + DELETING_SUFFIX);
+  const threadNames = names.length < MIN_BACKUPS_FOR_THREAD ? [] : names.filter(isPlain);
+  const done = await reader.readMany(root, cluster, threadNames, addResult);
+  const remaining = names.filter((name) => !done.has(name));
+  await mapLimited(remaining, PARALLEL_READS, async (name) => {
     const reading = await reader.read(root, cluster, name, entries.get(name));
     if (reading === undefined) return;
-    const file = fileOf(name);
+    const file = backupFileOf(name);
     const path = join(root, cluster, file);
     try {
-      const facts = entries.get(file) === true ? await fileAt(path) : undefined;
-      const isGoing = entries.has(file + DELETING) && !('error' in reading);
-      if (isGoing && (await isDeleted(path, facts !== undefined))) return;
-      take(reading, facts);
+      const facts = entries.get(file) === true ? await statRegularFile(path) : undefined;
+      const isBeingDeleted = entries.has(file + DELETING_SUFFIX) && !('error' in reading);
+      if (isBeingDeleted && (await isDeleted(path, facts !== undefined))) return;
+      addResult(reading, facts);
     } catch (error) {
       // One unreadable file must not hide the others.
-      result.problems.push(problem(path + MANIFEST, error));
+      result.problems.push(vaultProblem(path + MANIFEST_SUFFIX, error));
     }
   });
   reader.keepOnly(root, cluster, names);
@@ -126,41 +130,44 @@ const idOf = ({ backup }: FoundBackup): string => backup.manifest.id;
  * Reads a backup again from its last known path, which avoids scanning the whole vault. Returns undefined if it is no
  * longer there, or was never read.
  */
-export async function findAgain(
+export async function findAtLastLocation(
   root: string,
   id: string,
   reader: ManifestReader,
 ): Promise<FoundBackup | undefined> {
-  const place = reader.placeOf(root, id);
-  if (place === undefined) return undefined;
-  const reading = await reader.read(root, place.cluster, place.name);
+  const location = reader.lastLocationOf(root, id);
+  if (location === undefined) return undefined;
+  const reading = await reader.read(root, location.cluster, location.name);
   if (reading === undefined || 'error' in reading || reading.manifest.id !== id) return undefined;
-  const path = join(root, place.cluster, reading.manifest.file);
-  const [folder, file] = await Promise.all([kindOf(dirname(path)), fileAt(path)]);
+  const path = join(root, location.cluster, reading.manifest.file);
+  const [folder, file] = await Promise.all([lstatIfExists(dirname(path)), statRegularFile(path)]);
   if (folder?.isDirectory() !== true) return undefined;
-  const marker = await markerState(path + DELETING);
-  if (marker === 'alive' || (marker === 'dead' && file === undefined)) return undefined;
-  return foundAt(root, reading, file);
+  const ownerState = await ownerFileState(path + DELETING_SUFFIX);
+  if (ownerState === 'alive' || (ownerState === 'dead' && file === undefined)) return undefined;
+  return toFoundBackup(root, reading, file);
 }
 
 /** @param file undefined if the file is missing */
-function foundAt(
+function toFoundBackup(
   root: string,
-  { manifest, time }: KnownManifest,
-  file: FileFacts | undefined,
+  { manifest, time }: CachedManifest,
+  file: FileStamp | undefined,
 ): FoundBackup {
   const path = join(root, manifest.cluster, manifest.file);
   if (file === undefined) return { time, backup: { manifest, path, state: 'missing' } };
-  return { time, backup: { manifest: asOnDisk(manifest, file), path, state: 'present' } };
+  return {
+    time,
+    backup: { manifest: withCurrentVerification(manifest, file), path, state: 'present' },
+  };
 }
 
 /**
  * Whether an imported file was overwritten since its import, for example by a program that writes the same name every
  * night. Its manifest then describes the old content.
  */
-export function isWrittenOver(manifest: Manifest, { mtimeMs, size }: FileFacts): boolean {
+export function isOverwritten(manifest: Manifest, { mtimeMs, size }: FileStamp): boolean {
   const { origin, file, finished, bytes, encryption, verification } = manifest;
-  if (origin.kind !== 'adopted' || isOwnName(file)) return false;
+  if (origin.kind !== 'adopted' || isGeneratedName(file)) return false;
   if (Math.floor(mtimeMs) > Date.parse(finished)) return true;
   // Some programs set the file's time back. For an encrypted file, damage can't be distinguished from new content.
   const differs = size !== bytes || verification?.code?.startsWith('verify.') === true;
@@ -168,9 +175,9 @@ export function isWrittenOver(manifest: Manifest, { mtimeMs, size }: FileFacts):
 }
 
 /** Adjusts a manifest's verification result if the file has changed since it was verified. */
-function asOnDisk(manifest: Manifest, file: FileFacts): Manifest {
+function withCurrentVerification(manifest: Manifest, file: FileStamp): Manifest {
   const { size, ctimeMs } = file;
-  if (isWrittenOver(manifest, file)) {
+  if (isOverwritten(manifest, file)) {
     const { verification: _, ...unverified } = manifest;
     return unverified;
   }
@@ -184,13 +191,13 @@ function asOnDisk(manifest: Manifest, file: FileFacts): Manifest {
 }
 
 /** Returns undefined unless the path is a regular file. */
-async function fileAt(path: string): Promise<Stats | undefined> {
-  const stat = await kindOf(path);
+async function statRegularFile(path: string): Promise<Stats | undefined> {
+  const stat = await lstatIfExists(path);
   return stat?.isFile() === true ? stat : undefined;
 }
 
 /** Returns the stats of a path without following a link, or undefined if it does not exist. */
-export function kindOf(path: string): Promise<Stats | undefined> {
+export function lstatIfExists(path: string): Promise<Stats | undefined> {
   return unlessMissing(lstat(path), 'Looking for the backup', path);
 }
 
@@ -199,5 +206,5 @@ export function kindOf(path: string): Promise<Stats | undefined> {
  * deleted.
  */
 async function isDeleted(path: string, present: boolean): Promise<boolean> {
-  return !present || (await markerState(path + DELETING)) === 'alive';
+  return !present || (await ownerFileState(path + DELETING_SUFFIX)) === 'alive';
 }

@@ -5,32 +5,32 @@ import { succeeds } from '../core/failures';
 import { manifestSchema } from '../core/manifest';
 import type { Backup, Manifest } from '../core/model';
 import { vaultError, vaultErrors } from './errors';
-import { closeToOthers, mapLimited, renameSynced, type StepHook } from './files';
-import { heldSince } from './lock';
-import { fileOf, manifestBeside } from './manifestReader';
+import { restrictPermissions, mapLimited, renameSynced, type StepHook } from './files';
+import { lockedSince } from './lock';
+import { backupFileOf, readManifestOfFile } from './manifestReader';
 import { replaceManifest } from './manifestFile';
 import type { ManifestReader } from './manifestReader';
-import { changingManifest, markerState } from './marker';
+import { withManifestLock, ownerFileState } from './marker';
 import {
   backupPath,
-  checkClusterName,
-  DELETING,
-  isOwnName,
+  assertValidClusterName,
+  DELETING_SUFFIX,
+  isGeneratedName,
   isPlainName,
-  MANIFEST,
-  UPDATING,
+  MANIFEST_SUFFIX,
+  UPDATING_SUFFIX,
 } from './names';
-import { clusterFolders, isWrittenOver, readFolder } from './scan';
+import { listClusterFolders, isOverwritten, readFolder } from './scan';
 import { makeClusterFolder } from './writer';
 
-export interface Stray {
+export interface UnmanagedFile {
   path: string;
   cluster: string | undefined;
   /** The file's manifest from before it was overwritten. */
-  former?: Manifest;
+  previous?: Manifest;
 }
 
-export interface StrayOptions {
+export interface UnmanagedFileOptions {
   endings: readonly string[];
   /** How long a file must be unchanged. */
   settleMs: number;
@@ -41,24 +41,24 @@ export interface StrayOptions {
  * Finds backup files in the root and the cluster folders that have no manifest or an outdated one, and are not being
  * written.
  */
-export async function findStrays(
+export async function findUnmanagedFiles(
   root: string,
-  options: StrayOptions,
+  options: UnmanagedFileOptions,
   reader: ManifestReader,
-): Promise<Stray[]> {
-  const clusters = await clusterFolders(root);
+): Promise<UnmanagedFile[]> {
+  const clusters = await listClusterFolders(root);
   const found = await mapLimited([undefined, ...clusters], 4, (cluster) =>
-    straysOf(root, cluster, options, reader),
+    findUnmanagedInFolder(root, cluster, options, reader),
   );
   return found.flat();
 }
 
-async function straysOf(
+async function findUnmanagedInFolder(
   root: string,
   cluster: string | undefined,
-  { endings, settleMs, staleMs }: StrayOptions,
+  { endings, settleMs, staleMs }: UnmanagedFileOptions,
   reader: ManifestReader,
-): Promise<Stray[]> {
+): Promise<UnmanagedFile[]> {
   const folder = cluster === undefined ? root : join(root, cluster);
   const entries = await readFolder(folder);
   const names = new Set(entries.map((entry) => entry.name));
@@ -66,50 +66,53 @@ async function straysOf(
     ({ name }) =>
       isPlainName(name) &&
       endings.some((ending) => (ending === '' ? !name.includes('.') : name.endsWith(ending))) &&
-      !(names.has(name + MANIFEST) && (cluster === undefined || isOwnName(name))) &&
-      !names.has(name + DELETING),
+      !(names.has(name + MANIFEST_SUFFIX) && (cluster === undefined || isGeneratedName(name))) &&
+      !names.has(name + DELETING_SUFFIX),
   );
   if (candidates.length === 0) return [];
-  const since = cluster === undefined ? undefined : await heldSince(folder, staleMs);
-  const strays: Stray[] = [];
+  const since = cluster === undefined ? undefined : await lockedSince(folder, staleMs);
+  const unmanaged: UnmanagedFile[] = [];
   for (const entry of candidates) {
     const path = join(folder, entry.name);
-    let former: Manifest | undefined;
-    if (cluster !== undefined && names.has(entry.name + MANIFEST)) {
-      former = await formerOf(root, cluster, entry.name, reader);
-      if (former === undefined) continue;
+    let previous: Manifest | undefined;
+    if (cluster !== undefined && names.has(entry.name + MANIFEST_SUFFIX)) {
+      previous = await readOutdatedManifest(root, cluster, entry.name, reader);
+      if (previous === undefined) continue;
     }
-    if (!entry.isFile() || !(await isLeftAlone(path, settleMs, since))) continue;
-    if (names.has(entry.name + UPDATING) && (await markerState(path + UPDATING)) === 'alive') {
+    if (!entry.isFile() || !(await isSettled(path, settleMs, since))) continue;
+    if (
+      names.has(entry.name + UPDATING_SUFFIX) &&
+      (await ownerFileState(path + UPDATING_SUFFIX)) === 'alive'
+    ) {
       continue;
     }
-    strays.push({ path, cluster, ...defined({ former }) });
+    unmanaged.push({ path, cluster, ...defined({ previous }) });
   }
-  return strays;
+  return unmanaged;
 }
 
 /** Returns the outdated manifest of an overwritten file, or undefined if the file still matches it. */
-async function formerOf(
+async function readOutdatedManifest(
   root: string,
   cluster: string,
   file: string,
   reader: ManifestReader,
 ): Promise<Manifest | undefined> {
-  const reading = await reader.read(root, cluster, file + MANIFEST);
+  const reading = await reader.read(root, cluster, file + MANIFEST_SUFFIX);
   const stat = await lstat(join(root, cluster, file)).catch(() => undefined);
   if (reading === undefined || 'error' in reading || stat === undefined) return undefined;
-  return isWrittenOver(reading.manifest, stat) ? reading.manifest : undefined;
+  return isOverwritten(reading.manifest, stat) ? reading.manifest : undefined;
 }
 
 /**
  * Uses ctime too, because a copying program can set mtime back but not ctime. A file that changed after a living
  * process took the lock belongs to that process.
  */
-async function isLeftAlone(path: string, settleMs: number, lockedSince: number | undefined) {
+async function isSettled(path: string, settleMs: number, lockTime: number | undefined) {
   const stat = await lstat(path).catch(() => undefined);
   if (!stat?.isFile()) return false;
   const changed = Math.max(stat.ctimeMs, stat.mtimeMs);
-  if (lockedSince !== undefined && changed >= lockedSince) return false;
+  if (lockTime !== undefined && changed >= lockTime) return false;
   return Date.now() - changed >= settleMs || changed - Date.now() > settleMs;
 }
 
@@ -120,14 +123,14 @@ async function isLeftAlone(path: string, settleMs: number, lockedSince: number |
  * @param previousId the ID of the backup that the file was before, whose manifest is replaced
  * @throws `vault.outside` if it is not a regular file of this vault, `vault.exists` if it already has a manifest
  */
-export async function adoptStray(
+export async function importUnmanagedFile(
   root: string,
   path: string,
   manifest: Omit<Manifest, 'file'>,
   step: StepHook,
-  former?: string,
+  previousId?: string,
 ): Promise<Backup> {
-  checkClusterName(manifest.cluster);
+  assertValidClusterName(manifest.cluster);
   const file = basename(path);
   const target = backupPath(root, { cluster: manifest.cluster, file });
   const parsed = manifestSchema.safeParse({ ...manifest, file });
@@ -136,17 +139,17 @@ export async function adoptStray(
     throw vaultErrors.badRequest({ message });
   }
   try {
-    await checkIsOurs(root, path);
+    await assertFileInVault(root, path);
     await step('adopt:move');
     await makeClusterFolder(dirname(target));
-    await changingManifest(target, async () => {
-      await refuseIfThere(target + MANIFEST, former);
+    await withManifestLock(target, async () => {
+      await assertAbsent(target + MANIFEST_SUFFIX, previousId);
       if (path !== target) {
-        await refuseIfThere(target);
+        await assertAbsent(target);
         await renameSynced(path, target);
       }
       // A share may not support modes. The parent folder is still private.
-      await closeToOthers(target).catch(() => undefined);
+      await restrictPermissions(target).catch(() => undefined);
       await step('adopt:manifest');
       await replaceManifest(target, { ...manifest, file }, step);
       await step('adopt:done');
@@ -157,7 +160,7 @@ export async function adoptStray(
   return { manifest: parsed.data, path: target, state: 'present' };
 }
 
-async function checkIsOurs(root: string, path: string): Promise<void> {
+async function assertFileInVault(root: string, path: string): Promise<void> {
   const parts = relative(root, path).split(sep);
   const inside = parts.length <= 2 && parts.every((part) => isPlainName(part));
   const folder = await lstat(dirname(path));
@@ -167,8 +170,9 @@ async function checkIsOurs(root: string, path: string): Promise<void> {
 }
 
 /** @param previousId the ID of a manifest that is allowed to exist */
-async function refuseIfThere(path: string, former?: string): Promise<void> {
+async function assertAbsent(path: string, previousId?: string): Promise<void> {
   if (!(await succeeds(lstat(path)))) return;
-  if (former !== undefined && (await manifestBeside(fileOf(path)))?.id === former) return;
+  if (previousId !== undefined && (await readManifestOfFile(backupFileOf(path)))?.id === previousId)
+    return;
   throw vaultErrors.exists({ message: `${path} already exists.` });
 }

@@ -9,21 +9,27 @@ import type { Backup } from '../core/model';
 import { AS_STORED } from '../core/ports';
 import type { VaultWriter } from '../core/ports';
 import { errnoOf, vaultError, vaultErrors } from './errors';
-import { makeFolder, openNew, syncFolder, type StepHook } from './files';
+import { makeFolder, openNewFile, syncFolder, type StepHook } from './files';
 import { prepareManifest, type PreparedManifest } from './manifestFile';
-import { changingManifest } from './marker';
-import { atOnce, isOnOwnDisk } from './ownDisk';
-import { backupFileName, MANIFEST, markedFileName, PARTIAL, type BackupName } from './names';
+import { withManifestLock } from './marker';
+import { runSync, isOnLocalDisk } from './ownDisk';
+import {
+  backupFileName,
+  MANIFEST_SUFFIX,
+  markedFileName,
+  PARTIAL_SUFFIX,
+  type BackupName,
+} from './names';
 
 /** Small chunks are collected into blocks, so that each write to the disk or share is large enough to be efficient. */
-const BLOCK = 1 << 18;
+const BLOCK_BYTES = 1 << 18;
 /** One block is filled while the others are written, so that the disk and the source don't wait for each other. */
-const BLOCKS = 3;
+const BLOCK_COUNT = 3;
 /** A sync starts after this many bytes. Otherwise the final sync would take one or two seconds for each GB. */
-const SYNC_EVERY = 1 << 26;
+const SYNC_INTERVAL_BYTES = 1 << 26;
 
 /** The partial files that this process is writing. The crash cleanup skips them, even without a lock. */
-export const writingHere = new Set<string>();
+export const activePartials = new Set<string>();
 
 type CommitManifest = Parameters<VaultWriter['commit']>[0];
 
@@ -31,7 +37,7 @@ type CommitManifest = Parameters<VaultWriter['commit']>[0];
 export class FolderWriter implements VaultWriter {
   private readonly hash = createHash('sha256');
   private bytes = 0;
-  private block: Buffer = Buffer.allocUnsafe(BLOCK);
+  private block: Buffer = Buffer.allocUnsafe(BLOCK_BYTES);
   private filled = 0;
   /**
    * The pending writes, each at its own offset. Each resolves with its block for reuse. A failure is thrown by a later
@@ -50,13 +56,13 @@ export class FolderWriter implements VaultWriter {
     private readonly ending: string,
     private readonly partial: string,
     private readonly handle: FileHandle,
-    private readonly isOwn: boolean,
+    private readonly isLocal: boolean,
     private readonly step: StepHook,
-    private readonly onKept: () => Promise<void>,
+    private readonly onCommitted: () => Promise<void>,
   ) {
     // Synchronous writes need no second block.
-    this.writing = Array.from({ length: isOwn ? 0 : BLOCKS - 1 }, () =>
-      Promise.resolve(Buffer.allocUnsafe(BLOCK)),
+    this.writing = Array.from({ length: isLocal ? 0 : BLOCK_COUNT - 1 }, () =>
+      Promise.resolve(Buffer.allocUnsafe(BLOCK_BYTES)),
     );
   }
 
@@ -65,7 +71,7 @@ export class FolderWriter implements VaultWriter {
     root: string,
     name: BackupName,
     step: StepHook,
-    onKept: () => Promise<void>,
+    onCommitted: () => Promise<void>,
   ): Promise<FolderWriter> {
     const file = backupFileName(name);
     const folder = join(root, name.cluster);
@@ -75,27 +81,27 @@ export class FolderWriter implements VaultWriter {
       if (await exists(path)) {
         throw vaultErrors.exists({ message: `The backup ${path} already exists.` });
       }
-      const isOwn = await isOnOwnDisk(folder);
+      const isLocal = await isOnLocalDisk(folder);
       await step('create:partial');
-      const partial = path + PARTIAL;
-      const handle = await openNew(partial);
-      writingHere.add(partial);
-      return new FolderWriter(file, path, name.ending, partial, handle, isOwn, step, onKept);
+      const partial = path + PARTIAL_SUFFIX;
+      const handle = await openNewFile(partial);
+      activePartials.add(partial);
+      return new FolderWriter(file, path, name.ending, partial, handle, isLocal, step, onCommitted);
     } catch (error) {
       throw vaultError(error, 'Starting the backup', path, 'write');
     }
   }
 
   async write(chunk: Uint8Array): Promise<void> {
-    this.mustBeOpen();
+    this.assertOpen();
     try {
       await this.step('write');
       for (let from = 0; from < chunk.length;) {
-        const part = chunk.subarray(from, from + BLOCK - this.filled);
+        const part = chunk.subarray(from, from + BLOCK_BYTES - this.filled);
         this.block.set(part, this.filled);
         this.filled += part.length;
         from += part.length;
-        if (this.filled === BLOCK) await this.flush();
+        if (this.filled === BLOCK_BYTES) await this.flush();
       }
     } catch (error) {
       throw vaultError(error, 'Writing the backup', this.path, 'write');
@@ -103,23 +109,23 @@ export class FolderWriter implements VaultWriter {
   }
 
   async commit(manifest: CommitManifest): Promise<Backup> {
-    this.mustBeOpen();
+    this.assertOpen();
     try {
       await this.flush();
-      await this.written();
+      await this.waitForWrites();
       await this.step('commit:sync');
       await this.handle.sync();
       await this.handle.close();
       this.file = markedFileName(this.file, this.ending, manifest);
       this.path = join(dirname(this.path), this.file);
       const { data, raw } = this.fullManifest(manifest);
-      await changingManifest(this.path, async () => {
+      await withManifestLock(this.path, async () => {
         const prepared = await prepareManifest(this.path, raw, this.step);
-        await this.put(prepared);
+        await this.renameIntoPlace(prepared);
       });
       this.state = 'committed';
-      writingHere.delete(this.partial);
-      await this.onKept();
+      activePartials.delete(this.partial);
+      await this.onCommitted();
       return { manifest: data, path: this.path, state: 'present' };
     } catch (error) {
       await this.abort();
@@ -130,27 +136,27 @@ export class FolderWriter implements VaultWriter {
   async abort(): Promise<void> {
     if (this.state !== 'open') return;
     this.state = 'aborted';
-    await this.written().catch(() => undefined);
+    await this.waitForWrites().catch(() => undefined);
     await this.handle.close().catch(() => undefined);
-    writingHere.delete(this.partial);
+    activePartials.delete(this.partial);
     await rm(this.partial, { force: true }).catch(() => undefined);
     if (!this.renamed) return;
     // Deletes only the files that this writer created.
-    await rm(this.path + MANIFEST, { force: true }).catch(() => undefined);
+    await rm(this.path + MANIFEST_SUFFIX, { force: true }).catch(() => undefined);
     await rm(this.path, { force: true }).catch(() => undefined);
   }
 
-  private async put(prepared: PreparedManifest): Promise<void> {
+  private async renameIntoPlace(prepared: PreparedManifest): Promise<void> {
     try {
       await this.step('commit:rename');
       await this.renameFile();
       this.renamed = true;
       await this.step('commit:renamed');
       await syncFolder(dirname(this.path));
-      await prepared.put();
+      await prepared.commit();
       await this.step('commit:done');
     } catch (error) {
-      await prepared.drop().catch(() => undefined);
+      await prepared.discard().catch(() => undefined);
       throw error;
     }
   }
@@ -199,7 +205,7 @@ export class FolderWriter implements VaultWriter {
     this.filled = 0;
     const free = await this.writing.shift();
     if (free !== undefined) this.block = free;
-    if (this.isOwn && this.bytes - this.synced >= SYNC_EVERY) await this.syncAhead();
+    if (this.isLocal && this.bytes - this.synced >= SYNC_INTERVAL_BYTES) await this.syncAhead();
   }
 
   /** Starts a sync in the background. The next call waits for it if the disk is slow. */
@@ -212,20 +218,20 @@ export class FolderWriter implements VaultWriter {
   }
 
   /** Waits for all pending writes and the running sync. */
-  private async written(): Promise<void> {
+  private async waitForWrites(): Promise<void> {
     await Promise.all([...this.writing, this.syncing]);
   }
 
   private async writeAll(block: Buffer, at: number): Promise<void> {
     for (let from = 0; from < block.length;) {
-      const [left, place] = [block.length - from, at + from];
-      from += this.isOwn
-        ? await atOnce(() => writeSync(this.handle.fd, block, from, left, place))
-        : (await this.handle.write(block, from, left, place)).bytesWritten;
+      const [left, position] = [block.length - from, at + from];
+      from += this.isLocal
+        ? await runSync(() => writeSync(this.handle.fd, block, from, left, position))
+        : (await this.handle.write(block, from, left, position)).bytesWritten;
     }
   }
 
-  private mustBeOpen(): void {
+  private assertOpen(): void {
     if (this.state === 'open') return;
     throw vaultErrors.writerGone({ message: `The backup ${this.path} is already ${this.state}.` });
   }

@@ -1,9 +1,9 @@
 import { copyTargets } from './copyWords';
-import { prunes } from './prunes';
+import { canPrune } from './prunes';
 import type { ClusterEntry } from './store/clusterStore';
 import { restoresFromVault } from '../sheets/vault';
 
-type Told = Pick<ClusterEntry, 'config' | 'definition' | 'backups'>;
+type ClusterInfo = Pick<ClusterEntry, 'config' | 'definition' | 'backups'>;
 
 const isSecret = (value: unknown) =>
   typeof value === 'object' && value !== null && 'secret' in value;
@@ -12,7 +12,7 @@ const isSecret = (value: unknown) =>
  * Keywords that the command palette's `when` clauses look for in `contextKeys.can`. No keyword may be a substring of
  * another.
  */
-export const ABILITIES = {
+export const PALETTE_CAPABILITIES = {
   cluster: () => true,
   secret: ({ config: { connection, encryption }, definition }) =>
     definition.secretFields.some((field) => isSecret(connection[field])) ||
@@ -21,12 +21,12 @@ export const ABILITIES = {
     typeof encryption === 'object' && 'passphrase' in encryption,
   recover: ({ definition }) => definition.capabilities.recovery === true,
   retention: ({ definition }) => definition.capabilities.retention === true,
-  prune: prunes,
+  prune: canPrune,
   schedule: ({ config }) => (config.policy?.schedules ?? []).length > 0,
   restore: ({ definition }) =>
     restoresFromVault(definition) || definition.capabilities.hosted?.restore === true,
   rehearse: ({ definition, backups }) =>
-    (definition.scratch !== undefined && backups.length > 0) ||
+    (definition.loadRehearsal !== undefined && backups.length > 0) ||
     definition.capabilities.hosted?.rehearse === true,
   copies: (entry) => copyTargets(entry).length > 0,
   inside: ({ definition, backups }) =>
@@ -36,11 +36,11 @@ export const ABILITIES = {
   hosted: ({ definition }) => definition.capabilities.hosted !== undefined,
   remove: ({ definition }) => definition.capabilities.hosted?.remove === true,
   fetch: ({ definition }) => definition.capabilities.hosted?.fetch === true,
-} satisfies Record<string, (entry: Told) => boolean>;
+} satisfies Record<string, (entry: ClusterInfo) => boolean>;
 
 /** Returns the keywords of all that the configured clusters support, so that the palette offers only those commands. */
-export function abilitiesOf(entries: readonly Told[]): string {
-  return Object.entries(ABILITIES)
+export function paletteCapabilitiesOf(entries: readonly ClusterInfo[]): string {
+  return Object.entries(PALETTE_CAPABILITIES)
     .filter(([, can]) => entries.some(can))
     .map(([word]) => word)
     .join(' ');

@@ -5,8 +5,8 @@ import type { ActivityStore } from '../core/operations/activity';
 export const ACTIVITY_LOG_SCHEME = 'cluster-backup-log';
 
 /** Serves the log of an activity as a read-only document. */
-export function registerActivityLogs(journal: ActivityStore): vscode.Disposable {
+export function registerActivityLogs(activityLog: ActivityStore): vscode.Disposable {
   return vscode.workspace.registerTextDocumentContentProvider(ACTIVITY_LOG_SCHEME, {
-    provideTextDocumentContent: (uri) => journal.log(uri.query),
+    provideTextDocumentContent: (uri) => activityLog.log(uri.query),
   });
 }

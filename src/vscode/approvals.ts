@@ -9,14 +9,14 @@ import type { Services } from './services';
 /**
  * The parts of a backup that the user must approve, because anyone who can edit the configuration could request them.
  */
-interface Sensitive {
+interface SensitiveAccess {
   /** One line of text for each request. */
   lines: string[];
   /** Changes when a request changes, or the encryption does. */
   fingerprint: string;
 }
 
-type Approving = Pick<Services, 'context' | 'ui'>;
+type ApprovalServices = Pick<Services, 'context' | 'ui'>;
 
 /**
  * Asks the user to allow a backup to read secrets or to run commands in containers. An approval lasts until the request
@@ -24,20 +24,20 @@ type Approving = Pick<Services, 'context' | 'ui'>;
  *
  * @returns false if the user declines
  */
-export async function approve(
-  services: Approving,
+export async function askApproval(
+  services: ApprovalServices,
   cluster: ResolvedCluster,
   scope: BackupScope | undefined,
 ): Promise<boolean> {
-  const sensitive = sensitiveIn(cluster, scope);
+  const sensitive = sensitiveAccessOf(cluster, scope);
   if (sensitive === undefined || (await isApproved(services, cluster, sensitive))) return true;
   const { name } = cluster.connected;
   const allowed = await services.ui.confirm({
     message: `Allow this for backups of "${name}"?`,
-    detail: [...sensitive.lines, whoOpens(cluster)].join('\n'),
+    detail: [...sensitive.lines, describeWhoCanDecrypt(cluster)].join('\n'),
     accept: 'Allow',
   });
-  if (allowed) await services.context.secrets.store(keyOf(cluster), sensitive.fingerprint);
+  if (allowed) await services.context.secrets.store(approvalKey(cluster), sensitive.fingerprint);
   return allowed;
 }
 
@@ -46,12 +46,12 @@ export async function approve(
  *
  * @throws `editor.notAllowed` if the user has not approved it yet
  */
-export async function refuseUnapproved(
-  services: Approving,
+export async function assertApproved(
+  services: ApprovalServices,
   cluster: ResolvedCluster,
   scope: BackupScope | undefined,
 ): Promise<void> {
-  const sensitive = sensitiveIn(cluster, scope);
+  const sensitive = sensitiveAccessOf(cluster, scope);
   if (sensitive === undefined || (await isApproved(services, cluster, sensitive))) return;
   throw editorErrors.notAllowed({
     message: `Scheduled backups of "${cluster.connected.name}" wait for your permission. ${sensitive.lines.join(' ')}`,
@@ -59,17 +59,17 @@ export async function refuseUnapproved(
 }
 
 async function isApproved(
-  { context }: Pick<Approving, 'context'>,
+  { context }: Pick<ApprovalServices, 'context'>,
   cluster: ResolvedCluster,
-  { fingerprint }: Sensitive,
+  { fingerprint }: SensitiveAccess,
 ): Promise<boolean> {
-  return (await context.secrets.get(keyOf(cluster))) === fingerprint;
+  return (await context.secrets.get(approvalKey(cluster))) === fingerprint;
 }
 
-function sensitiveIn(
+function sensitiveAccessOf(
   { connected, encryption }: ResolvedCluster,
   scope: BackupScope | undefined,
-): Sensitive | undefined {
+): SensitiveAccess | undefined {
   const definition = systemById(connected.system);
   const parts = secretParts(definition, scope).map(({ title }) => `The backup contains: ${title}.`);
   const commands = (definition?.commands?.(connected.connection) ?? []).map(
@@ -88,23 +88,25 @@ function secretParts(definition: SystemDefinition | undefined, scope: BackupScop
   return parts.filter(({ id, encrypted }) => encrypted === true && scope?.parts?.includes(id));
 }
 
-function whoOpens({ encryption }: ResolvedCluster): string {
+function describeWhoCanDecrypt({ encryption }: ResolvedCluster): string {
   if (encryption.kind === 'none') return 'Anyone who can read the backup can open it.';
   if (encryption.kind === 'passphrase') return 'Anyone who has the passphrase can open the backup.';
   // Includes the checksum, because the file at the same path may contain another key by now.
   const keys = encryption.publicKeys.map((key) =>
-    typeof key === 'string' ? `a key (${sumOf(key)})` : `${key.path} (${sumOf(key.bytes)})`,
+    typeof key === 'string'
+      ? `a key (${shortChecksum(key)})`
+      : `${key.path} (${shortChecksum(key.bytes)})`,
   );
   return `The owners of these keys can open the backup: ${keys.join(', ')}.`;
 }
 
 /** Returns `SHA-256 7692c3ad3540bb80…`: the start of what `sha256sum` prints. */
-function sumOf(key: string | Uint8Array): string {
+function shortChecksum(key: string | Uint8Array): string {
   return `SHA-256 ${createHash('sha256').update(key).digest('hex').slice(0, 16)}…`;
 }
 
 /** Approvals are kept in VS Code's secret storage, because a configuration file can't write there. */
-function keyOf({ connected, vault }: ResolvedCluster): string {
+function approvalKey({ connected, vault }: ResolvedCluster): string {
   return `allowed:${createHash('sha256')
     .update(JSON.stringify([connected.name, vault]))
     .digest('hex')}`;

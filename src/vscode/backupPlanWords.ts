@@ -7,10 +7,10 @@ import { planNotice, planNotices } from '../sheets/planLines';
 export const BACK_UP = 'Back Up';
 
 /** Joins the blockers of a backup into one message. Returns undefined if there are none. */
-export function blockedText(cluster: string, items: readonly PlanLine[]): string | undefined {
+export function backupBlockedText(cluster: string, items: readonly PlanLine[]): string | undefined {
   const blockers = items.filter(({ severity }) => severity === 'blocker');
   if (blockers.length === 0) return undefined;
-  return `Cluster "${cluster}" can't be backed up now: ${blockers.map(lineText).join(' ')}`;
+  return `Cluster "${cluster}" can't be backed up now: ${blockers.map(planLineText).join(' ')}`;
 }
 
 /**
@@ -18,7 +18,7 @@ export function blockedText(cluster: string, items: readonly PlanLine[]): string
  *
  * @param companion the label of the button that also backs up the companion cluster
  */
-export function backupDecision(
+export function backupWarningDialog(
   title: string,
   items: readonly PlanLine[],
   companion: string | undefined,
@@ -33,17 +33,17 @@ export function backupDecision(
   };
 }
 
-export function warns(items: readonly PlanLine[]): boolean {
+export function hasWarnings(items: readonly PlanLine[]): boolean {
   return items.some(({ severity }) => severity === 'warning');
 }
 
 /** Returns the progress text to show until the first data arrives. */
-export function openingText(items: readonly PlanLine[]): string | undefined {
+export function initialProgressText(items: readonly PlanLine[]): string | undefined {
   const titles = items.map(({ title }) => noticeText({ tone: 'info', title }));
   return titles.length === 0 ? undefined : titles.join(' ');
 }
 
 /** Formats a plan line as sentences: its title and its detail. */
-export function lineText(line: PlanLine): string {
+export function planLineText(line: PlanLine): string {
   return noticeText(planNotice(line));
 }

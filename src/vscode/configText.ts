@@ -14,10 +14,10 @@ import { samePath } from '../core/paths';
  * @throws `config.unreadable`
  */
 export async function readConfigText(file: string): Promise<string> {
-  return editedDocument(file)?.getText() ?? (await storedText(file)).text;
+  return findDirtyDocument(file)?.getText() ?? (await readSavedText(file)).text;
 }
 
-async function storedText(file: string): Promise<DecodedText> {
+async function readSavedText(file: string): Promise<DecodedText> {
   return (await readStoredText(file)) ?? { text: '', encoding: 'utf8' };
 }
 
@@ -32,9 +32,9 @@ export async function changeConfigText(
   file: string,
   change: (text: string) => string,
 ): Promise<void> {
-  const open = editedDocument(file);
+  const open = findDirtyDocument(file);
   if (open !== undefined) return changeDocument(open, change(open.getText()));
-  const { text, encoding } = await storedText(file);
+  const { text, encoding } = await readSavedText(file);
   const after = encodeText({ text: change(text), encoding });
   try {
     await mkdir(dirname(file), { recursive: true });
@@ -51,6 +51,6 @@ async function changeDocument(document: vscode.TextDocument, after: string): Pro
   throw configErrors.notWritten({ message: `${document.uri.fsPath} could not be saved.` });
 }
 
-function editedDocument(file: string): vscode.TextDocument | undefined {
+function findDirtyDocument(file: string): vscode.TextDocument | undefined {
   return vscode.workspace.textDocuments.find((d) => d.isDirty && samePath(d.uri.fsPath, file));
 }

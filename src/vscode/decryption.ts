@@ -1,6 +1,6 @@
 import { defined } from '../core/defined';
 import type { DecryptionSecrets } from '../core/ports';
-import { readKey } from '../app/resolvedCluster';
+import { readKeyFile } from '../app/resolvedCluster';
 import { ENCRYPTION_BINDING } from '../core/config/secrets';
 import { secretNeeds } from '../core/config/secretNeeds';
 import type { Services } from './services';
@@ -21,22 +21,23 @@ export async function configuredDecryption(
     for (const need of secretNeeds(entry.config, entry.definition)) {
       // Decryption does not need the connection's secrets.
       if (need.binding !== ENCRYPTION_BINDING) continue;
-      if (need.opens) formerPassphrases = (await services.secrets.stored.former?.(need)) ?? [];
+      if (need.opens) formerPassphrases = (await services.secrets.stored.previous?.(need)) ?? [];
       const value = await services.secrets.stored(need);
       if (value !== undefined) secrets[need.field] = value;
     }
     const passphrase = secrets['encryption.passphrase'];
-    const former = formerPassphrases.length === 0 ? {} : { formerPassphrases };
-    if (passphrase !== undefined) return { passphrase, ...former };
-    if (!('publicKeys' in encryption) || encryption.privateKeyFile === undefined) return former;
+    const previous =
+      formerPassphrases.length === 0 ? {} : { previousPassphrases: formerPassphrases };
+    if (passphrase !== undefined) return { passphrase, ...previous };
+    if (!('publicKeys' in encryption) || encryption.privateKeyFile === undefined) return previous;
     const keyPassphrase = secrets['encryption.privateKeyPassphrase'];
     return {
-      privateKeys: [await readKey(encryption.privateKeyFile)],
+      privateKeys: [await readKeyFile(encryption.privateKeyFile)],
       ...defined({ keyPassphrase }),
     };
   } catch (error) {
     services.log.warn(`${entry.config.name}: ${toErrorInfo(error).message}`);
-    return formerPassphrases.length === 0 ? {} : { formerPassphrases };
+    return formerPassphrases.length === 0 ? {} : { previousPassphrases: formerPassphrases };
   }
 }
 
@@ -45,27 +46,29 @@ export async function askDecryption(
   services: Services,
   path: string,
   kind: 'passphrase' | 'openpgp',
-  again: boolean,
+  isRetry: boolean,
 ): Promise<DecryptionSecrets | undefined> {
   const name = basename(path);
   const title = `Cluster Backup: Open ${name}`;
   if (kind === 'passphrase') {
     const passphrase = await services.ui.input({
       title,
-      prompt: again ? 'That passphrase was wrong. Try again.' : `Enter the passphrase of ${name}.`,
+      prompt: isRetry
+        ? 'That passphrase was wrong. Try again.'
+        : `Enter the passphrase of ${name}.`,
       password: true,
     });
     return passphrase ? { passphrase } : undefined;
   }
   const file = await services.ui.openFile({
-    title: again
+    title: isRetry
       ? `${title}: This key does not open the backup. Select another one`
       : `${title}: Select the private key`,
     openLabel: 'Use Private Key',
     filters: { 'OpenPGP keys': ['asc', 'key', 'pgp', 'gpg'], 'All files': ['*'] },
   });
   if (file === undefined) return undefined;
-  const privateKey = await readKey(file.fsPath);
+  const privateKey = await readKeyFile(file.fsPath);
   const keyPassphrase = await services.ui.input({
     title,
     prompt: `Enter the passphrase of ${basename(file.fsPath)}. Leave it empty if there is none.`,
@@ -86,17 +89,19 @@ export async function withDecryption<T>(
   run: (secrets: DecryptionSecrets) => Promise<T>,
 ): Promise<T | undefined> {
   let secrets: DecryptionSecrets | undefined = configured;
-  for (let again = false; ; again = true) {
+  for (let isRetry = false; ; isRetry = true) {
     try {
       return await run(secrets);
     } catch (error) {
       const { code } = toErrorInfo(error);
-      const wrong = code === 'openpgp.wrongPassphrase';
-      const key = code === 'core.needsKey';
-      if (!wrong && !key && code !== 'core.needsPassphrase') throw error;
+      const isWrongPassphrase = code === 'openpgp.wrongPassphrase';
+      const needsKey = code === 'core.needsKey';
+      if (!isWrongPassphrase && !needsKey && code !== 'core.needsPassphrase') throw error;
       const kind: 'openpgp' | 'passphrase' =
-        key || (wrong && secrets.privateKeys !== undefined) ? 'openpgp' : 'passphrase';
-      secrets = await askDecryption(services, path, kind, again || wrong);
+        needsKey || (isWrongPassphrase && secrets.privateKeys !== undefined)
+          ? 'openpgp'
+          : 'passphrase';
+      secrets = await askDecryption(services, path, kind, isRetry || isWrongPassphrase);
       if (secrets === undefined) return undefined;
     }
   }

@@ -7,20 +7,22 @@ export const DEFINITION_SCHEME = 'cluster-backup';
 const changed = new vscode.EventEmitter<vscode.Uri>();
 
 /** Makes VS Code reload the document if it is open. */
-export function tellChanged(uri: vscode.Uri): void {
+export function notifyDocumentChanged(uri: vscode.Uri): void {
   changed.fire(uri);
 }
 
 /** Serves definitions as documents. The code that reads them is loaded on first use. */
 export function registerDefinitionDocuments(services: Services): vscode.Disposable {
-  const late = () => import('./definitionTexts');
+  const loadProvider = () => import('./definitionTexts');
   return vscode.Disposable.from(
     vscode.workspace.registerTextDocumentContentProvider(DEFINITION_SCHEME, {
       onDidChange: changed.event,
-      provideTextDocumentContent: async (uri) => (await late()).definitionText(services, uri),
+      provideTextDocumentContent: async (uri) =>
+        (await loadProvider()).provideDefinitionText(services, uri),
     }),
     vscode.workspace.onDidCloseTextDocument(({ uri }) => {
-      if (uri.scheme === DEFINITION_SCHEME) void late().then(({ forgetText }) => forgetText(uri));
+      if (uri.scheme === DEFINITION_SCHEME)
+        void loadProvider().then(({ forgetText }) => forgetText(uri));
     }),
   );
 }

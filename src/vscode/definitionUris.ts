@@ -1,7 +1,7 @@
 import * as vscode from 'vscode';
 import * as z from 'zod';
 import { DEFINITION_SCHEME } from './definitionDocuments';
-import { momentText } from './text';
+import { shortTimeText } from './text';
 
 const querySchema = z.discriminatedUnion('of', [
   z.object({
@@ -42,16 +42,16 @@ export type DefinitionQuery = z.infer<typeof querySchema>;
 
 /** @param title the tab's title, without the file extension */
 export function definitionUri(title: string, query: DefinitionQuery): vscode.Uri {
-  const ending = endingOf(query);
+  const extension = fileExtensionOf(query);
   return vscode.Uri.from({
     scheme: DEFINITION_SCHEME,
     // The tab shows only the last path segment, so slashes in the title are replaced by a lookalike.
-    path: `/${title.replaceAll('/', '∕')}.${ending}`,
+    path: `/${title.replaceAll('/', '∕')}.${extension}`,
     query: JSON.stringify(query),
   });
 }
 
-function endingOf(query: DefinitionQuery): string {
+function fileExtensionOf(query: DefinitionQuery): string {
   if (query.of === 'config') return 'jsonc';
   if (query.of === 'thing') return query.form === 'json' ? 'json' : 'txt';
   if (query.of === 'prune') return 'txt';
@@ -68,7 +68,7 @@ export function parseDefinitionUri(uri: vscode.Uri): DefinitionQuery | undefined
 }
 
 /** `service/web_api` → `web_api`; `volume/node1/data` → `data on node1`; `marathonApp//shop/web` → `/shop/web`. */
-export function nameOf(id: string): string {
+export function objectNameOf(id: string): string {
   const [kind, ...parts] = id.split('/');
   // The name is an absolute path, not a node and a name.
   if (parts[0] === '' && parts.length > 1) return parts.join('/');
@@ -80,7 +80,11 @@ export function nameOf(id: string): string {
  *
  * @param noun "backup" or "export"
  */
-export function backupTitle(id: string, created: string | undefined, word = 'backup'): string {
-  const when = created === undefined ? '' : ` of ${momentText(created, new Date())}`;
-  return `${nameOf(id)} (${word}${when})`;
+export function backupObjectTitle(
+  id: string,
+  created: string | undefined,
+  noun = 'backup',
+): string {
+  const when = created === undefined ? '' : ` of ${shortTimeText(created, new Date())}`;
+  return `${objectNameOf(id)} (${noun}${when})`;
 }

@@ -1,6 +1,6 @@
 import * as vscode from 'vscode';
 import type { Services } from './services';
-import { healthInterval } from './settings';
+import { healthIntervalSeconds } from './settings';
 
 /** Polls the clusters' health while their view is visible, so that an idle editor sends no requests. */
 export function startHealthChecks(
@@ -8,17 +8,17 @@ export function startHealthChecks(
   view: vscode.TreeView<unknown>,
 ): vscode.Disposable {
   let timer: NodeJS.Timeout | undefined;
-  let asked = Date.now();
+  let lastCheckAt = Date.now();
   const check = () => {
-    asked = Date.now();
+    lastCheckAt = Date.now();
     void services.store.refreshHealth();
   };
   const schedule = () => {
     clearInterval(timer);
-    if (view.visible) services.store.seen();
-    const seconds = healthInterval();
+    if (view.visible) services.store.enableHealthChecks();
+    const seconds = healthIntervalSeconds();
     if (!view.visible || seconds <= 0) return;
-    if (Date.now() - asked > seconds * 1000) check();
+    if (Date.now() - lastCheckAt > seconds * 1000) check();
     timer = setInterval(check, Math.max(5, seconds) * 1000);
   };
   schedule();

@@ -7,13 +7,13 @@ import type { ClusterEntry } from './store/clusterStore';
  * Cleans up after interrupted runs, once for each reachable cluster: for example, restarts services that a consistent
  * backup had stopped. Never prompts, and reports what it did.
  */
-export function finishInterrupted(services: Services): vscode.Disposable {
+export function resumeInterruptedRuns(services: Services): vscode.Disposable {
   const { store, client, secrets, log, ui } = services;
-  const asked = new Set<string>();
-  const finish = async (entry: ClusterEntry): Promise<void> => {
+  const attempted = new Set<string>();
+  const resume = async (entry: ClusterEntry): Promise<void> => {
     const { key, config, health } = entry;
-    if (health.state !== 'known' || asked.has(key)) return;
-    asked.add(key);
+    if (health.state !== 'known' || attempted.has(key)) return;
+    attempted.add(key);
     try {
       const cluster = await store.resolve(entry, secrets.stored);
       const done = await client.call('resume', { cluster });
@@ -24,7 +24,7 @@ export function finishInterrupted(services: Services): vscode.Disposable {
       const { code, message, next } = toErrorInfo(error);
       log.warn(`${config.name}: an interrupted run could not be completed: ${code}: ${message}`);
       // Another run has the lock and will clean up. Try again after the next health check.
-      if (code === 'vault.locked') asked.delete(key);
+      if (code === 'vault.locked') attempted.delete(key);
       else {
         void ui.warn(
           `${config.name}: an interrupted run could not be completed. ${message} ${next} [${code}]`,
@@ -32,5 +32,5 @@ export function finishInterrupted(services: Services): vscode.Disposable {
       }
     }
   };
-  return store.onDidCheck((entry) => void finish(entry));
+  return store.onDidCheck((entry) => void resume(entry));
 }

@@ -3,20 +3,20 @@ import type { Backup } from '../core/model';
 import { isInside, samePath } from '../core/paths';
 import type { ClusterEntry, ClusterStore } from './store/clusterStore';
 
-const plain = (name: string): string => name.normalize().toLowerCase();
+const normalizeName = (name: string): string => name.normalize().toLowerCase();
 
 type Entries = Pick<ClusterStore, 'entries'>;
 
 /** Returns the backup with this path, and its cluster. */
-export function backupAt(
+export function findBackupByPath(
   { entries }: Entries,
   path: string,
 ): { entry: ClusterEntry; backup: Backup } | undefined {
   // Compare names first: there may be 100,000 backups, and comparing paths is slower.
-  const name = plain(basename(path));
+  const name = normalizeName(basename(path));
   for (const entry of entries) {
     const backup = entry.backups.find(
-      (one) => plain(one.manifest.file) === name && samePath(one.path, path),
+      (one) => normalizeName(one.manifest.file) === name && samePath(one.path, path),
     );
     if (backup !== undefined) return { entry, backup };
   }
@@ -24,8 +24,9 @@ export function backupAt(
 }
 
 /** Returns the cluster that lists the file as a backup, or else one whose vault contains the file. */
-export function ownerOf(store: Entries, path: string): ClusterEntry | undefined {
+export function findClusterByPath(store: Entries, path: string): ClusterEntry | undefined {
   return (
-    backupAt(store, path)?.entry ?? store.entries.find(({ config }) => isInside(config.vault, path))
+    findBackupByPath(store, path)?.entry ??
+    store.entries.find(({ config }) => isInside(config.vault, path))
   );
 }

@@ -16,11 +16,11 @@ export interface PickItem {
 }
 
 /** An item in the form that VS Code expects. */
-export interface Row<T> extends vscode.QuickPickItem {
+export interface QuickPickRow<T> extends vscode.QuickPickItem {
   item: T;
 }
 
-export function rowsOf<T extends PickItem>(items: readonly T[]): Row<T>[] {
+export function toQuickPickRows<T extends PickItem>(items: readonly T[]): QuickPickRow<T>[] {
   return items.map((item) => {
     const { icon, label, description, detail, picked, alwaysShow } = item;
     return {

@@ -3,7 +3,7 @@ import { defined } from '../core/defined';
 import { editorText } from '../text/escape';
 
 /** The cancellation signal and the progress reporter of a notification. */
-export interface Shown {
+export interface ProgressHandle {
   /** Aborted when the user cancels. */
   signal: AbortSignal;
   /** @param increment percent since the last report */
@@ -17,7 +17,7 @@ export interface Shown {
  */
 export async function withProgress<T>(
   title: string,
-  run: (shown: Shown) => Promise<T>,
+  run: (shown: ProgressHandle) => Promise<T>,
   abort = new AbortController(),
 ): Promise<T> {
   const options = {
@@ -36,7 +36,7 @@ export async function withProgress<T>(
 }
 
 /** Shows a text in the status bar until `run` ends. */
-export async function withStatus<T>(title: string, run: () => Promise<T>): Promise<T> {
+export async function withStatusBarProgress<T>(title: string, run: () => Promise<T>): Promise<T> {
   const location = vscode.ProgressLocation.Window;
   return await vscode.window.withProgress({ location, title: editorText(title) }, run);
 }
@@ -46,6 +46,6 @@ export async function withStatus<T>(title: string, run: () => Promise<T>): Promi
  *
  * @param icon the name of a VS Code icon
  */
-export function showBriefly(icon: string, text: string, seconds = 4): void {
+export function flashStatusMessage(icon: string, text: string, seconds = 4): void {
   vscode.window.setStatusBarMessage(`$(${icon}) ${editorText(text)}`, seconds * 1000);
 }

@@ -1,8 +1,8 @@
 import * as vscode from 'vscode';
-import { TONE_ICONS, knownFacts, listed, noticeText } from '../core/sheet';
+import { TONE_ICONS, knownFacts, applicableEntries, noticeText } from '../core/sheet';
 import type { Fact, List, Notice, Sheet, Tone } from '../core/sheet';
 import { bytesText, counted } from '../text/figures';
-import { formatted, iconMarkdown, markdownTable, timeText } from './text';
+import { markdown, iconMarkdown, markdownTable, timeText } from './text';
 import { tooltip } from './tooltip';
 import { rowFacts } from '../sheets/row';
 import type { RowSheet } from '../sheets/row';
@@ -14,22 +14,25 @@ const COLORS: Readonly<Partial<Record<Tone, string>>> = {
 };
 
 /** Renders a sheet as a tree item with a tooltip. */
-export function sheetItem(
+export function sheetTreeItem(
   sheet: RowSheet,
   now: Date,
-  more: Partial<vscode.TreeItem> = {},
+  overrides: Partial<vscode.TreeItem> = {},
 ): vscode.TreeItem {
-  const { verdict, tone, icon, spoken, spokenHint } = sheet;
+  const { verdict, tone, icon, screenReaderTitle, screenReaderHint } = sheet;
   const item = new vscode.TreeItem(sheet.title);
   const facts = rowFacts(sheet, now);
   item.description = facts.join(' · ');
   item.tooltip = sheetTooltip(sheet);
-  const name = spoken === undefined ? [sheet.title, sheet.subtitle, verdict?.title] : [spoken];
-  const label = [...new Set(listed([...name, ...facts, spokenHint]))].join(', ');
+  const name =
+    screenReaderTitle === undefined
+      ? [sheet.title, sheet.subtitle, verdict?.title]
+      : [screenReaderTitle];
+  const label = [...new Set(applicableEntries([...name, ...facts, screenReaderHint]))].join(', ');
   item.accessibilityInformation = { label };
-  const look = (tone ?? icon) ? { tone: tone ?? 'info', icon } : verdict;
-  if (look !== undefined) item.iconPath = noticeIcon(look);
-  return Object.assign(item, more);
+  const iconSource = (tone ?? icon) ? { tone: tone ?? 'info', icon } : verdict;
+  if (iconSource !== undefined) item.iconPath = noticeIcon(iconSource);
+  return Object.assign(item, overrides);
 }
 
 export function noticeIcon({
@@ -42,14 +45,14 @@ export function noticeIcon({
 
 export function sheetTooltip(sheet: Sheet): vscode.MarkdownString {
   const paragraph = (notice: Notice) =>
-    formatted`${iconMarkdown(notice.icon ?? TONE_ICONS[notice.tone])} ${noticeText(notice)}`;
+    markdown`${iconMarkdown(notice.icon ?? TONE_ICONS[notice.tone])} ${noticeText(notice)}`;
   const facts = factTexts(sheet.facts);
   return tooltip(
-    listed([
-      formatted`**${sheet.title}** ${sheet.subtitle ?? ''}`,
+    applicableEntries([
+      markdown`**${sheet.title}** ${sheet.subtitle ?? ''}`,
       sheet.verdict && paragraph(sheet.verdict),
       facts.length > 0 && markdownTable(facts),
-      ...listed(sheet.notices).map(paragraph),
+      ...applicableEntries(sheet.notices).map(paragraph),
     ]),
   );
 }
@@ -57,7 +60,9 @@ export function sheetTooltip(sheet: Sheet): vscode.MarkdownString {
 /** Renders facts and notices as plain text for a dialog. */
 export function dialogText({ facts, notices }: Pick<Sheet, 'facts' | 'notices'>): string {
   const lines = factTexts(facts).map((fact) => fact.join(': '));
-  return [lines.join('\n'), ...listed(notices).map(noticeText)].filter(Boolean).join('\n\n');
+  return [lines.join('\n'), ...applicableEntries(notices).map(noticeText)]
+    .filter(Boolean)
+    .join('\n\n');
 }
 
 function factTexts(facts: List<Fact>): [name: string, text: string][] {

@@ -2,7 +2,7 @@ import * as vscode from 'vscode';
 import { isCancellation, toErrorInfo } from '../core/errors';
 import type { ErrorInfo } from '../core/errors';
 import { editorErrors } from './editorErrors';
-import { showBriefly } from './progress';
+import { flashStatusMessage } from './progress';
 import type { Services } from './services';
 
 export interface RunOptions {
@@ -35,17 +35,21 @@ export async function runCommand<T>(
   } catch (error) {
     if (isCancellation(error)) {
       log.info(`${id}: cancelled after ${took()}`);
-      showBriefly('circle-slash', 'Cancelled');
+      flashStatusMessage('circle-slash', 'Cancelled');
       return undefined;
     }
     // Not awaited, because a notification stays until it is closed.
-    void tellError(services, id, toErrorInfo(error));
+    void showCommandError(services, id, toErrorInfo(error));
     return undefined;
   }
 }
 
 /** Shows an error and what to do next, with a button that opens the log. */
-export async function tellError(services: Services, id: string, info: ErrorInfo): Promise<void> {
+export async function showCommandError(
+  services: Services,
+  id: string,
+  info: ErrorInfo,
+): Promise<void> {
   const { log, ui } = services;
   log.error(`${id}: ${info.code}: ${info.message} ${info.next}`);
   if (info.detail !== undefined) log.debug(info.detail);

@@ -1,5 +1,5 @@
 import { ulid } from 'ulid';
-import type { Operations, Recorded } from '../app/operations';
+import type { Operations, ActivityParams } from '../app/operations';
 import { withProgress } from './progress';
 import { progressText, RateMeter } from './progressText';
 import type { Services } from './services';
@@ -9,7 +9,7 @@ type RecordedMethod =
   | 'verify'
   | 'restore'
   | 'exportBackup'
-  | 'takeFile'
+  | 'importFile'
   | 'recover'
   | 'fetchHosted'
   | 'remove'
@@ -31,19 +31,19 @@ export async function runOperation<M extends LongMethod>(
   services: Services,
   title: string,
   method: M,
-  params: Omit<Params<M>, keyof Recorded>,
+  params: Omit<Params<M>, keyof ActivityParams>,
   /** Lets the caller cancel too. */
   abort = new AbortController(),
   /** Shown until the first progress update. */
-  opening?: string,
+  initialMessage?: string,
 ): Promise<Result<M>> {
   const activityId = ulid();
-  const ownership = services.activities.own(activityId, abort);
+  const ownership = services.activities.track(activityId, abort);
   const rate = new RateMeter();
   const running = withProgress(
     title,
     ({ report }) => {
-      if (opening !== undefined) report(opening);
+      if (initialMessage !== undefined) report(initialMessage);
       let percent = 0;
       let phase = '';
       return services.client.call(method, { ...params, activityId } as unknown as Params<M>, {
@@ -55,14 +55,15 @@ export async function runOperation<M extends LongMethod>(
           if (update.phase !== phase) percent = 0;
           phase = update.phase;
           const { done = 0, unit, total = unit === 'percent' ? 100 : 0 } = update;
-          const now = total === 0 ? undefined : Math.min(100, (100 * done) / total);
-          const increment = now === undefined ? undefined : Math.max(0, now - percent);
+          const currentPercent = total === 0 ? undefined : Math.min(100, (100 * done) / total);
+          const increment =
+            currentPercent === undefined ? undefined : Math.max(0, currentPercent - percent);
           report(progressText(update, perSecond), increment);
-          percent = Math.max(percent, now ?? percent);
+          percent = Math.max(percent, currentPercent ?? percent);
         },
       });
     },
     abort,
   );
-  return services.store.listAfter(running.finally(() => void ownership.dispose()));
+  return services.store.refreshAfter(running.finally(() => void ownership.dispose()));
 }

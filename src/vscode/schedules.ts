@@ -3,10 +3,10 @@ import type { AgentState } from '../core/agent/ports';
 import { toErrorInfo } from '../core/errors';
 import { settings } from '../ids';
 import type { Services } from './services';
-import { runSchedules } from './settings';
+import { areSchedulesEnabled } from './settings';
 
 /** An agent that runs in this window. */
-interface Running {
+interface RunningAgent {
   stop: AbortController;
   ended: Promise<void>;
   state?: () => AgentState;
@@ -17,18 +17,18 @@ interface Running {
  * its configuration could start programs.
  */
 export class Schedules implements vscode.Disposable {
-  #running: Running | undefined;
+  #running: RunningAgent | undefined;
   #disposed = false;
   readonly #subscriptions: vscode.Disposable;
 
   constructor(private readonly services: Omit<Services, 'schedules'>) {
     this.#subscriptions = vscode.Disposable.from(
       vscode.workspace.onDidChangeConfiguration((change) => {
-        if (change.affectsConfiguration(settings.runSchedules)) this.#follow();
+        if (change.affectsConfiguration(settings.runSchedules)) this.#applySetting();
       }),
-      vscode.workspace.onDidGrantWorkspaceTrust(() => this.#follow()),
+      vscode.workspace.onDidGrantWorkspaceTrust(() => this.#applySetting()),
     );
-    this.#follow();
+    this.#applySetting();
   }
 
   /** The state of this window's agent, or undefined if none runs. */
@@ -41,29 +41,29 @@ export class Schedules implements vscode.Disposable {
     return this.#running !== undefined;
   }
 
-  #follow(): void {
-    const wanted = !this.#disposed && vscode.workspace.isTrusted && runSchedules();
-    if (!wanted) this.#running?.stop.abort();
+  #applySetting(): void {
+    const shouldRun = !this.#disposed && vscode.workspace.isTrusted && areSchedulesEnabled();
+    if (!shouldRun) this.#running?.stop.abort();
     else if (this.#running === undefined) this.#start();
   }
 
   #start(): void {
     const stop = new AbortController();
-    const running: Running = { stop, ended: Promise.resolve() };
+    const running: RunningAgent = { stop, ended: Promise.resolve() };
     this.#running = running;
     running.ended = this.#run(running)
-      .catch((error: unknown) => this.#tell(error))
+      .catch((error: unknown) => this.#showError(error))
       .then(() => {
         this.#running = undefined;
         // The setting may have been turned on again while the agent was stopping.
-        if (stop.signal.aborted) this.#follow();
+        if (stop.signal.aborted) this.#applySetting();
       });
   }
 
-  async #run(running: Running): Promise<void> {
-    const { prepareSchedules } = await import('./schedulesAgent');
+  async #run(running: RunningAgent): Promise<void> {
+    const { createEditorAgent } = await import('./schedulesAgent');
     const { signal } = running.stop;
-    const prepared = prepareSchedules(this.services, signal);
+    const prepared = createEditorAgent(this.services, signal);
     const { agent } = prepared;
     running.state = () => agent.state();
     try {
@@ -73,7 +73,7 @@ export class Schedules implements vscode.Disposable {
     }
   }
 
-  #tell(error: unknown): void {
+  #showError(error: unknown): void {
     const { code, message, next } = toErrorInfo(error);
     const text = `This window no longer runs schedules: ${message} ${next} [${code}]`;
     this.services.log.error(text);

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { ulid } from 'ulid';
 import type * as vscode from 'vscode';
-import { createAgentConfiguration, missingSecrets } from '../app/agent/agentConfiguration';
+import { createAgentConfiguration, findMissingSecrets } from '../app/agent/agentConfiguration';
 import { createAgentWork } from '../app/agent/agentWork';
 import type { AgentOperations } from '../app/agent/agentWork';
 import { createHooks } from '../app/agent/hooks';
@@ -11,7 +11,7 @@ import { createAgent } from '../core/agent/agent';
 import type { Agent } from '../core/agent/ports';
 import type { SecretNeed } from '../core/config/secrets';
 import type { Log, RunContext } from '../core/ports';
-import { refuseUnapproved } from './approvals';
+import { assertApproved } from './approvals';
 import type { Services } from './services';
 
 type AgentServices = Omit<Services, 'schedules'>;
@@ -22,12 +22,12 @@ type AgentServices = Omit<Services, 'schedules'>;
  *
  * @param signal cancels its notifications; the agent itself is stopped by the signal passed to `run`
  */
-export function prepareSchedules(
+export function createEditorAgent(
   services: AgentServices,
   signal: AbortSignal,
 ): { agent: Agent; dispose(): void } {
   const { store, secrets } = services;
-  const log = prefixed(services.log);
+  const log = withLogPrefix(services.log);
   const lookup = secrets.stored;
   const configuration = createAgentConfiguration({
     files: () => store.configFiles().filter((file) => existsSync(file)),
@@ -36,24 +36,24 @@ export function prepareSchedules(
   });
   const work = createAgentWork({
     configuration,
-    operations: threaded(services),
+    operations: createAgentOperations(services),
     runner: 'editor',
     lookup,
     clock: systemClock,
     log,
   });
-  const tells = createHooks({ configuration, lookup, env: process.env, log, signal });
-  const agent = createAgent({ work, tells, clock: systemClock, log, random: Math.random });
-  const told = new Set<string>();
-  const look = async () => {
+  const hooks = createHooks({ configuration, lookup, env: process.env, log, signal });
+  const agent = createAgent({ work, hooks, clock: systemClock, log, random: Math.random });
+  const reported = new Set<string>();
+  const reportMissingSecrets = async () => {
     for (const { config } of store.entries) {
       if (config.policy === undefined) continue;
-      for (const { need, message } of await missingSecrets(config, lookup)) {
+      for (const { need, message } of await findMissingSecrets(config, lookup)) {
         const key = JSON.stringify([need.reference, need.binding]);
-        if (signal.aborted || told.has(key)) continue;
-        told.add(key);
-        void tellMissing(services, config.name, need, message).then((given) => {
-          if (given) agent.wake();
+        if (signal.aborted || reported.has(key)) continue;
+        reported.add(key);
+        void notifyMissingSecret(services, config.name, need, message).then((wasEntered) => {
+          if (wasEntered) agent.wake();
         });
       }
     }
@@ -63,11 +63,11 @@ export function prepareSchedules(
     store.onDidChange((entry) => {
       if (entry !== undefined || store.state === 'loading') return;
       agent.wake();
-      void look();
+      void reportMissingSecrets();
     }),
     secrets.onDidChange(() => agent.wake()),
   ];
-  void look();
+  void reportMissingSecrets();
   return {
     agent,
     dispose: () => {
@@ -77,9 +77,9 @@ export function prepareSchedules(
 }
 
 /** Runs long operations in their own process, so that they can be cancelled in the Activity view. */
-function threaded(services: AgentServices): AgentOperations {
+function createAgentOperations(services: AgentServices): AgentOperations {
   const { client, activities } = services;
-  const owned = async <T>(
+  const runAsActivity = async <T>(
     { signal, progress }: RunContext,
     run: (
       activityId: string,
@@ -88,7 +88,7 @@ function threaded(services: AgentServices): AgentOperations {
   ): Promise<T> => {
     const activityId = ulid();
     const abort = new AbortController();
-    const ownership = activities.own(activityId, abort);
+    const ownership = activities.track(activityId, abort);
     try {
       return await run(activityId, {
         own: true,
@@ -104,24 +104,27 @@ function threaded(services: AgentServices): AgentOperations {
   };
   return {
     scheduledBackup: async (p, c) => {
-      await refuseUnapproved(services, p.cluster, p.scope);
-      return owned(c, (activityId, o) => client.call('scheduledBackup', { ...p, activityId }, o));
+      await assertApproved(services, p.cluster, p.scope);
+      return runAsActivity(c, (activityId, o) =>
+        client.call('scheduledBackup', { ...p, activityId }, o),
+      );
     },
-    prune: (p, c) => owned(c, (activityId, o) => client.call('prune', { ...p, activityId }, o)),
+    prune: (p, c) =>
+      runAsActivity(c, (activityId, o) => client.call('prune', { ...p, activityId }, o)),
     scheduledCheck: (p, c) =>
-      owned(c, (activityId, o) => client.call('scheduledCheck', { ...p, activityId }, o)),
+      runAsActivity(c, (activityId, o) => client.call('scheduledCheck', { ...p, activityId }, o)),
     rehearse: (p, c) =>
-      owned(c, (activityId, o) => client.call('rehearse', { ...p, activityId }, o)),
+      runAsActivity(c, (activityId, o) => client.call('rehearse', { ...p, activityId }, o)),
     copyBackups: (p, c) =>
-      owned(c, (activityId, o) => client.call('copyBackups', { ...p, activityId }, o)),
-    tidyVault: (p, { signal }) => client.call('tidyVault', p, { signal }),
+      runAsActivity(c, (activityId, o) => client.call('copyBackups', { ...p, activityId }, o)),
+    cleanUpVault: (p, { signal }) => client.call('cleanUpVault', p, { signal }),
     policyBackups: (p, { signal }) => client.call('policyBackups', p, { signal }),
     resume: (p, { signal }) => client.call('resume', p, { signal }),
   };
 }
 
 /** @returns whether the user entered the secret */
-async function tellMissing(
+async function notifyMissingSecret(
   { ui, secrets, log }: AgentServices,
   cluster: string,
   need: SecretNeed,
@@ -138,7 +141,7 @@ async function tellMissing(
   return (await secrets.ask(need)) !== undefined;
 }
 
-function prefixed(log: Log): Log {
+function withLogPrefix(log: Log): Log {
   const write = (level: keyof Log) => (message: string) => log[level](`Schedules: ${message}`);
   return {
     debug: write('debug'),

@@ -12,7 +12,7 @@ export class SecretStore {
   /** Set when the commands are registered. */
   tryPassphrase: TryPassphrase | undefined;
   /** A warning that VS Code may not keep secrets. It is shown once, when the next secret is stored. */
-  forgetful: string | undefined;
+  persistenceWarning: string | undefined;
 
   constructor(
     private readonly storage: vscode.SecretStorage,
@@ -24,16 +24,16 @@ export class SecretStore {
   readonly stored: SecretLookup = Object.assign(
     async ({ reference, binding }: SecretNeed) =>
       'env' in reference
-        ? (await import('../app/environmentSecret')).environmentSecret(this.env, reference.env)
-        : this.storage.get(keyOf(reference.secret, binding)),
-    { former: (need: SecretNeed) => this.#former(need) },
+        ? (await import('../app/environmentSecret')).readEnvironmentSecret(this.env, reference.env)
+        : this.storage.get(storageKey(reference.secret, binding)),
+    { previous: (need: SecretNeed) => this.#previousPassphrases(need) },
   );
 
   /** Looks up a secret, and prompts if it is not stored. Returns undefined if the user cancels. */
-  readonly asking: SecretLookup = Object.assign(
+  readonly storedOrPrompt: SecretLookup = Object.assign(
     async (need: SecretNeed) =>
       (await this.stored(need)) ?? ('env' in need.reference ? undefined : this.ask(need)),
-    { former: (need: SecretNeed) => this.#former(need) },
+    { previous: (need: SecretNeed) => this.#previousPassphrases(need) },
   );
 
   /** Asks for a secret and stores it. */
@@ -58,29 +58,32 @@ export class SecretStore {
   /** Stores a secret. A replaced passphrase is kept, to open old backups. */
   async store(name: string, binding: string, value: string): Promise<void> {
     const { ENCRYPTION_BINDING } = await import('../core/config/secrets');
-    const key = keyOf(name, binding);
+    const key = storageKey(name, binding);
     const before = await this.storage.get(key);
     if (binding === ENCRYPTION_BINDING && before !== undefined && before !== value) {
-      const former = [before, ...(await this.#formerOf(key))].filter((one) => one !== value);
-      await this.storage.store(FORMER + key, JSON.stringify([...new Set(former)]));
+      const previous = [before, ...(await this.#readPrevious(key))].filter((one) => one !== value);
+      await this.storage.store(PREVIOUS_PREFIX + key, JSON.stringify([...new Set(previous)]));
     }
     await this.storage.store(key, value);
-    if (this.forgetful !== undefined) void this.ui().warn(this.forgetful);
+    if (this.persistenceWarning !== undefined) void this.ui().warn(this.persistenceWarning);
     // Warn only once: VS Code drops the fourth notification within a second, which may be the important one.
-    this.forgetful = undefined;
+    this.persistenceWarning = undefined;
   }
 
-  async #former({ reference, binding }: SecretNeed): Promise<string[]> {
+  async #previousPassphrases({ reference, binding }: SecretNeed): Promise<string[]> {
     if ('env' in reference) {
-      return (await import('../app/environmentSecret')).formerSecrets(this.env, reference.env);
+      return (await import('../app/environmentSecret')).readPreviousSecrets(
+        this.env,
+        reference.env,
+      );
     }
-    return this.#formerOf(keyOf(reference.secret, binding));
+    return this.#readPrevious(storageKey(reference.secret, binding));
   }
 
-  async #formerOf(key: string): Promise<string[]> {
-    const text = await this.storage.get(FORMER + key);
-    const former: unknown = JSON.parse(text ?? '[]');
-    return Array.isArray(former) ? former.filter((one) => typeof one === 'string') : [];
+  async #readPrevious(key: string): Promise<string[]> {
+    const text = await this.storage.get(PREVIOUS_PREFIX + key);
+    const previous: unknown = JSON.parse(text ?? '[]');
+    return Array.isArray(previous) ? previous.filter((one) => typeof one === 'string') : [];
   }
 
   /** Fires when any secret changed, in any window. */
@@ -89,13 +92,13 @@ export class SecretStore {
   }
 }
 
-const FORMER = 'former:';
+const PREVIOUS_PREFIX = 'former:';
 
-function keyOf(name: string, binding: string): string {
+function storageKey(name: string, binding: string): string {
   return `secret:${name}@${createHash('sha256').update(binding).digest('hex').slice(0, 32)}`;
 }
 
-const MARK = 'mark';
+const MARKER_KEY = 'mark';
 
 /**
  * Checks whether VS Code stores secrets permanently. In a browser it may keep them in memory only, and no API reports
@@ -103,16 +106,16 @@ const MARK = 'mark';
  *
  * @returns a warning if secrets will or may be lost, otherwise undefined
  */
-export async function forgetfulness(
+export async function checkSecretPersistence(
   { secrets, globalState }: Pick<vscode.ExtensionContext, 'secrets' | 'globalState'>,
   isBrowser = vscode.env.uiKind === vscode.UIKind.Web,
 ): Promise<string | undefined> {
-  const expected = globalState.get<string>(MARK);
-  const found = await secrets.get(MARK);
+  const expected = globalState.get<string>(MARKER_KEY);
+  const found = await secrets.get(MARKER_KEY);
   if (expected !== undefined && found === expected) return undefined;
-  const mark = randomUUID();
-  await secrets.store(MARK, mark);
-  await globalState.update(MARK, mark);
+  const marker = randomUUID();
+  await secrets.store(MARKER_KEY, marker);
+  await globalState.update(MARKER_KEY, marker);
   const advice =
     'Keep a copy of your secrets, or write {"env": "NAME"} in the configuration and set that environment variable for VS Code.';
   if (expected !== undefined) {

@@ -5,7 +5,7 @@ import type { ClusterEntry, ClusterStore } from './store/clusterStore';
 import type { ContentsStore, HostedStore } from './store/askedStore';
 import type { ScheduledRuns } from './store/scheduledRuns';
 import type { ChangesStore } from './store/changesStore';
-import type { StandingStore } from './store/standingStore';
+import type { PolicyStatusStore } from './store/standingStore';
 import type { ClusterTreeNode } from './tree/nodes';
 import type { ActivityTree } from './tree/activityTree';
 import type { SecretStore } from './secretStorage';
@@ -26,7 +26,7 @@ export interface Services {
   /** Backups on the platforms. */
   hosted: HostedStore;
   /** The policy status of each cluster. */
-  standings: StandingStore;
+  policyStatus: PolicyStatusStore;
   changes: ChangesStore;
   /** The latest scheduled runs. */
   runs: ScheduledRuns;
@@ -40,7 +40,7 @@ export interface Services {
   secrets: SecretStore;
   activities: ActivityTree;
   /** The activities of this window and of other processes. */
-  journal: ActivityStore;
+  activityLog: ActivityStore;
   /** Tests replace this with a mock. */
   ui: Ui;
 }

@@ -1,22 +1,22 @@
 import * as vscode from 'vscode';
 import { settings } from '../ids';
 
-function read<T>(id: string, fallback: T): T {
+function readSetting<T>(id: string, fallback: T): T {
   const dot = id.lastIndexOf('.');
   return vscode.workspace.getConfiguration(id.slice(0, dot)).get<T>(id.slice(dot + 1), fallback);
 }
 
 /** Seconds between health checks while the view is visible. 0 checks only on demand. */
-export const healthInterval = () => read<number>(settings.healthInterval, 60);
+export const healthIntervalSeconds = () => readSetting<number>(settings.healthInterval, 60);
 
 /** Whether a restore first makes a safety backup. */
-export const safetyBackup = () => read<boolean>(settings.safetyBackup, true);
+export const isSafetyBackupEnabled = () => readSetting<boolean>(settings.safetyBackup, true);
 
 /** Whether this editor runs the schedules while it is open. */
-export const runSchedules = () => read<boolean>(settings.runSchedules, false);
+export const areSchedulesEnabled = () => readSetting<boolean>(settings.runSchedules, false);
 
 /** Turns on running schedules in the user settings. */
-export async function runSchedulesHere(): Promise<void> {
+export async function enableSchedules(): Promise<void> {
   const { Global } = vscode.ConfigurationTarget;
   await vscode.workspace.getConfiguration().update(settings.runSchedules, true, Global);
 }

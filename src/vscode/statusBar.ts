@@ -2,8 +2,8 @@ import * as vscode from 'vscode';
 import { editorText } from '../text/escape';
 import { commands } from '../ids';
 import type { ClusterStore } from './store/clusterStore';
-import type { StandingStore } from './store/standingStore';
-import { statusWords } from './statusWords';
+import type { PolicyStatusStore } from './store/standingStore';
+import { statusBarContent } from './statusWords';
 import { tooltip } from './tooltip';
 import { Observable } from './store/observable';
 
@@ -21,38 +21,40 @@ export class StatusBar extends Observable {
   /** Whether the item is visible. VS Code has no API to read that. */
   shown = false;
 
-  constructor(private readonly services: { store: ClusterStore; standings: StandingStore }) {
+  constructor(private readonly services: { store: ClusterStore; policyStatus: PolicyStatusStore }) {
     super();
     this.item.name = 'Cluster Backup';
     this.item.command = commands.showState;
-    const { store, standings } = services;
+    const { store, policyStatus: standings } = services;
     this.subscriptions.push(
       this.item,
-      store.onDidChange((entry) => entry ?? this.#show()),
-      standings.onDidChange(() => this.#show()),
+      store.onDidChange((entry) => entry ?? this.#render()),
+      standings.onDidChange(() => this.#render()),
     );
-    this.everyMinute(() => this.#show());
-    this.#show();
+    this.everyMinute(() => this.#render());
+    this.#render();
   }
 
-  #show(): void {
-    const { store, standings } = this.services;
+  #render(): void {
+    const { store, policyStatus: standings } = this.services;
     const clusters = store.entries.map((entry) => ({
       name: entry.config.name,
       state: standings.of(entry),
     }));
     const trusted = store.state === 'ready';
-    const words = trusted ? statusWords(clusters, store.problems.length, new Date()) : undefined;
-    this.shown = words !== undefined;
-    if (words === undefined) {
+    const content = trusted
+      ? statusBarContent(clusters, store.problems.length, new Date())
+      : undefined;
+    this.shown = content !== undefined;
+    if (content === undefined) {
       this.item.hide();
       return;
     }
-    const { severity, icon, text, spoken } = words;
+    const { severity, icon, text, spoken: screenReaderText } = content;
     const background = BACKGROUNDS[severity];
     this.item.text = `$(${icon}) ${editorText(text)}`;
-    this.item.tooltip = tooltip(words.tooltip, [commands.startSchedules]);
-    this.item.accessibilityInformation = { label: spoken, role: 'button' };
+    this.item.tooltip = tooltip(content.tooltip, [commands.startSchedules]);
+    this.item.accessibilityInformation = { label: screenReaderText, role: 'button' };
     this.item.backgroundColor =
       background === undefined ? undefined : new vscode.ThemeColor(background);
     this.item.show();

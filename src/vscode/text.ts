@@ -2,7 +2,7 @@ import { escapeMarkdown } from '../text/escape';
 
 export { escapeMarkdown };
 
-export { localTimeText as timeText, momentText } from '../text/localTime';
+export { localTimeText as timeText, shortTimeText } from '../text/localTime';
 
 /** Formats an object's kind as words: `marathonApp` becomes "marathon app". */
 export function kindText(kind: string): string {
@@ -17,12 +17,14 @@ class Markdown {
 export type { Markdown };
 
 /** A template tag that escapes the inserted strings. */
-export function formatted(
+export function markdown(
   parts: TemplateStringsArray,
   ...inserted: readonly (string | Markdown)[]
 ): Markdown {
-  const shown = inserted.map((one) => (typeof one === 'string' ? escapeMarkdown(one) : one.source));
-  return new Markdown(String.raw({ raw: parts }, ...shown));
+  const escaped = inserted.map((one) =>
+    typeof one === 'string' ? escapeMarkdown(one) : one.source,
+  );
+  return new Markdown(String.raw({ raw: parts }, ...escaped));
 }
 
 /** Returns a VS Code icon by its name. */
@@ -39,8 +41,7 @@ type Cells = readonly (string | Markdown)[];
 
 /** Returns a table, by default without column titles. */
 export function markdownTable(rows: readonly Cells[], titles: Cells = ['', '']): Markdown {
-  const line = (cells: Cells) =>
-    `| ${cells.map((cell) => formatted`${cell}`.source).join(' | ')} |`;
+  const line = (cells: Cells) => `| ${cells.map((cell) => markdown`${cell}`.source).join(' | ')} |`;
   return new Markdown(
     [line(titles), `|${':--|'.repeat(titles.length)}`, ...rows.map(line)].join('\n'),
   );

@@ -1,7 +1,7 @@
 import * as vscode from 'vscode';
 import { editorText, printable } from '../text/escape';
-import { rowsOf } from './pickRows';
-import type { PickItem, Row } from './pickRows';
+import { toQuickPickRows } from './pickRows';
+import type { PickItem, QuickPickRow } from './pickRows';
 
 /** A modal dialog with one button to continue. */
 export interface Confirmation {
@@ -49,7 +49,7 @@ export interface Ui {
   pick<T extends PickItem>(
     items: readonly T[] | Promise<readonly T[]>,
     options: vscode.QuickPickOptions,
-    later?: Promise<readonly T[]>,
+    moreItems?: Promise<readonly T[]>,
   ): Promise<T | undefined>;
   /** A multi-select. Items with `picked` are checked initially. */
   pickMany<T extends PickItem>(
@@ -98,7 +98,7 @@ export interface Ui {
  * Keeps a prompt open until it is answered or Escape is pressed, because an editor that opens meanwhile takes the
  * focus.
  */
-const STAYS = { ignoreFocusOut: true };
+const KEEP_OPEN = { ignoreFocusOut: true };
 
 /** The implementation with VS Code's dialogs. */
 export const editorUi: Ui = {
@@ -107,9 +107,9 @@ export const editorUi: Ui = {
   input: async ({ prompt = '', validateInput, ...options }) =>
     vscode.window.showInputBox({
       ...options,
-      ...STAYS,
+      ...KEEP_OPEN,
       prompt: editorText(prompt),
-      validateInput: (value) => shown(validateInput?.(value)),
+      validateInput: (value) => escapeOptional(validateInput?.(value)),
     }),
   pickStep,
   pickManyStep,
@@ -130,45 +130,55 @@ export const editorUi: Ui = {
   },
   openFile: async (options) => (await vscode.window.showOpenDialog(options))?.[0],
   saveFile: async (options) => vscode.window.showSaveDialog(options),
-  info: told((message, ...actions) => vscode.window.showInformationMessage(message, ...actions)),
-  warn: told((message, ...actions) => vscode.window.showWarningMessage(message, ...actions)),
-  error: told((message, ...actions) => vscode.window.showErrorMessage(message, ...actions)),
+  info: createNotifier((message, ...actions) =>
+    vscode.window.showInformationMessage(message, ...actions),
+  ),
+  warn: createNotifier((message, ...actions) =>
+    vscode.window.showWarningMessage(message, ...actions),
+  ),
+  error: createNotifier((message, ...actions) =>
+    vscode.window.showErrorMessage(message, ...actions),
+  ),
 };
 
 /** VS Code cuts a message without buttons to one line of about this many characters. */
-const LINE = 56;
+const MAX_ONE_LINE_CHARS = 56;
 
-function told(show: (message: string, ...actions: string[]) => Thenable<string | undefined>) {
+function createNotifier(
+  show: (message: string, ...actions: string[]) => Thenable<string | undefined>,
+) {
   return async (message: string, ...actions: string[]): Promise<string | undefined> => {
     const text = editorText(message);
-    if (actions.length > 0 || message.length <= LINE) return show(text, ...actions);
+    if (actions.length > 0 || message.length <= MAX_ONE_LINE_CHARS) return show(text, ...actions);
     await show(text, 'OK');
     return undefined;
   };
 }
 
-const shown = (text: string | undefined) => (text === undefined ? undefined : editorText(text));
+const escapeOptional = (text: string | undefined) =>
+  text === undefined ? undefined : editorText(text);
 
 async function pickOne<T extends PickItem>(
   items: readonly T[] | Promise<readonly T[]>,
   options: vscode.QuickPickOptions,
-  later?: Promise<readonly T[]>,
+  moreItems?: Promise<readonly T[]>,
 ): Promise<T | undefined> {
-  if (later !== undefined) return pickGrowing(await items, options, later);
-  const rows = Promise.resolve(items).then((all) => rowsOf(all));
-  return (await vscode.window.showQuickPick<Row<T>>(rows, { ...options, ...STAYS }))?.item;
+  if (moreItems !== undefined) return pickWhileLoading(await items, options, moreItems);
+  const rows = Promise.resolve(items).then((all) => toQuickPickRows(all));
+  return (await vscode.window.showQuickPick<QuickPickRow<T>>(rows, { ...options, ...KEEP_OPEN }))
+    ?.item;
 }
 
 async function pickMany<T extends PickItem>(
   items: readonly T[],
   options: vscode.QuickPickOptions,
 ): Promise<readonly T[] | undefined> {
-  const many = { ...options, ...STAYS, canPickMany: true } as const;
-  const picked = await vscode.window.showQuickPick<Row<T>>(rowsOf(items), many);
+  const many = { ...options, ...KEEP_OPEN, canPickMany: true } as const;
+  const picked = await vscode.window.showQuickPick<QuickPickRow<T>>(toQuickPickRows(items), many);
   return picked?.map(({ item }) => item);
 }
 
-async function pickGrowing<T extends PickItem>(
+async function pickWhileLoading<T extends PickItem>(
   items: readonly T[],
   {
     title,
@@ -176,24 +186,24 @@ async function pickGrowing<T extends PickItem>(
     matchOnDescription = false,
     matchOnDetail = false,
   }: vscode.QuickPickOptions,
-  later: Promise<readonly T[]>,
+  moreItems: Promise<readonly T[]>,
 ): Promise<T | undefined> {
-  const pick = vscode.window.createQuickPick<Row<T>>();
-  Object.assign(pick, STAYS, {
+  const pick = vscode.window.createQuickPick<QuickPickRow<T>>();
+  Object.assign(pick, KEEP_OPEN, {
     title,
     matchOnDescription,
     matchOnDetail,
     keepScrollPosition: true,
   });
   pick.placeholder = placeHolder;
-  const rows = rowsOf(items);
+  const rows = toQuickPickRows(items);
   pick.items = rows;
   pick.busy = true;
-  let open = true;
-  void later.then((more) => {
-    if (!open) return;
+  let isOpen = true;
+  void moreItems.then((more) => {
+    if (!isOpen) return;
     const { activeItems } = pick;
-    pick.items = [...rows, ...rowsOf(more)];
+    pick.items = [...rows, ...toQuickPickRows(more)];
     pick.activeItems = activeItems;
     pick.busy = false;
   });
@@ -204,7 +214,7 @@ async function pickGrowing<T extends PickItem>(
       pick.show();
     });
   } finally {
-    open = false;
+    isOpen = false;
     pick.dispose();
   }
 }
@@ -214,12 +224,12 @@ async function pickStep<T extends PickItem>(
   items: readonly T[],
   placeholder: string,
 ): Promise<T | typeof BACK | undefined> {
-  const pick = vscode.window.createQuickPick<Row<T>>();
+  const pick = vscode.window.createQuickPick<QuickPickRow<T>>();
   pick.placeholder = placeholder;
-  pick.items = rowsOf(items);
+  pick.items = toQuickPickRows(items);
   const before = pick.items.find(({ item }) => item.label === step.chosen);
   if (before !== undefined) pick.activeItems = [before];
-  return ask(pick, step, () => pick.selectedItems[0]?.item);
+  return showStep(pick, step, () => pick.selectedItems[0]?.item);
 }
 
 async function pickManyStep<T extends PickItem>(
@@ -227,11 +237,11 @@ async function pickManyStep<T extends PickItem>(
   items: readonly T[],
   placeholder: string,
 ): Promise<readonly T[] | typeof BACK | undefined> {
-  const pick = vscode.window.createQuickPick<Row<T>>();
+  const pick = vscode.window.createQuickPick<QuickPickRow<T>>();
   pick.placeholder = placeholder;
   pick.canSelectMany = true;
-  pick.items = rowsOf(items);
-  return ask(pick, step, () => pick.selectedItems.map(({ item }) => item));
+  pick.items = toQuickPickRows(items);
+  return showStep(pick, step, () => pick.selectedItems.map(({ item }) => item));
 }
 
 async function busyStep(
@@ -242,10 +252,10 @@ async function busyStep(
   const pick = vscode.window.createQuickPick();
   pick.placeholder = placeholder;
   pick.busy = true;
-  const left = ask(pick, step, () => undefined);
+  const dismissed = showStep(pick, step, () => undefined);
   const loaded = until.then(() => 'loaded' as const);
   try {
-    return await Promise.race([loaded, left]);
+    return await Promise.race([loaded, dismissed]);
   } finally {
     // Hide it now, so that the next step shows at once. If the user left, it is already hidden.
     pick.hide();
@@ -258,25 +268,25 @@ async function inputStep(
   options: Parameters<Ui['inputStep']>[1],
 ): Promise<string | typeof BACK | undefined> {
   const input = vscode.window.createInputBox();
-  input.prompt = shown(options.prompt);
+  input.prompt = escapeOptional(options.prompt);
   input.placeholder = options.placeHolder;
   input.value = options.value ?? '';
   input.password = options.password ?? false;
   const check = () => {
-    input.validationMessage = shown(options.problem?.(input.value));
+    input.validationMessage = escapeOptional(options.problem?.(input.value));
     return input.validationMessage === undefined;
   };
   input.onDidChangeValue(check);
-  return ask(input, step, () => (check() ? input.value : undefined));
+  return showStep(input, step, () => (check() ? input.value : undefined));
 }
 
 /** Shows a step until the user answers, goes back or closes it. */
-async function ask<T>(
+async function showStep<T>(
   input: vscode.QuickPick<vscode.QuickPickItem> | vscode.InputBox,
   step: Step,
   answer: () => T | undefined,
 ): Promise<T | typeof BACK | undefined> {
-  Object.assign(input, STAYS);
+  Object.assign(input, KEEP_OPEN);
   input.title = [step.title, step.note].filter(Boolean).join(' · ');
   input.step = step.step;
   input.buttons = step.canGoBack ? [vscode.QuickInputButtons.Back] : [];

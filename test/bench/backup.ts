@@ -7,8 +7,8 @@ import { ensureGpg } from '../../src/sandbox/parts/gpg';
 import { startConsul } from '../../src/sandbox/parts/consulServer';
 import { OperationsClient } from '../../src/app/workers/operationsClient';
 import { clusterAt, silentLog } from '../integration/operations/support';
-import { benchSnapshot, KEYS } from '../support/snapshots/benchSnapshot';
-import { answerMeasure, benchFolder, measure, sideBySide } from './measure';
+import { benchSnapshot, BENCH_KEYS } from '../support/snapshots/benchSnapshot';
+import { runMeasuredTask, benchFolder, measure, sideBySide } from './measure';
 import type { BenchRow } from './measure';
 
 const PASSPHRASE = 'a passphrase for the bench';
@@ -57,7 +57,7 @@ async function ours(address: string, folder: string): Promise<void> {
 
 /** Compares a backup with curl and gpg, on the same real Consul with 200,000 keys. */
 export async function bench(): Promise<BenchRow[]> {
-  const file = await benchSnapshot(await benchFolder(), KEYS, true);
+  const file = await benchSnapshot(await benchFolder(), BENCH_KEYS, true);
   const folder = await mkdtemp(join(tmpdir(), 'cluster-backup-bench-'));
   const consul = await startConsul();
   try {
@@ -105,4 +105,4 @@ export async function bench(): Promise<BenchRow[]> {
   }
 }
 
-void answerMeasure({ curl: curlAndGpg, ours });
+void runMeasuredTask({ curl: curlAndGpg, ours });

@@ -2,14 +2,14 @@ import { createReadStream } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { openScratch } from '../../src/app/state/scratch';
-import { compare } from '../../src/core/contents/compare';
-import { search } from '../../src/core/contents/search';
+import { openEncryptedTempFile } from '../../src/app/state/scratch';
+import { compareContents } from '../../src/core/contents/compare';
+import { searchContents } from '../../src/core/contents/search';
 import type { Contents } from '../../src/core/ports';
 import { ConsulContentsReader } from '../../src/systems/consul/contents/reader';
 import { inspect } from '../support/snapshots/inspect';
-import { benchSnapshot, KEYS, KEYS_OF_LARGE } from '../support/snapshots/benchSnapshot';
-import { answerMeasure, benchFolder, measure, sideBySide } from './measure';
+import { benchSnapshot, BENCH_KEYS, LARGE_BENCH_KEYS } from '../support/snapshots/benchSnapshot';
+import { runMeasuredTask, benchFolder, measure, sideBySide } from './measure';
 import type { BenchRow, Measured } from './measure';
 
 const READ_BYTES = 256 * 1024;
@@ -19,7 +19,7 @@ const INSPECT_MS = 800;
 
 /** Compares opening and querying a snapshot's contents with inspecting it. */
 export async function bench(): Promise<BenchRow[]> {
-  const path = await benchSnapshot(await benchFolder(), KEYS);
+  const path = await benchSnapshot(await benchFolder(), BENCH_KEYS);
   const best = async (name: string): Promise<{ floor: Measured; ours: Measured }> =>
     sideBySide(
       () => measure(__filename, 'inspect', path),
@@ -28,7 +28,7 @@ export async function bench(): Promise<BenchRow[]> {
     );
   const opened = await best('open');
   const row = (what: string, { floor, ours }: typeof opened, atMost: number): BenchRow => ({
-    what: `${what}, ${KEYS.toLocaleString('en')} keys`,
+    what: `${what}, ${BENCH_KEYS.toLocaleString('en')} keys`,
     floor: 'inspect',
     floorValue: floor.ms,
     ours: ours.ms,
@@ -36,16 +36,16 @@ export async function bench(): Promise<BenchRow[]> {
     atMost,
   });
   const rows = [row('open the contents', opened, 1.5)];
-  const asked = [
+  const queries = [
     ['a folder of 1,000 keys', 'folder', 50],
     ['a key', 'key', 50],
     ['find a value', 'value', 500],
     ['compare two', 'compare', 5000],
   ] as const;
-  for (const [what, name, most] of asked) {
-    rows.push(row(what, await best(name), most / INSPECT_MS));
+  for (const [what, name, maxMs] of queries) {
+    rows.push(row(what, await best(name), maxMs / INSPECT_MS));
   }
-  const keys = process.argv.includes('--large') ? KEYS_OF_LARGE : KEYS;
+  const keys = process.argv.includes('--large') ? LARGE_BENCH_KEYS : BENCH_KEYS;
   const large = await benchSnapshot(await benchFolder(), keys);
   const { rss } = await measure(__filename, 'compare', large);
   return [
@@ -66,24 +66,24 @@ async function inspectFile(path: string): Promise<void> {
 }
 
 /** Opens a snapshot and runs a query. Returns the milliseconds of the query alone. */
-async function ask(
+async function timeQuery(
   path: string,
-  question: (contents: Contents) => unknown = () => undefined,
+  query: (contents: Contents) => unknown = () => undefined,
 ): Promise<number> {
   const folder = await mkdtemp(join(tmpdir(), 'cluster-backup-bench-'));
-  const scratch = openScratch(folder);
+  const tempFile = openEncryptedTempFile(folder);
   try {
-    const reader = new ConsulContentsReader(scratch);
+    const reader = new ConsulContentsReader(tempFile);
     for await (const chunk of createReadStream(path, { highWaterMark: READ_BYTES })) {
       await reader.push(chunk as Buffer);
     }
     await reader.finish();
     const contents = reader.contents();
     const started = performance.now();
-    await question(contents);
+    await query(contents);
     return performance.now() - started;
   } finally {
-    scratch.close();
+    tempFile.close();
     await rm(folder, { recursive: true });
   }
 }
@@ -91,20 +91,23 @@ async function ask(
 const { signal } = new AbortController();
 const absent = 'compressible text that is nowhere';
 
-void answerMeasure({
+void runMeasuredTask({
   inspect: (path = '') => inspectFile(path),
   open: async (path = '') => {
-    await ask(path);
+    await timeQuery(path);
   },
-  folder: (path = '') => ask(path, (all) => all.list('kv/teams/00107/services/', { limit: 1000 })),
+  folder: (path = '') =>
+    timeQuery(path, (all) => all.list('kv/teams/00107/services/', { limit: 1000 })),
   key: (path = '') =>
-    ask(path, (all) => all.find('kv/teams/00107/services/config-107005')?.content(false)),
+    timeQuery(path, (all) => all.find('kv/teams/00107/services/config-107005')?.content(false)),
   value: (path = '') =>
-    ask(path, (all) => search(all, absent, { limit: 10, by: 'value', secrets: false }, signal)),
+    timeQuery(path, (all) =>
+      searchContents(all, absent, { limit: 10, by: 'value', secrets: false }, signal),
+    ),
   compare: async (path = '') => {
     let ms = 0;
-    await ask(path, async (before) => {
-      ms = await ask(path, (after) => compare(before, after, { limit: 10 }, signal));
+    await timeQuery(path, async (before) => {
+      ms = await timeQuery(path, (after) => compareContents(before, after, { limit: 10 }, signal));
     });
     return ms;
   },

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { ensureDebianPackage } from '../../src/sandbox/parts/debian';
 import { startS3 } from '../../src/sandbox/parts/s3Server';
 import { openCopies } from '../../src/vault/copies/openCopies';
-import { answerMeasure, measure, sideBySide } from './measure';
+import { runMeasuredTask, measure, sideBySide } from './measure';
 import type { BenchRow } from './measure';
 
 const MEGABYTES = 1024;
@@ -22,16 +22,16 @@ export async function bench(): Promise<BenchRow[]> {
     const hash = createHash('sha256');
     writeFileSync(file, '');
     for (let at = 0; at < MEGABYTES; at += 16) {
-      const piece = randomBytes(16 << 20);
-      hash.update(piece);
-      appendFileSync(file, piece);
+      const chunk = randomBytes(16 << 20);
+      hash.update(chunk);
+      appendFileSync(file, chunk);
     }
     const { AWS_CA_BUNDLE: _, ...env } = process.env;
     process.env = { ...env, ...s3.env, RCLONE_CONFIG: join(folder, 'none') };
-    const sum = hash.digest('hex');
+    const checksum = hash.digest('hex');
     const best = await sideBySide(
-      () => measure(__filename, 'rclone', s3.endpoint, s3.bucket, file, sum),
-      () => measure(__filename, 'ours', s3.endpoint, s3.bucket, file, sum),
+      () => measure(__filename, 'rclone', s3.endpoint, s3.bucket, file, checksum),
+      () => measure(__filename, 'ours', s3.endpoint, s3.bucket, file, checksum),
       TURNS,
     );
     const rate = (ms: number): number => (MEGABYTES * 1.048576e3) / ms;
@@ -59,7 +59,7 @@ export async function bench(): Promise<BenchRow[]> {
   }
 }
 
-void answerMeasure({
+void runMeasuredTask({
   rclone: (endpoint = '', bucket = '', file = '') => {
     const remote = `:s3,env_auth=true,provider=Other,endpoint="${endpoint}":${bucket}/theirs.snap`;
     execFileSync('rclone', ['copyto', '--ignore-times', file, remote], { stdio: 'inherit' });

@@ -12,7 +12,7 @@ import { ensureGpg } from '../../src/sandbox/parts/gpg';
 import { ensureNewerGpg } from '../../src/sandbox/parts/newerGpg';
 import { createEncryptor } from '../../src/openpgp/encryptor';
 import { openFolderVault } from '../../src/vault/folderVault';
-import { answerMeasure, benchFolder, measure, sideBySide, type BenchRow } from './measure';
+import { runMeasuredTask, benchFolder, measure, sideBySide, type BenchRow } from './measure';
 
 const READ_BYTES = 256 * 1024;
 const MEGABYTES = 112;
@@ -139,7 +139,7 @@ async function stopAgent(folder: string): Promise<void> {
   await run('gpgconf', ['--kill', 'all'], { env }).catch(() => undefined);
 }
 
-void answerMeasure({
+void runMeasuredTask({
   encrypt: (plain = '', folder = '') => encrypt(plain, folder),
   decrypt: (path = '') => decrypt(path),
   gpgEncrypt: (gpg = '', folder = '', plain = '') =>

@@ -3,16 +3,16 @@ import { once } from 'node:events';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { benchSnapshot, KEYS_OF_LARGE } from '../support/snapshots/benchSnapshot';
+import { benchSnapshot, LARGE_BENCH_KEYS } from '../support/snapshots/benchSnapshot';
 import { benchFolder } from './measure';
 import type { BenchRow } from './measure';
 
-const MOST_MS = 50;
+const MAX_MS = 50;
 const STARTS = 4;
 
 /** Measures the longest event loop stall in the extension host of the real VS Code. */
 export async function bench(): Promise<BenchRow[]> {
-  const file = await benchSnapshot(await benchFolder(), KEYS_OF_LARGE);
+  const file = await benchSnapshot(await benchFolder(), LARGE_BENCH_KEYS);
   const folder = await mkdtemp(join(tmpdir(), 'cluster-backup-bench-'));
   const out = join(folder, 'figures.json');
   /** @param only a pattern for test names. Default: all tests */
@@ -38,7 +38,7 @@ export async function bench(): Promise<BenchRow[]> {
     const row = (what: string, ours: number | undefined): BenchRow => ({
       what,
       floor: 'the limit',
-      floorValue: MOST_MS,
+      floorValue: MAX_MS,
       ours: ours ?? Infinity,
       unit: 'ms',
       atMost: 1,

@@ -3,8 +3,8 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { createGunzip } from 'node:zlib';
 import { inspect } from '../support/snapshots/inspect';
-import { benchSnapshot, KEYS, KEYS_OF_LARGE } from '../support/snapshots/benchSnapshot';
-import { answerMeasure, benchFolder, measure, sideBySide, type BenchRow } from './measure';
+import { benchSnapshot, BENCH_KEYS, LARGE_BENCH_KEYS } from '../support/snapshots/benchSnapshot';
+import { runMeasuredTask, benchFolder, measure, sideBySide, type BenchRow } from './measure';
 
 const READ_BYTES = 256 * 1024;
 const MAX_MEMORY_MB = 200;
@@ -14,7 +14,7 @@ const MAX_MEMORY_MB = 200;
  * adds a 1 GB file.
  */
 export async function bench(): Promise<BenchRow[]> {
-  const sizes = process.argv.includes('--large') ? [KEYS, KEYS_OF_LARGE] : [KEYS];
+  const sizes = process.argv.includes('--large') ? [BENCH_KEYS, LARGE_BENCH_KEYS] : [BENCH_KEYS];
   const rows: BenchRow[] = [];
   for (const keys of sizes) rows.push(...(await benchOf(keys)));
   return rows;
@@ -27,7 +27,7 @@ async function benchOf(keys: number): Promise<BenchRow[]> {
   const { floor, ours } = await sideBySide(
     () => measure(__filename, 'floor', path),
     () => measure(__filename, 'inspect', path),
-    keys === KEYS ? 5 : 1,
+    keys === BENCH_KEYS ? 5 : 1,
   );
   return [
     {
@@ -55,7 +55,7 @@ async function floor(path: string): Promise<void> {
   const unpacked = createReadStream(path, { highWaterMark: READ_BYTES }).pipe(
     createGunzip({ chunkSize: READ_BYTES }),
   );
-  unpacked.on('data', (piece: Buffer) => hash.update(piece));
+  unpacked.on('data', (chunk: Buffer) => hash.update(chunk));
   await new Promise((resolve, reject) => unpacked.on('end', resolve).on('error', reject));
   hash.digest();
 }
@@ -64,7 +64,7 @@ async function inspectFile(path: string): Promise<void> {
   await inspect(createReadStream(path, { highWaterMark: READ_BYTES }), { depth: 2, filter: '' });
 }
 
-void answerMeasure({
+void runMeasuredTask({
   floor: (path = '') => floor(path),
   inspect: (path = '') => inspectFile(path),
 });

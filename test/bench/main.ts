@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Bench, BenchRow } from './measure';
 
-const NO_BENCH = ['main.js', 'measure.js'];
+const HELPER_FILES = ['main.js', 'measure.js'];
 
 /**
  * Runs all benchmarks in this folder, or those named on the command line, and prints each result next to its baseline.
@@ -11,7 +11,7 @@ const NO_BENCH = ['main.js', 'measure.js'];
 async function main(): Promise<void> {
   const named = process.argv.slice(2).filter((argument) => !argument.startsWith('--'));
   const files = readdirSync(__dirname)
-    .filter((file) => file.endsWith('.js') && !NO_BENCH.includes(file))
+    .filter((file) => file.endsWith('.js') && !HELPER_FILES.includes(file))
     .filter((file) => named.length === 0 || named.includes(file.replace(/\.js$/, '')));
   const rows: BenchRow[] = [];
   for (const file of files) {
@@ -19,7 +19,7 @@ async function main(): Promise<void> {
     rows.push(...(await loaded.bench()));
   }
   print(rows);
-  if (rows.some((row) => !holds(row))) process.exitCode = 1;
+  if (rows.some((row) => !isWithinBounds(row))) process.exitCode = 1;
 }
 
 function print(rows: readonly BenchRow[]): void {
@@ -31,8 +31,8 @@ function print(rows: readonly BenchRow[]): void {
       `${row.floorValue.toFixed(0)} ${row.unit}`,
       `${row.ours.toFixed(0)} ${row.unit}`,
       ratio(row).toFixed(2),
-      promise(row),
-      holds(row) ? '' : 'BROKEN',
+      boundsText(row),
+      isWithinBounds(row) ? '' : 'BROKEN',
     ]),
   ];
   const widths = (table[0] ?? []).map((_, column) =>
@@ -52,12 +52,12 @@ function ratio(row: BenchRow): number {
   return row.ours / row.floorValue;
 }
 
-function promise({ atMost, atLeast }: BenchRow): string {
+function boundsText({ atMost, atLeast }: BenchRow): string {
   if (atMost !== undefined) return `at most ${atMost}`;
   return atLeast === undefined ? '' : `at least ${atLeast}`;
 }
 
-function holds(row: BenchRow): boolean {
+function isWithinBounds(row: BenchRow): boolean {
   const { atMost = Infinity, atLeast = 0 } = row;
   return ratio(row) <= atMost && ratio(row) >= atLeast;
 }

@@ -34,7 +34,7 @@ export interface Measured {
  * Returns the CPU time of the main thread in milliseconds, which other load on the machine does not affect. Linux
  * reports it in nanoseconds.
  */
-export function ofMainThread(): number {
+export function mainThreadCpuMs(): number {
   return Number(readFileSync('/proc/self/schedstat', 'utf8').split(' ')[0]) / 1e6;
 }
 
@@ -63,13 +63,13 @@ export function measure(file: string, name: string, ...args: string[]): Promise<
  * Runs the requested task if `measure` started this process. A task may return the milliseconds of the part that
  * counts.
  */
-export async function answerMeasure(
-  works: Readonly<Record<string, (...args: string[]) => Promise<unknown>>>,
+export async function runMeasuredTask(
+  tasks: Readonly<Record<string, (...args: string[]) => Promise<unknown>>>,
 ): Promise<void> {
   const [, , argument, name = '', ...args] = process.argv;
   if (argument !== ARGUMENT) return;
   const started = performance.now();
-  const part = await works[name]?.(...args);
+  const part = await tasks[name]?.(...args);
   const ms = typeof part === 'number' ? part : performance.now() - started;
   // maxRSS is in kilobytes.
   const rss = process.resourceUsage().maxRSS / 1024;
@@ -98,11 +98,11 @@ export async function measureCommand(
     stream.on('data', (chunk: Buffer) => (all = (all + chunk.toString()).slice(-4000)));
   }
   let rss = 0;
-  const look = async (): Promise<void> => {
+  const sampleMemory = async (): Promise<void> => {
     const status = await readFile(`/proc/${child.pid ?? 0}/status`, 'utf8').catch(() => '');
     rss = Math.max(rss, Number(/VmHWM:\s+(\d+)/.exec(status)?.[1] ?? 0) / 1024);
   };
-  const timer = setInterval(() => void look(), 100);
+  const timer = setInterval(() => void sampleMemory(), 100);
   const [code] = (await once(child, 'close')) as [number | null];
   clearInterval(timer);
   if (code !== 0) throw new Error(`${[program, ...args].join(' ')} ended with ${code}:\n${all}`);

@@ -2,16 +2,16 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startEngine } from '../../src/sandbox/parts/dockerEngine';
-import { Workplace } from '../integration/cli/support';
+import { CliWorkspace } from '../integration/cli/support';
 import { createService } from '../support/swarm/services';
 import { pausesOf } from '../support/swarm/pauses';
 import { sideBySide } from './measure';
 import type { BenchRow } from './measure';
-import { archiveCall, IMAGE, RANDOM } from './volumes';
+import { archiveCall, IMAGE, WRITE_RANDOM_FILE } from './volumes';
 
 const TURNS = 3;
 /** In seconds. The default limit is short, because clients wait during the pause. */
-const LIMIT = 300;
+const PAUSE_TIMEOUT_SECONDS = 300;
 const WRITE = 'while :; do date > /v/now; usleep 100000; done';
 
 /** Compares the pause of a consistent backup with the engine's own archive call. */
@@ -24,10 +24,10 @@ export async function bench(): Promise<BenchRow[]> {
     const mount = ['--network', 'host', '--mount', 'type=volume,source=data,target=/v'];
     await createService(engine, 'writer', mount, ['sh', '-c', WRITE]);
     const container = (await engine.docker('ps', '--quiet', '--no-trunc')).trim();
-    await engine.docker('exec', '--workdir', '/v', container, 'sh', '-c', RANDOM);
-    const at = new Workplace(folder);
+    await engine.docker('exec', '--workdir', '/v', container, 'sh', '-c', WRITE_RANDOM_FILE);
+    const at = new CliWorkspace(folder);
     await at.configure({
-      prod: { system: 'swarm', host: engine.host, timeouts: { pause: LIMIT } },
+      prod: { system: 'swarm', host: engine.host, timeouts: { pause: PAUSE_TIMEOUT_SECONDS } },
     });
     const tar = join(folder, 'data.tar');
     const { floor, ours } = await sideBySide(

@@ -4,7 +4,7 @@ import { sideBySide } from './measure';
 
 const SCALE = 10;
 /** Linear growth measures as 10, give or take the noise; quadratic growth as 100. */
-const MOST_TIME = 15;
+const MAX_TIME_RATIO = 15;
 
 /** How time and memory of each reader of outside data grow with its input. `--only=TEXT` selects readers by file or name. */
 export async function bench(): Promise<BenchRow[]> {
@@ -20,7 +20,7 @@ export async function bench(): Promise<BenchRow[]> {
     const { floor, ours } = await sideBySide(at(1), at(SCALE), 3);
     const row = { what: `${name}, ${SCALE} times as large`, floor: usual };
     rows.push(
-      { ...row, floorValue: floor.ms, ours: ours.ms, unit: 'ms', atMost: MOST_TIME },
+      { ...row, floorValue: floor.ms, ours: ours.ms, unit: 'ms', atMost: MAX_TIME_RATIO },
       { ...row, floorValue: floor.rss, ours: ours.rss, unit: 'MB', atMost: SCALE },
     );
   }

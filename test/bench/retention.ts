@@ -7,11 +7,11 @@ import { promisify } from 'node:util';
 import { ulid } from 'ulid';
 import { prune } from '../../src/core/operations/prune';
 import type { PolicyBackup } from '../../src/core/policy/policyBackup';
-import { decide } from '../../src/core/retention/decide';
+import { decideRetention } from '../../src/core/retention/decide';
 import type { VaultRetention } from '../../src/core/config/policy';
 import { forecastVault } from '../../src/core/retention/forecastVault';
 import { openFolderVault } from '../../src/vault/folderVault';
-import { ofMainThread } from './measure';
+import { mainThreadCpuMs } from './measure';
 import type { BenchRow } from './measure';
 
 const BACKUPS = 100_000;
@@ -49,22 +49,22 @@ export async function bench(): Promise<BenchRow[]> {
   const best = { sort: Infinity, decide: Infinity, year: Infinity };
   const first = { sort: Infinity, decide: Infinity };
   for (let turn = 0; turn < TURNS; turn += 1) {
-    best.sort = Math.min(best.sort, timed(sort));
+    best.sort = Math.min(best.sort, measureCpuMs(sort));
     best.decide = Math.min(
       best.decide,
-      timed(() => decide(POLICY, backups, NOW)),
+      measureCpuMs(() => decideRetention(POLICY, backups, NOW)),
     );
     for (const work of ['sort', 'decide'] as const) {
-      first[work] = Math.min(first[work], await firstCall(work));
+      first[work] = Math.min(first[work], await measureFirstCall(work));
     }
     best.year = Math.min(
       best.year,
-      timed(() => forecastVault(POLICY, [], NOW, new Date(NOW.getTime() + 365 * 24 * HOUR))),
+      measureCpuMs(() => forecastVault(POLICY, [], NOW, new Date(NOW.getTime() + 365 * 24 * HOUR))),
     );
   }
   const what = `retention of ${BACKUPS.toLocaleString('en')} backups`;
   const ours = { ours: best.decide, unit: 'ms' } as const;
-  const deletions = { few: await timedPrune(FEW), many: await timedPrune(BACKUPS) };
+  const deletions = { few: await measurePrune(FEW), many: await measurePrune(BACKUPS) };
   return [
     { what, floor: 'a plain sort', floorValue: best.sort, ...ours, atMost: 6 },
     { what, floor: 'the limit', floorValue: LIMIT_MS, ...ours, atMost: 1 },
@@ -96,7 +96,7 @@ export async function bench(): Promise<BenchRow[]> {
 }
 
 /** Returns the CPU milliseconds that a prune spends deleting, in a vault with this many backups. */
-async function timedPrune(backups: number): Promise<number> {
+async function measurePrune(backups: number): Promise<number> {
   const folder = mkdtempSync(join(tmpdir(), 'prune-bench-'));
   try {
     writeVault(folder, backups);
@@ -154,32 +154,32 @@ function writeVault(folder: string, backups: number): void {
 }
 
 /** The calls that are measured in a new process. */
-const FIRST = {
+const COLD_CALLS = {
   sort: (backups: readonly PolicyBackup[]) => [...backups].sort((a, b) => a.created - b.created),
-  decide: (backups: readonly PolicyBackup[]) => decide(POLICY, backups, NOW),
+  decide: (backups: readonly PolicyBackup[]) => decideRetention(POLICY, backups, NOW),
 };
 
 /** Returns the main thread's CPU milliseconds for the first call in a new process. */
-async function firstCall(work: keyof typeof FIRST): Promise<number> {
+async function measureFirstCall(work: keyof typeof COLD_CALLS): Promise<number> {
   const { stdout } = await promisify(execFile)(process.execPath, [__filename, COLD, work]);
   return Number(stdout);
 }
 
 if (process.argv[2] === COLD) {
   const backups = manyBackups();
-  const started = ofMainThread();
-  FIRST[process.argv[3] as keyof typeof FIRST](backups);
-  console.log(ofMainThread() - started);
+  const started = mainThreadCpuMs();
+  COLD_CALLS[process.argv[3] as keyof typeof COLD_CALLS](backups);
+  console.log(mainThreadCpuMs() - started);
 }
 
 function manyBackups(): PolicyBackup[] {
   return Array.from({ length: BACKUPS }, (_, at): PolicyBackup => {
-    const place = (at * 7919) % BACKUPS;
+    const position = (at * 7919) % BACKUPS;
     return {
-      id: `backup${place}`,
-      created: NOW.getTime() - place * HOUR - (place % 997) * 1000,
-      scheduled: place % 50 !== 7,
-      pinned: place % 1009 === 0,
+      id: `backup${position}`,
+      created: NOW.getTime() - position * HOUR - (position % 997) * 1000,
+      scheduled: position % 50 !== 7,
+      pinned: position % 1009 === 0,
       check: 'ok',
       missing: false,
       bytes: 1_000_000,
@@ -189,7 +189,7 @@ function manyBackups(): PolicyBackup[] {
 }
 
 /** Returns CPU milliseconds, which other load on the machine affects least. */
-function timed(work: () => unknown): number {
+function measureCpuMs(work: () => unknown): number {
   const started = process.cpuUsage();
   work();
   return milliseconds(process.cpuUsage(started));

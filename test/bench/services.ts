@@ -1,21 +1,21 @@
 import { tmpdir } from 'node:os';
 import { planBackup } from '../../src/systems/swarm/backupPlan';
-import { standInEngine } from '../support/swarm/standInEngine';
+import { startMockEngine } from '../support/swarm/standInEngine';
 import type { BenchRow } from './measure';
 import { SwarmConnections } from '../../src/systems/swarm/connections';
 
 const MANY = 300;
 const FEW = 3;
 /** The latency of each engine response, as for a remote engine. */
-const ANSWER = 20;
+const LATENCY_MS = 20;
 const TURNS = 5;
 
 /** Compares the planning time of a consistent backup for 300 services and for 3. */
 export async function bench(): Promise<BenchRow[]> {
   const best = { many: Infinity, few: Infinity };
   for (let turn = 0; turn < TURNS; turn += 1) {
-    best.few = Math.min(best.few, await planOf(FEW));
-    best.many = Math.min(best.many, await planOf(MANY));
+    best.few = Math.min(best.few, await measurePlanMs(FEW));
+    best.many = Math.min(best.many, await measurePlanMs(MANY));
   }
   return [
     {
@@ -29,8 +29,8 @@ export async function bench(): Promise<BenchRow[]> {
   ];
 }
 
-async function planOf(services: number): Promise<number> {
-  const engine = await standInEngine(services, ANSWER);
+async function measurePlanMs(services: number): Promise<number> {
+  const engine = await startMockEngine(services, LATENCY_MS);
   const cluster = {
     name: 'bench',
     system: 'swarm',

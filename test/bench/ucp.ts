@@ -5,7 +5,7 @@ import { startEngine } from '../../src/sandbox/parts/dockerEngine';
 import { repositoryRoot } from '../../src/sandbox/parts/folders';
 import { ensureGpg } from '../../src/sandbox/parts/gpg';
 import { run } from '../../src/sandbox/parts/processes';
-import { installUcp, SOCKET } from '../standins/ucp/image';
+import { installUcp, SOCKET_MOUNT } from '../standins/ucp/image';
 import { measureCommand, sideBySide } from './measure';
 import type { BenchRow } from './measure';
 
@@ -50,7 +50,7 @@ export async function bench(): Promise<BenchRow[]> {
       'create',
       '--log-driver',
       'none',
-      ...SOCKET,
+      ...SOCKET_MOUNT,
       IMAGE,
       'backup',
       '--no-passphrase',

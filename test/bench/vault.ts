@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { ulid } from 'ulid';
 import { openFolderVault } from '../../src/vault/folderVault';
 import type { FolderVault } from '../../src/vault/folderVault';
-import { answerMeasure, benchFolder, measure } from './measure';
+import { runMeasuredTask, benchFolder, measure } from './measure';
 import type { BenchRow } from './measure';
 
 const MANY = 100_000;
@@ -20,11 +20,11 @@ export async function bench(): Promise<BenchRow[]> {
   const folder = await mkdtemp(join(await benchFolder(), 'vault-'));
   try {
     const [many, few] = [join(folder, 'many'), join(folder, 'few')];
-    await fill(many, MANY);
-    await fill(few, FEW);
+    await fillVault(many, MANY);
+    await fillVault(few, FEW);
     // Warms up the JIT compiler.
-    await costs(few);
-    const [atMany, atFew] = [await costs(many), await costs(few)];
+    await measureCosts(few);
+    const [atMany, atFew] = [await measureCosts(many), await measureCosts(few)];
     const among = `among ${MANY.toLocaleString('en')}`;
     const row = (what: string, kind: keyof Costs, atMost: number): BenchRow => ({
       what: `${what} ${among}`,
@@ -62,14 +62,14 @@ interface Costs {
   list: number;
 }
 
-async function costs(folder: string): Promise<Costs> {
+async function measureCosts(folder: string): Promise<Costs> {
   const vault = open(folder);
   const all = await vault.list();
-  const list = (await timed(() => vault.list())) / all.length;
+  const list = (await measureCpuMicros(() => vault.list())) / all.length;
   const ids = all.slice(0, CHANGES).map(({ manifest }) => manifest.id);
   const each = async (change: (id: string) => Promise<unknown>): Promise<number> => {
     const taken: number[] = [];
-    for (const id of ids) taken.push(await timed(() => change(id)));
+    for (const id of ids) taken.push(await measureCpuMicros(() => change(id)));
     taken.sort((a, b) => a - b);
     return taken[Math.floor(taken.length / 2)] ?? 0;
   };
@@ -83,7 +83,7 @@ function open(folder: string): FolderVault {
 }
 
 /** Returns CPU microseconds, which other load on the machine affects least. */
-async function timed(work: () => Promise<unknown>): Promise<number> {
+async function measureCpuMicros(work: () => Promise<unknown>): Promise<number> {
   const started = process.cpuUsage();
   await work();
   const { user, system } = process.cpuUsage(started);
@@ -91,7 +91,7 @@ async function timed(work: () => Promise<unknown>): Promise<number> {
 }
 
 /** Fills a vault with hourly backups and realistic manifests. */
-async function fill(vault: string, count: number): Promise<void> {
+async function fillVault(vault: string, count: number): Promise<void> {
   const folder = join(vault, 'prod');
   await mkdir(folder, { recursive: true });
   const begun = Date.parse('2026-11-22T12:00:00Z');
@@ -133,4 +133,4 @@ async function fill(vault: string, count: number): Promise<void> {
   await Promise.all(Array.from({ length: WRITERS }, run));
 }
 
-void answerMeasure({ list: (folder = '') => open(folder).list() });
+void runMeasuredTask({ list: (folder = '') => open(folder).list() });

@@ -12,13 +12,14 @@ const FILES = 100_000;
 const TURNS = 3;
 export const IMAGE = 'shell:1';
 /** For the whole process, including its threads. */
-const MOST_MEMORY = 150;
+const MAX_MEMORY_MB = 150;
 
 /** Writes incompressible data. */
-export const RANDOM = `dd if=/dev/urandom of=blob bs=1M count=${MEGABYTES} 2>/dev/null`;
-const SMALL = `i=0; while [ $i -lt ${FILES / 1000} ]; do mkdir $i; j=0; while [ $j -lt 1000 ]; do echo $j > $i/$j; j=$((j+1)); done; i=$((i+1)); done`;
+export const WRITE_RANDOM_FILE = `dd if=/dev/urandom of=blob bs=1M count=${MEGABYTES} 2>/dev/null`;
+const WRITE_SMALL_FILES = `i=0; while [ $i -lt ${FILES / 1000} ]; do mkdir $i; j=0; while [ $j -lt 1000 ]; do echo $j > $i/$j; j=$((j+1)); done; i=$((i+1)); done`;
 /** Prints checksums of all names and contents in a volume. */
-const SUM = 'find . -type f | sort | sha256sum; find . -type f | sort | xargs cat | sha256sum';
+const PRINT_CHECKSUMS =
+  'find . -type f | sort | sha256sum; find . -type f | sort | xargs cat | sha256sum';
 
 function runIn(engine: RunningEngine, volume: string, script: string): Promise<string> {
   return engine.docker(
@@ -27,8 +28,15 @@ function runIn(engine: RunningEngine, volume: string, script: string): Promise<s
   );
 }
 
-async function mustBeAlike(engine: RunningEngine, volume: string, copy: string): Promise<void> {
-  if ((await runIn(engine, volume, SUM)) === (await runIn(engine, copy, SUM))) return;
+async function assertSameContent(
+  engine: RunningEngine,
+  volume: string,
+  copy: string,
+): Promise<void> {
+  if (
+    (await runIn(engine, volume, PRINT_CHECKSUMS)) === (await runIn(engine, copy, PRINT_CHECKSUMS))
+  )
+    return;
   throw new Error(`${copy} is not what ${volume} was.`);
 }
 
@@ -40,13 +48,17 @@ async function mustBeAlike(engine: RunningEngine, volume: string, copy: string):
 export async function archiveCall(
   engine: RunningEngine,
   volume: string,
-  ...how: string[]
+  ...curlArgs: string[]
 ): Promise<Measured> {
   const created = (await engine.docker('create', '-v', `${volume}:/v`, IMAGE, 'true')).trim();
   const url = `http://engine/containers/${created}/archive?path=/v`;
-  const run = await measureCommand('curl', ['-sSf', '--unix-socket', engine.socket, ...how, url], {
-    HOME: engine.folder,
-  });
+  const run = await measureCommand(
+    'curl',
+    ['-sSf', '--unix-socket', engine.socket, ...curlArgs, url],
+    {
+      HOME: engine.folder,
+    },
+  );
   await engine.docker('rm', created);
   return run;
 }
@@ -58,7 +70,7 @@ export async function bench(): Promise<BenchRow[]> {
   try {
     await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
     await engine.importBusybox(IMAGE);
-    await runIn(engine, 'data', RANDOM);
+    await runIn(engine, 'data', WRITE_RANDOM_FILE);
     const home = join(folder, 'home');
     await mkdir(home);
     const entry = { system: 'swarm', host: engine.host };
@@ -82,7 +94,8 @@ export async function bench(): Promise<BenchRow[]> {
       );
 
     const tar = join(folder, 'data.tar');
-    const archive = (volume: string, ...how: string[]) => archiveCall(engine, volume, ...how);
+    const archive = (volume: string, ...curlArgs: string[]) =>
+      archiveCall(engine, volume, ...curlArgs);
     // Each turn first deletes the previous output, or the disk would still be busy writing it.
     let id = '';
     const backup = await sideBySide(
@@ -110,11 +123,11 @@ export async function bench(): Promise<BenchRow[]> {
       },
       TURNS,
     );
-    await mustBeAlike(engine, 'data', `copy-${copy}`);
-    await runIn(engine, 'many', SMALL);
+    await assertSameContent(engine, 'data', `copy-${copy}`);
+    await runIn(engine, 'many', WRITE_SMALL_FILES);
     const many = await create('many');
     const manyBack = await restore(many.id, 'many');
-    await mustBeAlike(engine, 'many', `copy-${copy}`);
+    await assertSameContent(engine, 'many', `copy-${copy}`);
     const time = (what: string, best: typeof backup, atMost: number): BenchRow => ({
       what: `${what} a volume of 1 GB`,
       floor: 'the engine’s own archive call',
@@ -126,7 +139,7 @@ export async function bench(): Promise<BenchRow[]> {
     const memory = (what: string, ours: number): BenchRow => ({
       what: `${what}: peak memory`,
       floor: 'the limit',
-      floorValue: MOST_MEMORY,
+      floorValue: MAX_MEMORY_MB,
       ours,
       unit: 'MB',
       atMost: 1,

@@ -103,22 +103,22 @@ export function adapterContract(definition: SystemDefinition, subject: () => Ada
     }
 
     it('refuses a mode it does not have', () =>
-      fails(adapter.backup({ mode: 'no such mode' }, context()), 'usage'));
+      assertFails(adapter.backup({ mode: 'no such mode' }, context()), 'usage'));
 
     it('stops when it is cancelled, before and in the middle', async () => {
-      await fails(adapter.status(context(AbortSignal.abort())), 'cancelled');
-      await fails(adapter.inventory(context(AbortSignal.abort())), 'cancelled');
+      await assertFails(adapter.status(context(AbortSignal.abort())), 'cancelled');
+      await assertFails(adapter.inventory(context(AbortSignal.abort())), 'cancelled');
       const stop = new AbortController();
       const mode = definition.capabilities.modes[0]?.id ?? '';
       const source = await adapter.backup({ mode }, context(stop.signal));
       stop.abort();
-      await fails(source.stream.toArray(), 'cancelled');
+      await assertFails(source.stream.toArray(), 'cancelled');
     });
 
     it('says so when nobody answers', async () => {
       const lost = subject().unreachable();
       try {
-        await fails(lost.status(context()), 'failed');
+        await assertFails(lost.status(context()), 'failed');
       } finally {
         await lost.close();
       }
@@ -130,7 +130,7 @@ export function adapterContract(definition: SystemDefinition, subject: () => Ada
     });
   });
 
-  async function fails(promise: Promise<unknown>, category: string): Promise<void> {
+  async function assertFails(promise: Promise<unknown>, category: string): Promise<void> {
     await assert.rejects(promise, (error) => {
       assert.ok(isClusterBackupError(error), String(error));
       assert.equal(error.category, category, error.message);

@@ -29,7 +29,7 @@ function matches(text: string, pattern: RegExp): string[] {
 }
 
 /** Removes code, which contains no links or headings. */
-function prose(text: string): string {
+function withoutCode(text: string): string {
   return text
     .replace(/^```[\s\S]*?^```$/gm, '')
     .replace(/^ {4}\S.*$/gm, '')
@@ -39,7 +39,7 @@ function prose(text: string): string {
 interface WrittenCommand {
   words: string[];
   /** True if the command is on its own line. Within a sentence, arguments may be omitted. */
-  isWhole: boolean;
+  isComplete: boolean;
 }
 
 /** Finds all commands in a page, except those with placeholders: `[options]`, `<cluster>`, `…`. */
@@ -54,17 +54,17 @@ function commandsIn(text: string): WrittenCommand[] {
     const isPattern = /[[<…]/.test(call);
     return isPattern
       ? []
-      : [{ words: words.map((word) => word.replaceAll('"', '')), isWhole: quote === '' }];
+      : [{ words: words.map((word) => word.replaceAll('"', '')), isComplete: quote === '' }];
   });
 }
 
-class Understood extends Error {}
+class CommandAccepted extends Error {}
 
 /** Returns the command line's usage error for a command, without running it. */
-async function problemWith(words: string[], isWhole: boolean): Promise<string | undefined> {
+async function usageErrorOf(words: string[], isWhole: boolean): Promise<string | undefined> {
   const program = createProgram({
     cli: () => {
-      throw new Understood();
+      throw new CommandAccepted();
     },
     writeOut: () => undefined,
     writeErr: () => undefined,
@@ -72,7 +72,7 @@ async function problemWith(words: string[], isWhole: boolean): Promise<string | 
   try {
     await program.parseAsync(words, { from: 'user' });
   } catch (error) {
-    if (error instanceof Understood) return undefined;
+    if (error instanceof CommandAccepted) return undefined;
     if (!(error instanceof CommanderError)) throw error;
     const isShort = /^commander\.(missing|help$)/.test(error.code);
     return error.exitCode === 0 || (isShort && !isWhole) ? undefined : error.message;
@@ -131,9 +131,9 @@ describe('the documentation', () => {
     const wrong: string[] = [];
     let tried = 0;
     for (const page of pages) {
-      for (const { words, isWhole } of commandsIn(read(page))) {
+      for (const { words, isComplete } of commandsIn(read(page))) {
         tried++;
-        const problem = await problemWith(words, isWhole);
+        const problem = await usageErrorOf(words, isComplete);
         if (problem !== undefined) wrong.push(`${page}: ${words.join(' ')}: ${problem}`);
       }
     }
@@ -153,7 +153,7 @@ describe('the documentation', () => {
     ]);
     let named = 0;
     for (const page of pages) {
-      for (const title of matches(prose(read(page)), /(?<![\w/])_([^_\n]+)_(?!\w)/g)) {
+      for (const title of matches(withoutCode(read(page)), /(?<![\w/])_([^_\n]+)_(?!\w)/g)) {
         named++;
         assert.ok(known.has(title), `${page}: ${title}`);
       }
@@ -163,8 +163,8 @@ describe('the documentation', () => {
 
   it('has links and pictures that lead somewhere', () => {
     const lost = pages.flatMap((page) =>
-      matches(prose(read(page)), /\]\(([^)\s]+)\)/g)
-        .filter((target) => !/^https:/.test(target) && !leadsSomewhere(page, target))
+      matches(withoutCode(read(page)), /\]\(([^)\s]+)\)/g)
+        .filter((target) => !/^https:/.test(target) && !linkResolves(page, target))
         .map((target) => `${page}: ${target}`),
     );
     assert.deepEqual(lost, []);
@@ -173,7 +173,7 @@ describe('the documentation', () => {
   it('can be read from the README on, page by page', () => {
     const reached = new Set(['README.md']);
     for (const page of reached) {
-      for (const target of matches(prose(read(page)), /\]\(([^)#\s]+\.md)/g)) {
+      for (const target of matches(withoutCode(read(page)), /\]\(([^)#\s]+\.md)/g)) {
         if (!target.startsWith('https:')) reached.add(join(dirname(page), target));
       }
     }
@@ -184,7 +184,7 @@ describe('the documentation', () => {
   });
 });
 
-function leadsSomewhere(page: string, target: string): boolean {
+function linkResolves(page: string, target: string): boolean {
   const [path = '', anchor] = target.split('#');
   const file = path === '' ? page : relative(root, resolve(root, dirname(page), path));
   if (!existsSync(join(root, file))) return false;

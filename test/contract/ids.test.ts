@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ABILITIES } from '../../src/vscode/abilities';
+import { PALETTE_CAPABILITIES } from '../../src/vscode/abilities';
 import { aliases, commands, contextKeys, settings, views } from '../../src/ids';
 import { editors } from '../../src/systems/formats';
 
@@ -72,7 +72,7 @@ describe('ids and package.json', () => {
       return pattern.match(/\w+/g) ?? [];
     });
     assert.ok(words.length > 10);
-    const known = Object.keys(ABILITIES);
+    const known = Object.keys(PALETTE_CAPABILITIES);
     assert.deepEqual(
       words.filter((word) => !known.includes(word)),
       [],

@@ -30,7 +30,7 @@ function specifiersOf(file: string): string[] {
 }
 
 /** Returns all files and modules that the entry file imports statically, directly or not. */
-function reached(entry: string): { files: Set<string>; modules: Set<string> } {
+function transitiveImports(entry: string): { files: Set<string>; modules: Set<string> } {
   const files = new Set<string>();
   const modules = new Set<string>();
   const visit = (file: string): void => {
@@ -77,8 +77,8 @@ describe('the layers', () => {
       editor.filter((f) => !f.startsWith('vscode/') && f !== 'extension.ts'),
       [],
     );
-    assert.ok(!reached('cli/main.ts').modules.has('vscode'));
-    assert.ok(!reached('app/workers/operations.worker.ts').modules.has('vscode'));
+    assert.ok(!transitiveImports('cli/main.ts').modules.has('vscode'));
+    assert.ok(!transitiveImports('app/workers/operations.worker.ts').modules.has('vscode'));
   });
 
   it('read files that people name only up to a limit', () => {
@@ -128,14 +128,14 @@ describe('the layers', () => {
 
   it('load nothing heavy with the extension or the command line', () => {
     for (const entry of ['extension.ts', 'cli/main.ts']) {
-      const { modules, files } = reached(entry);
+      const { modules, files } = transitiveImports(entry);
       for (const heavy of ['undici', 'openpgp', 'dockerode', 'prom-client']) {
         assert.ok(!modules.has(heavy), `${entry} loads ${heavy}`);
       }
       assert.ok(!files.has('systems/consul/adapter.ts'), `${entry} loads an adapter`);
     }
     // Each of these would slow down every window's start as much as all other code together.
-    const { modules } = reached('extension.ts');
+    const { modules } = transitiveImports('extension.ts');
     for (const late of ['zod', 'jsonc-parser']) {
       assert.ok(!modules.has(late), `extension.ts loads ${late}`);
     }
@@ -154,7 +154,7 @@ describe('the layers', () => {
 
   it('keep test code and the sandbox out of what is shipped', () => {
     for (const entry of ['extension.ts', 'cli/main.ts', 'app/workers/operations.worker.ts']) {
-      const shipped = [...reached(entry).files].filter((f) => /^(sandbox|\.\.)/.test(f));
+      const shipped = [...transitiveImports(entry).files].filter((f) => /^(sandbox|\.\.)/.test(f));
       assert.deepEqual(shipped, []);
     }
   });

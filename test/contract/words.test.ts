@@ -49,7 +49,7 @@ const RETIRED = [
 ];
 
 /** Files whose texts are not rewritten yet, and pages generated from them. */
-const TO_COME: readonly string[] = [];
+const NOT_REWRITTEN: readonly string[] = [];
 
 interface Text {
   file: string;
@@ -103,7 +103,9 @@ describe('the texts that people read', () => {
     const pages = ['package.nls.json', 'README.md', ...filesIn('docs', '.md')];
     const texts = [...sources, ...pages.map((file) => ({ file, line: 1, text: read(file) }))];
     assert.ok(texts.length > 1000);
-    const checked = texts.filter(({ file }) => !TO_COME.some((folder) => file.startsWith(folder)));
+    const checked = texts.filter(
+      ({ file }) => !NOT_REWRITTEN.some((folder) => file.startsWith(folder)),
+    );
     assert.deepEqual(retiredIn(checked), []);
   });
 

@@ -34,7 +34,12 @@ describe('A person with a Consul cluster', function () {
   it('backs up by right-click, with mode and label', async () => {
     const healthy = await workbench.row(VIEW, /prod.*healthy/);
     assert.match((await healthy.getAttribute('aria-label')) ?? '', /no backup yet/);
-    await workbench.contextMenu(VIEW, 'prod', 'Back Up Now…', workbench.offered('Back Up Now'));
+    await workbench.contextMenu(
+      VIEW,
+      'prod',
+      'Back Up Now…',
+      workbench.quickPickItem('Back Up Now'),
+    );
     await workbench.pick('Label');
     await workbench.answer('no spaces', { expect: 'Label' });
     await workbench.questionMessage(/letters, digits/);

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { DcosStandIn } from '../standins/dcos/contract';
-import { masterWithBackups } from '../support/dcos/dcosWindow';
+import type { DcosMock } from '../standins/dcos/contract';
+import { startDcosWithBackups } from '../support/dcos/dcosWindow';
 import { type Workbench, openWorkbench } from '../support/workbench';
 
 const VIEW = 'Clusters';
 
 describe('A person with DC/OS Enterprise', function () {
   this.timeout(240_000);
-  let dcos: DcosStandIn;
+  let dcos: DcosMock;
   let workbench: Workbench;
 
   before(async () => {
-    dcos = await masterWithBackups();
+    dcos = await startDcosWithBackups();
     workbench = await openWorkbench();
     await workbench.openView('Cluster Backup');
   });
@@ -63,7 +63,7 @@ describe('A person with DC/OS Enterprise', function () {
   });
 
   it('makes one: its label is checked while it is typed, and Marathon’s restart is announced', async () => {
-    const list = workbench.offered('Back Up Now');
+    const list = workbench.quickPickItem('Back Up Now');
     await workbench.contextMenu(VIEW, /^On the Master/, 'Back Up Now…', list);
     await workbench.pick('Label');
     await workbench.answer('ab', { expect: 'Label' });
@@ -86,7 +86,7 @@ describe('A person with DC/OS Enterprise', function () {
   });
 
   it('exports Marathon’s groups into the vault, and opens the text, which is no backup', async () => {
-    const list = workbench.offered('Export Now');
+    const list = workbench.quickPickItem('Export Now');
     await workbench.contextMenu(VIEW, /^Exports in the Vault/, 'Back Up Now…', list);
     await workbench.pick('Label');
     await workbench.answer('friday', { expect: 'Export prod' });
@@ -112,7 +112,12 @@ describe('A person with DC/OS Enterprise', function () {
     await workbench.expand(VIEW, /^Marathon/);
     await workbench.expand(VIEW, /^\//);
     await workbench.expand(VIEW, /^\/?shop/);
-    await workbench.contextMenu(VIEW, /^web/, 'Compare with Backup…', workbench.offered('friday'));
+    await workbench.contextMenu(
+      VIEW,
+      /^web/,
+      'Compare with Backup…',
+      workbench.quickPickItem('friday'),
+    );
     await workbench.pick('friday');
     const diff = workbench.page.locator('.monaco-diff-editor');
     await diff.getByText('shop/web:1.5.0').first().waitFor();

@@ -59,7 +59,7 @@ describe('A person who begins, with a Consul cluster', function () {
   });
 
   it('compares two backups by the menu, and deletes them with the Delete key', async () => {
-    const backUp = workbench.offered('Back Up Now');
+    const backUp = workbench.quickPickItem('Back Up Now');
     for (const _ of [1, 2]) {
       await workbench.inlineAction(VIEW, 'prod', 'Back Up Now…', backUp);
       await workbench.pick('Back Up Now');
@@ -128,7 +128,12 @@ describe('A person who begins, with a Consul cluster', function () {
       const text = await readFile(file, 'utf8');
       await writeFile(file, text.replace(consul.address, proxy.address));
       await waitFor('the new address to be asked', () => proxy.requests[0], { timeoutMs: 60_000 });
-      await workbench.inlineAction(VIEW, 'prod', 'Back Up Now…', workbench.offered('Back Up Now'));
+      await workbench.inlineAction(
+        VIEW,
+        'prod',
+        'Back Up Now…',
+        workbench.quickPickItem('Back Up Now'),
+      );
       await workbench.pick('Back Up Now');
       await workbench.answerNotification('Back Up prod', 'Cancel');
       await workbench.row('Activity', /Back up prod.*cancelled/);

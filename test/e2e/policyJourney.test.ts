@@ -137,7 +137,7 @@ describe('A person with a policy', function () {
     const [pinned, ...others] = await backups();
     const oldest = (await workbench.rows(VIEW)).findLast((row) => SCHEDULED.test(row)) ?? '';
     const time = oldest.slice(0, 'YYYY-MM-DD hh:mm:ss'.length);
-    const isPinned = workbench.told(/is pinned\. No policy will delete it/);
+    const isPinned = workbench.notificationToast(/is pinned\. No policy will delete it/);
     await workbench.contextMenu(VIEW, time, 'Pin', isPinned);
     await workbench.row(VIEW, new RegExp(`^${time}.*pinned`));
     await workbench.hideNotifications();
@@ -145,7 +145,7 @@ describe('A person with a policy', function () {
     await workbench.row(VIEW, /will be deleted at the next prune/);
     const plan = workbench.page.getByPlaceholder(/^Uncheck to keep/);
     await workbench.contextMenu(VIEW, /^prod/, 'Prune Backups…', plan);
-    await workbench.offered(/newer backup|limit of 1/).waitFor();
+    await workbench.quickPickItem(/newer backup|limit of 1/).waitFor();
     await key('Enter');
     assert.match(await workbench.dialogText(), /Delete \d+ backups? of cluster "prod"\?/);
     await workbench.answerDialog(/^Delete \d+ Backup/);

@@ -61,7 +61,7 @@ describe('A person with a Docker swarm', function () {
       VIEW,
       /^shop(?!_)/,
       'Back Up This Object…',
-      workbench.offered('Back Up Now'),
+      workbench.quickPickItem('Back Up Now'),
     );
     await workbench.pick('Label');
     await workbench.answer('before-change', { expect: 'Label' });
@@ -105,7 +105,7 @@ describe('A person with a Docker swarm', function () {
   it('changes a service and compares the backup with it', async () => {
     const { docker } = shop.engine;
     await docker('service', 'update', '--detach', '--env-add', 'COLOUR=blue', 'shop_web');
-    const backup = workbench.offered('before-change');
+    const backup = workbench.quickPickItem('before-change');
     await workbench.contextMenu(VIEW, /^shop_web/, 'Compare with Backup…', backup);
     await workbench.pick('before-change');
     await workbench.page

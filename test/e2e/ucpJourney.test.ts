@@ -51,7 +51,7 @@ describe('A person with Docker UCP', function () {
       VIEW,
       /^node1/,
       'Back Up from Here…',
-      workbench.offered('Back Up Now'),
+      workbench.quickPickItem('Back Up Now'),
     );
     await workbench.pick('Label');
     await workbench.answer('before-upgrade', { expect: 'Label' });

@@ -73,7 +73,7 @@ describe('A person with a project on Upsun', function () {
       VIEW,
       /^shop/,
       'Back Up Now…',
-      workbench.offered(/Environment.*main/),
+      workbench.quickPickItem(/Environment.*main/),
     );
     await workbench.pick('Back Up Now');
     const question = await workbench.dialogText();

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { format } from 'node:util';
 import { globSync } from 'glob';
 import Mocha from 'mocha';
-import { countsOf, fail, noCounts } from '../support/reporter';
+import { collectCounts, recordFailure, emptyCounts } from '../support/reporter';
 import type { TestCounts } from '../support/reporter';
 
 /** Runs the suite's test files in the extension host, and writes the output and the counts to files. */
@@ -21,7 +21,7 @@ export async function run(): Promise<void> {
   };
   // The launcher waits for this file to know that the tests have started.
   writeFileSync(`${report}.txt`, '');
-  const leave = (counts: TestCounts): void => {
+  const saveCounts = (counts: TestCounts): void => {
     writeFileSync(report, JSON.stringify(counts));
   };
 
@@ -42,15 +42,15 @@ export async function run(): Promise<void> {
     }
     await new Promise<void>((resolve) => {
       const runner = mocha.run(() => {
-        leave(counts);
+        saveCounts(counts);
         resolve();
       });
-      const counts = countsOf(runner);
+      const counts = collectCounts(runner);
     });
   } catch (error) {
     print('The tests could not be run:', error);
-    const counts = noCounts();
-    fail(counts, `The ${suite} suite`, error);
-    leave(counts);
+    const counts = emptyCounts();
+    recordFailure(counts, `The ${suite} suite`, error);
+    saveCounts(counts);
   }
 }

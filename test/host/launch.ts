@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { serveVSCode } from '../../src/sandbox/parts/codeServer';
 import { exists, repositoryRoot, temporaryFolder } from '../../src/sandbox/parts/folders';
-import { closeBrowser, theBrowser } from '../support/browser';
+import { closeBrowser, sharedBrowser } from '../support/browser';
 import { windowEnvironment } from '../support/isolation';
-import { type TestCounts, fail, noCounts } from '../support/reporter';
+import { type TestCounts, recordFailure, emptyCounts } from '../support/reporter';
 import { type Suite, runSuites } from './suites';
 
 // A deadline is needed because the workbench may silently ignore the request to run tests.
@@ -25,22 +25,22 @@ async function runSuite(suite: Suite): Promise<TestCounts> {
     env: await windowEnvironment(folder.path),
     log: console.log,
   });
-  const browser = await theBrowser(console.log);
-  const noise: string[] = [];
+  const browser = await sharedBrowser(console.log);
+  const consoleLines: string[] = [];
   let exitCode: number | undefined;
   try {
     const page = await browser.newPage();
     page.setDefaultTimeout(startDeadlineMs);
-    page.on('console', (message) => noise.push(`[${message.type()}] ${message.text()}`));
-    page.on('pageerror', (error) => noise.push(`[page error] ${error.message}`));
+    page.on('console', (message) => consoleLines.push(`[${message.type()}] ${message.text()}`));
+    page.on('pageerror', (error) => consoleLines.push(`[page error] ${error.message}`));
     await page.exposeFunction('codeAutomationLog', (type: string, args: unknown[]) => {
-      noise.push(`[${type}] ${args.map(String).join(' ')}`);
+      consoleLines.push(`[${type}] ${args.map(String).join(' ')}`);
     });
     await page.exposeFunction('codeAutomationExit', (code: number) => {
       exitCode = code;
     });
     const remote = `vscode-remote://127.0.0.1:${served.port}`;
-    const extension = suite === 'bench' ? await asleep(folder.path) : repositoryRoot;
+    const extension = suite === 'bench' ? await copyWithoutActivation(folder.path) : repositoryRoot;
     const payload = [
       ['extensionDevelopmentPath', `${remote}${extension}`],
       ['extensionTestsPath', `${remote}${join(repositoryRoot, 'out', 'test', 'host', 'index.js')}`],
@@ -84,9 +84,9 @@ async function runSuite(suite: Suite): Promise<TestCounts> {
     );
     if (counts !== undefined && failure === undefined) return counts;
     console.log('What the window said last:');
-    console.log(noise.slice(-60).join('\n'));
-    const known = counts ?? noCounts();
-    fail(known, `The ${suite} suite`, new Error(failure ?? 'No report was left.'));
+    console.log(consoleLines.slice(-60).join('\n'));
+    const known = counts ?? emptyCounts();
+    recordFailure(known, `The ${suite} suite`, new Error(failure ?? 'No report was left.'));
     return known;
   } finally {
     await closeBrowser();
@@ -96,7 +96,7 @@ async function runSuite(suite: Suite): Promise<TestCounts> {
 }
 
 /** Copies the extension without activation events, so that its activation can be measured. */
-async function asleep(folder: string): Promise<string> {
+async function copyWithoutActivation(folder: string): Promise<string> {
   const extension = join(folder, 'extension');
   // Not links: the editor can't attribute a linked script to its extension, and provides the API more slowly.
   for (const name of ['dist', 'media', 'package.nls.json']) {

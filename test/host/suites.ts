@@ -1,4 +1,4 @@
-import { fail, noCounts, writeCounts } from '../support/reporter';
+import { recordFailure, emptyCounts, writeCounts } from '../support/reporter';
 import type { TestCounts } from '../support/reporter';
 
 /** The ways the editor is opened; each has a folder of tests. `bench` runs only when it is named. */
@@ -10,14 +10,14 @@ export async function runSuites(
   where: string,
   run: (suite: Suite) => Promise<TestCounts>,
 ): Promise<void> {
-  const total = noCounts();
+  const total = emptyCounts();
   for (const suite of chosenSuites(process.argv.slice(2))) {
     console.log(`\n${where}, ${suite} workspace`);
     add(
       total,
       await run(suite).catch((error: unknown): TestCounts => {
-        const counts = noCounts();
-        fail(counts, `The ${suite} suite`, error);
+        const counts = emptyCounts();
+        recordFailure(counts, `The ${suite} suite`, error);
         console.error(error);
         return counts;
       }),

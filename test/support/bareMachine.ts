@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { ensureDebianPackage } from '../../src/sandbox/parts/debian';
 import { ensureGpg } from '../../src/sandbox/parts/gpg';
-import { silent } from '../../src/sandbox/parts/log';
+import { noLog } from '../../src/sandbox/parts/log';
 import { findOnPath, run, startProcess } from '../../src/sandbox/parts/processes';
 import { startRelay } from '../../src/sandbox/parts/relay';
 import { waitFor } from '../../src/sandbox/parts/wait';
@@ -51,7 +51,7 @@ export async function onBareMachine(
   commands: string,
 ): Promise<{ out: string; home: string }> {
   await ensureGpg();
-  const ip = await ensureDebianPackage('iproute2', 'ip', silent);
+  const ip = await ensureDebianPackage('iproute2', 'ip', noLog);
   const root = await mkdtemp(join(folder, 'bare-'));
   const home = join(root, 'person');
   await mkdir(join(home, '.gnupg'), { recursive: true, mode: 0o700 });

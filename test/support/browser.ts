@@ -5,7 +5,7 @@ import type { Log } from '../../src/sandbox/parts/log';
 let running: Promise<Browser> | undefined;
 
 /** Returns this process's headless Chromium. Installs and starts it on first use. */
-export function theBrowser(log?: Log): Promise<Browser> {
+export function sharedBrowser(log?: Log): Promise<Browser> {
   running ??= start(log);
   running.catch(() => (running = undefined));
   return running;
@@ -39,7 +39,7 @@ async function start(log?: Log): Promise<Browser> {
  * Returns a function that reads the CPU milliseconds of a page's thread. Unlike wall time, they exclude other load on
  * the machine.
  */
-export async function workOf(page: Page): Promise<() => Promise<number>> {
+export async function startCpuTimer(page: Page): Promise<() => Promise<number>> {
   const session = await page.context().newCDPSession(page);
   await session.send('Performance.enable', { timeDomain: 'threadTicks' });
   return async () => {

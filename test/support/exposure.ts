@@ -2,7 +2,7 @@ import { linkSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:f
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-const EVERY = 50;
+const POLL_INTERVAL_MS = 50;
 
 /**
  * Watches for secret values in the arguments of all running programs, and in the files of a folder. Files that are
@@ -28,22 +28,22 @@ export class ExposureWatch {
     private readonly keep: string,
     private readonly words: readonly string[],
   ) {
-    this.forms = formsOf(values);
+    this.forms = encodingsOf(values);
     mkdirSync(keep, { recursive: true });
     this.timer = setInterval(() => {
-      this.lookAtArguments();
+      this.checkArguments();
       this.keepFiles();
-    }, EVERY);
+    }, POLL_INTERVAL_MS);
   }
 
   /** Stops watching, and returns the files that contain a value, including deleted ones. */
   async stop(): Promise<string[]> {
     clearInterval(this.timer);
     this.keepFiles();
-    return filesWith(this.values, this.keep);
+    return findFilesContaining(this.values, this.keep);
   }
 
-  private lookAtArguments(): void {
+  private checkArguments(): void {
     for (const pid of readdirSync('/proc')) {
       if (!/^\d+$/.test(pid)) continue;
       const text = readIfThere(`/proc/${pid}/cmdline`);
@@ -70,8 +70,11 @@ export class ExposureWatch {
 }
 
 /** Returns the files below a folder that contain one of the values, plain or encoded. */
-export async function filesWith(values: readonly string[], folder: string): Promise<string[]> {
-  const forms = formsOf(values);
+export async function findFilesContaining(
+  values: readonly string[],
+  folder: string,
+): Promise<string[]> {
+  const forms = encodingsOf(values);
   const found: string[] = [];
   for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile()) continue;
@@ -83,7 +86,7 @@ export async function filesWith(values: readonly string[], folder: string): Prom
 }
 
 /** Returns each value as plain text, as hex, and as Base64 in all three alignments. */
-export function formsOf(values: readonly string[]): string[] {
+export function encodingsOf(values: readonly string[]): string[] {
   return values.flatMap((value) => {
     const bytes = Buffer.from(value);
     const encoded = [0, 1, 2].map((from) => {

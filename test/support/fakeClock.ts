@@ -2,10 +2,10 @@ import { setImmediate as turn } from 'node:timers/promises';
 import type { AgentClock } from '../../src/core/agent/ports';
 
 /** More wake-ups than this at the same time indicate a busy loop. */
-const MOST_WAKINGS = 1000;
+const MAX_WAKE_UPS = 1000;
 
 /** A clock that only advances when a test advances it. Sleepers wake up in order. */
-export class FakeClock implements AgentClock {
+export class MockClock implements AgentClock {
   private time: number;
   private sleepers: { until: number; wake: () => void }[] = [];
   private inFlight = 0;
@@ -64,7 +64,7 @@ export class FakeClock implements AgentClock {
       const next = Math.min(...this.sleepers.map((sleeper) => sleeper.until));
       if (!(next <= until)) break;
       wakings = next <= moment ? wakings + 1 : 0;
-      if (wakings > MOST_WAKINGS) throw new Error(`It never rests at ${this.now().toISOString()}.`);
+      if (wakings > MAX_WAKE_UPS) throw new Error(`It never rests at ${this.now().toISOString()}.`);
       this.time = Math.max(this.time, next);
       moment = this.time;
       this.wakeUpTo(this.time);

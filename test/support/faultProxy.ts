@@ -109,7 +109,7 @@ function forward(
     if (fault?.kind === 'end') delete sent['content-length'];
     outgoing.writeHead(answer.statusCode ?? 502, sent);
     let passed = 0;
-    const spoil = () => {
+    const applyFault = () => {
       answer.pause();
       if (fault?.kind === 'end') outgoing.end();
       if (fault?.kind === 'cut') outgoing.socket?.destroySoon();
@@ -118,7 +118,7 @@ function forward(
       if (passed >= limit) return;
       const piece = chunk.subarray(0, limit - passed);
       passed += piece.length;
-      const more = outgoing.write(piece, passed >= limit ? spoil : undefined);
+      const more = outgoing.write(piece, passed >= limit ? applyFault : undefined);
       if (!more && passed < limit) {
         answer.pause();
         outgoing.once('drain', () => answer.resume());
@@ -129,7 +129,7 @@ function forward(
     });
     if (limit === 0) {
       outgoing.flushHeaders();
-      spoil();
+      applyFault();
     }
   });
 }

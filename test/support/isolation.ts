@@ -1,7 +1,8 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 
-const foreign = /^(CONSUL_|DOCKER_|VAULT_|NOMAD_|UPSUN_|DCOS_|AWS_|CLUSTER_BACKUP_(?!CACHE$))/;
+const HIDDEN_VARIABLES =
+  /^(CONSUL_|DOCKER_|VAULT_|NOMAD_|UPSUN_|DCOS_|AWS_|CLUSTER_BACKUP_(?!CACHE$))/;
 
 /**
  * Like `isolatedEnvironment`, for an editor window. Points Consul discovery at a missing socket, so that it never finds
@@ -14,17 +15,17 @@ export async function windowEnvironment(folder: string): Promise<NodeJS.ProcessE
 
 /** Returns an environment that hides the user's own configuration, clusters and keys. */
 export async function isolatedEnvironment(folder: string): Promise<NodeJS.ProcessEnv> {
-  const own: Record<string, string> = {
+  const homeFolders: Record<string, string> = {
     HOME: join(folder, 'home'),
     XDG_CONFIG_HOME: join(folder, 'home', '.config'),
     XDG_DATA_HOME: join(folder, 'home', '.local', 'share'),
     XDG_STATE_HOME: join(folder, 'home', '.local', 'state'),
     XDG_CACHE_HOME: join(folder, 'home', '.cache'),
   };
-  await Promise.all(Object.values(own).map((path) => mkdir(path, { recursive: true })));
-  const hidden = Object.keys(process.env).filter((name) => foreign.test(name));
+  await Promise.all(Object.values(homeFolders).map((path) => mkdir(path, { recursive: true })));
+  const hidden = Object.keys(process.env).filter((name) => HIDDEN_VARIABLES.test(name));
   return {
-    ...own,
+    ...homeFolders,
     ...Object.fromEntries(hidden.map((name) => [name, undefined])),
     // Without keys, the AWS client would query the cloud's metadata service.
     AWS_EC2_METADATA_DISABLED: 'true',

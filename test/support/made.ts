@@ -1,32 +1,32 @@
 import assert from 'node:assert/strict';
 import type { Backup, HostedBackup, MadeBackup } from '../../src/core/model';
-import { isHosted } from '../../src/core/plan';
+import { isHostedPlan } from '../../src/core/plan';
 import type { AnyPlan, HostedRestorePlan, RestorePlan } from '../../src/core/plan';
 
 /** Asserts that the backup is in the vault, and returns it. */
-export async function stored(made: Promise<MadeBackup>): Promise<Backup> {
+export async function expectStored(made: Promise<MadeBackup>): Promise<Backup> {
   const { backup } = await made;
   assert.ok(backup, 'it came into the vault');
   return backup;
 }
 
 /** Asserts that the backup is on the platform, and returns it. */
-export async function hosted(made: Promise<MadeBackup>): Promise<HostedBackup> {
+export async function expectHosted(made: Promise<MadeBackup>): Promise<HostedBackup> {
   const { hosted } = await made;
   assert.ok(hosted, 'it stayed on the platform');
   return hosted;
 }
 
 /** Asserts that the plan restores from a backup file, and returns it. */
-export async function readPlan(made: Promise<AnyPlan>): Promise<RestorePlan> {
+export async function expectFilePlan(made: Promise<AnyPlan>): Promise<RestorePlan> {
   const plan = await made;
-  assert.ok(!isHosted(plan), 'it is restored from here');
+  assert.ok(!isHostedPlan(plan), 'it is restored from here');
   return plan;
 }
 
 /** Asserts that the plan restores on the platform, and returns it. */
-export async function hostedPlan(made: Promise<AnyPlan>): Promise<HostedRestorePlan> {
+export async function expectHostedPlan(made: Promise<AnyPlan>): Promise<HostedRestorePlan> {
   const plan = await made;
-  assert.ok(isHosted(plan), 'the platform restores it');
+  assert.ok(isHostedPlan(plan), 'the platform restores it');
   return plan;
 }

@@ -44,7 +44,7 @@ interface Version {
   /** Undefined for a delete marker. */
   data: Buffer | undefined;
 }
-interface Parts {
+interface MultipartUpload {
   key: string;
   sha256: boolean;
   parts: Map<number, Buffer>;
@@ -78,7 +78,7 @@ const xml = (text: string) => text.replace(/[<>&'"]/g, (c) => `&#${c.charCodeAt(
 
 /** A mock of an S3 service on 127.0.0.1, with one bucket. It answers as an HTTP proxy, too. */
 export async function startMockS3(bucket = 'backups'): Promise<MockS3> {
-  const uploads = new Map<string, Parts>();
+  const uploads = new Map<string, MultipartUpload>();
   let count = 0;
 
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { atEnd } from '../../src/sandbox/parts/cleanup';
+import { removeOnExit } from '../../src/sandbox/parts/cleanup';
 import { asWindowsPath, ensureWindowsNode } from '../../src/sandbox/parts/windowsNode';
 
 export interface Outcome {
@@ -26,7 +26,7 @@ export async function onWindows(
     stdio: ['ignore', openSync(out, 'w'), openSync(err, 'w')],
     detached: true,
   });
-  const forget = atEnd({ child });
+  const forget = removeOnExit({ child });
   const [code, signal] = (await once(child, 'exit')) as [number | null, string | null];
   await forget();
   const read = (file: string) => readFileSync(file, 'utf8').replaceAll('\r\n', '\n');

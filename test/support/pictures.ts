@@ -6,15 +6,15 @@ import { startConsul } from '../../src/sandbox/parts/consulServer';
 import { startEngine } from '../../src/sandbox/parts/dockerEngine';
 import { repositoryRoot } from '../../src/sandbox/parts/folders';
 import { seed } from '../../src/sandbox/seed';
-import { dcosStandIn, upsunStandIn } from '../../src/sandbox/standIns';
+import { startDcosMockCluster, startUpsunMockCluster } from '../../src/sandbox/standIns';
 import { openFolderVault } from '../../src/vault/folderVault';
-import { clusterAt, makePlace, silentLog } from '../integration/operations/support';
-import type { Place } from '../integration/operations/support';
+import { clusterAt, createTestFolders, silentLog } from '../integration/operations/support';
+import type { TestFolders } from '../integration/operations/support';
 import { installUcp } from '../standins/ucp/image';
 import { closeBrowser } from './browser';
 import { startShop } from './swarm/shopWindow';
 import { type Workbench, openWorkbench } from './workbench';
-import { stored } from './made';
+import { expectStored } from './made';
 
 // Takes the pictures of the documentation from the packaged extension: `node out/test/support/pictures.js [consul …]`.
 
@@ -22,10 +22,10 @@ const VIEW = 'Clusters';
 const CONFIG = 'cluster-backup.jsonc';
 const DAY = 86_400_000;
 
-type Shoot = (window: Workbench, name: string) => Promise<void>;
+type TakeScreenshot = (window: Workbench, name: string) => Promise<void>;
 
 /** Creates a few weeks of history, with labeled and scheduled backups. */
-async function earlierBackups(place: Place, address: string): Promise<void> {
+async function createEarlierBackups(place: TestFolders, address: string): Promise<void> {
   const { activities, folder, vault } = place;
   const operations = createOperations({ activities, state: folder, by: 'pictures', env: {} });
   const cluster = await clusterAt(place, address, {}, {}, 'production');
@@ -34,7 +34,7 @@ async function earlierBackups(place: Place, address: string): Promise<void> {
   const backUp = async (days: number, label?: string, change: Partial<Manifest> = {}) => {
     const made = { kind: 'schedule', schedule: '1d' } as const;
     const origin = label === undefined ? made : ({ kind: 'manual' } as const);
-    const { manifest } = await stored(operations.backup({ cluster, origin, label }, context));
+    const { manifest } = await expectStored(operations.backup({ cluster, origin, label }, context));
     const created = new Date(Date.now() - days * DAY).toISOString();
     await openFolderVault({ folder: vault, clock }).update(manifest.id, (was) => ({
       ...{ ...was, created, ...change },
@@ -45,14 +45,14 @@ async function earlierBackups(place: Place, address: string): Promise<void> {
   for (const days of [4, 3, 2, 1]) await backUp(days);
 }
 
-async function consul(shoot: Shoot): Promise<void> {
-  const [running, place] = await Promise.all([startConsul(), makePlace()]);
+async function consul(shoot: TakeScreenshot): Promise<void> {
+  const [running, place] = await Promise.all([startConsul(), createTestFolders()]);
   process.env['CLUSTER_BACKUP_HOME'] = place.folder;
   const { address } = running;
   await seed(async (path, body) => {
     await running.request('PUT', path, { body });
   });
-  await earlierBackups(place, address);
+  await createEarlierBackups(place, address);
   const schedules = [
     { interval: '1d', count: 7 },
     { interval: '1w', count: 4 },
@@ -67,7 +67,7 @@ async function consul(shoot: Shoot): Promise<void> {
   try {
     await window.openView('Cluster Backup');
     await window.row('Activity', /Back up production.*done/);
-    await window.inlineAction(VIEW, /^production/, 'Back Up', window.offered('Back Up Now'));
+    await window.inlineAction(VIEW, /^production/, 'Back Up', window.quickPickItem('Back Up Now'));
     await window.pick('Label');
     await window.answer('release-4.3', { expect: 'Label' });
     await window.pick('Back Up Now');
@@ -109,7 +109,12 @@ async function consul(shoot: Shoot): Promise<void> {
     const file = await open(join(folder, damaged), 'r+');
     await file.write('damage', 2_000);
     await file.close();
-    await window.contextMenu(VIEW, 'release-4.2', 'Verify Backup', window.told(/is damaged/));
+    await window.contextMenu(
+      VIEW,
+      'release-4.2',
+      'Verify Backup',
+      window.notificationToast(/is damaged/),
+    );
     await window.row(VIEW, /^Damaged: release-4.2/);
     await window.row('Activity', /^Verify production.*failed/);
     await shoot(window, 'policy-state');
@@ -119,14 +124,14 @@ async function consul(shoot: Shoot): Promise<void> {
   }
 }
 
-async function swarm(shoot: Shoot): Promise<void> {
+async function swarm(shoot: TakeScreenshot): Promise<void> {
   const { engine, stop } = await startShop();
   const clusters = { prod: { system: 'swarm', host: engine.host } };
   const window = await openWorkbench({ files: { [CONFIG]: JSON.stringify({ clusters }) } });
   const page = window.customEditorFrame();
   try {
     await window.openView('Cluster Backup');
-    await window.inlineAction(VIEW, /^prod/, 'Back Up', window.offered('Back Up Now'));
+    await window.inlineAction(VIEW, /^prod/, 'Back Up', window.quickPickItem('Back Up Now'));
     await window.pick('Label');
     await window.answer('before-change', { expect: 'Label' });
     await window.pick('Back Up Now');
@@ -156,7 +161,7 @@ async function swarm(shoot: Shoot): Promise<void> {
   }
 }
 
-async function ucp(shoot: Shoot): Promise<void> {
+async function ucp(shoot: TakeScreenshot): Promise<void> {
   const engine = await startEngine({ hostname: 'node1' });
   await installUcp(engine, '3.8.1', { sans: ['ucp.example.com'] });
   const clusters = { prod: { system: 'ucp', host: engine.host } };
@@ -169,7 +174,7 @@ async function ucp(shoot: Shoot): Promise<void> {
   const page = window.customEditorFrame();
   try {
     await window.openView('Cluster Backup');
-    await window.inlineAction(VIEW, /^prod/, 'Back Up', window.offered('Back Up Now'));
+    await window.inlineAction(VIEW, /^prod/, 'Back Up', window.quickPickItem('Back Up Now'));
     await window.pick('Label');
     await window.answer('before-upgrade', { expect: 'Label' });
     await window.pick('Back Up Now');
@@ -191,8 +196,8 @@ async function ucp(shoot: Shoot): Promise<void> {
   }
 }
 
-async function platforms(shoot: Shoot): Promise<void> {
-  const [upsun, dcos] = await Promise.all([upsunStandIn(250), dcosStandIn()]);
+async function platforms(shoot: TakeScreenshot): Promise<void> {
+  const [upsun, dcos] = await Promise.all([startUpsunMockCluster(250), startDcosMockCluster()]);
   const clusters = { shop: upsun.entry, prod: dcos.entry };
   const window = await openWorkbench({
     files: { [CONFIG]: JSON.stringify({ clusters }) },
@@ -225,7 +230,7 @@ async function platforms(shoot: Shoot): Promise<void> {
   }
 }
 
-export const tours: Readonly<Record<string, (shoot: Shoot) => Promise<void>>> = {
+export const tours: Readonly<Record<string, (shoot: TakeScreenshot) => Promise<void>>> = {
   ...{ consul, swarm, ucp, platforms },
 };
 

@@ -2,11 +2,11 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import type { PlanRequest, ShownPlan } from '../../src/app/messages/planMessages';
 import { repositoryRoot } from '../../src/sandbox/parts/folders';
-import { theBrowser, workOf } from './browser';
+import { sharedBrowser, startCpuTimer } from './browser';
 import { itemisedPlan } from './plans';
 
 /** The state of the mock editor API: the page's messages and its saved state. */
-interface Editor {
+interface MockEditor {
   sent: PlanRequest[];
   kept: unknown;
 }
@@ -15,15 +15,15 @@ interface Editor {
 export class PlanPage {
   private constructor(
     readonly page: Page,
-    private readonly worked: () => Promise<number>,
+    private readonly cpuMs: () => Promise<number>,
   ) {}
 
   static async open(): Promise<PlanPage> {
-    const page = await (await theBrowser()).newPage({ viewport: { width: 1100, height: 800 } });
+    const page = await (await sharedBrowser()).newPage({ viewport: { width: 1100, height: 800 } });
     page.setDefaultTimeout(90_000);
     await page.setContent('<!DOCTYPE html><html lang="en"><body></body></html>');
     await page.evaluate(() => {
-      const editor: Editor = { sent: [], kept: undefined };
+      const editor: MockEditor = { sent: [], kept: undefined };
       Object.assign(window, {
         editor,
         acquireVsCodeApi: () => ({
@@ -36,7 +36,7 @@ export class PlanPage {
     const built = join(repositoryRoot, 'dist', 'webview');
     await page.addStyleTag({ path: join(built, 'plan.css') });
     await page.addScriptTag({ path: join(built, 'plan.js') });
-    return new PlanPage(page, await workOf(page));
+    return new PlanPage(page, await startCpuTimer(page));
   }
 
   /** Shows a plan, and returns the CPU milliseconds for rendering and layout. */
@@ -56,18 +56,18 @@ export class PlanPage {
       type: 'plan',
       shown: { ...shown, ...changes },
     });
-    const before = await this.worked();
+    const before = await this.cpuMs();
     await this.page.evaluate((reply) => {
       // Unlike postMessage, this is handled synchronously.
       window.dispatchEvent(new MessageEvent('message', { data: reply }));
       document.body.getBoundingClientRect();
     }, data);
-    return (await this.worked()) - before;
+    return (await this.cpuMs()) - before;
   }
 
   /** Returns the messages that the page has sent to the editor. */
   async sent(): Promise<PlanRequest[]> {
-    return this.page.evaluate(() => (window as unknown as { editor: Editor }).editor.sent);
+    return this.page.evaluate(() => (window as unknown as { editor: MockEditor }).editor.sent);
   }
 
   close(): Promise<void> {

@@ -3,7 +3,7 @@ import { isClusterBackupError } from '../../src/core/errors';
 import type { ClusterBackupError } from '../../src/core/errors';
 
 /** Asserts that the promise rejects with this error code and with complete sentences, and returns the error. */
-export async function refused(
+export async function expectError(
   promise: Promise<unknown>,
   code: string,
 ): Promise<ClusterBackupError> {

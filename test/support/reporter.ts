@@ -17,7 +17,7 @@ export interface TestCounts {
   slow: { title: string; ms: number }[];
 }
 
-const STORY_LINES = 25;
+const MAX_STACK_LINES = 25;
 const SLOW_MS = 1000;
 
 /** Writes the counts to the file in CLUSTER_BACKUP_TEST_COUNTS. */
@@ -26,14 +26,14 @@ export function writeCounts(counts: TestCounts): void {
   if (file !== undefined) writeFileSync(file, JSON.stringify(counts));
 }
 
-export function noCounts(): TestCounts {
+export function emptyCounts(): TestCounts {
   return { passed: 0, failed: 0, skipped: 0, failures: [], failedFiles: [], missing: [], slow: [] };
 }
 
 /** Returns counts that are updated while the tests run. */
-export function countsOf(runner: Mocha.Runner): TestCounts {
+export function collectCounts(runner: Mocha.Runner): TestCounts {
   const events = Mocha.Runner.constants;
-  const counts = noCounts();
+  const counts = emptyCounts();
   const timed = (one: Mocha.Runnable): void => {
     const ms = one.duration ?? 0;
     if (ms >= SLOW_MS) counts.slow.push({ title: one.fullTitle(), ms });
@@ -48,7 +48,7 @@ export function countsOf(runner: Mocha.Runner): TestCounts {
     const known = test instanceof Mocha.Hook ? lacking.get(test.parent) : undefined;
     const missing = error instanceof MissingPart ? error : known;
     if (missing !== undefined) lacking.set(test.parent, missing);
-    fail(counts, test.fullTitle(), missing ?? error);
+    recordFailure(counts, test.fullTitle(), missing ?? error);
     const path = test.file ?? test.parent?.file ?? '';
     const file = /out[\\/]test[\\/].*$/.exec(path)?.[0].replaceAll('\\', '/');
     if (file !== undefined && !counts.failedFiles.includes(file)) counts.failedFiles.push(file);
@@ -57,19 +57,19 @@ export function countsOf(runner: Mocha.Runner): TestCounts {
 }
 
 /** Counts a failure, or records the missing program that caused it. */
-export function fail(counts: TestCounts, title: string, error: unknown): void {
+export function recordFailure(counts: TestCounts, title: string, error: unknown): void {
   if (error instanceof MissingPart && !['1', 'true'].includes(process.env['CI'] ?? '')) {
     counts.missing.push(error.message);
     return;
   }
   counts.failed += 1;
-  counts.failures.push(`${title}\n${storyOf(error)}`);
+  counts.failures.push(`${title}\n${formatFailure(error)}`);
 }
 
 /** Returns the indented first lines of the error's stack. */
-function storyOf(error: unknown): string {
-  const story = error instanceof Error ? (error.stack ?? error.message) : String(error);
-  const lines = story.split('\n').slice(0, STORY_LINES);
+function formatFailure(error: unknown): string {
+  const stack = error instanceof Error ? (error.stack ?? error.message) : String(error);
+  const lines = stack.split('\n').slice(0, MAX_STACK_LINES);
   return lines.map((line) => `    ${line}`).join('\n');
 }
 
@@ -77,7 +77,7 @@ function storyOf(error: unknown): string {
 export default class CountingReporter extends Mocha.reporters.Spec {
   constructor(runner: Mocha.Runner, options?: Mocha.MochaOptions) {
     super(runner, options);
-    const counts = countsOf(runner);
+    const counts = collectCounts(runner);
     runner.once(Mocha.Runner.constants.EVENT_RUN_END, () => {
       writeCounts(counts);
     });

@@ -2,10 +2,10 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import type { Screen } from '../../src/vscode/panels/webviewPage';
 import { repositoryRoot } from '../../src/sandbox/parts/folders';
-import { theBrowser } from './browser';
+import { sharedBrowser } from './browser';
 
 /** The state of the mock editor API: the page's messages and its saved state. */
-interface Editor {
+interface MockEditor {
   sent: unknown[];
   kept: unknown;
 }
@@ -13,7 +13,7 @@ interface Editor {
 /** The origin from which the page's files are served. */
 const ORIGIN = 'http://page.test';
 /** The same content security policy as in the editor. */
-const POLICY = `default-src 'none'; style-src ${ORIGIN}; font-src ${ORIGIN}; script-src 'nonce-test'`;
+const CONTENT_SECURITY_POLICY = `default-src 'none'; style-src ${ORIGIN}; font-src ${ORIGIN}; script-src 'nonce-test'`;
 
 /**
  * A built page in a browser without the editor, which is fast and can show any state. The editor's content security
@@ -23,14 +23,14 @@ export class ScreenPage<Request> {
   private constructor(
     readonly page: Page,
     /** Console errors and uncaught exceptions. */
-    readonly complaints: string[],
+    readonly browserErrors: string[],
   ) {}
 
   static async open<Request>(
     screen: Screen,
     { width = 1100, height = 800, kept }: { width?: number; height?: number; kept?: unknown } = {},
   ): Promise<ScreenPage<Request>> {
-    const page = await (await theBrowser()).newPage({ viewport: { width, height } });
+    const page = await (await sharedBrowser()).newPage({ viewport: { width, height } });
     page.setDefaultTimeout(90_000);
     const complaints: string[] = [];
     page.on('console', (message) => {
@@ -38,7 +38,7 @@ export class ScreenPage<Request> {
     });
     page.on('pageerror', (error) => complaints.push(error.message));
     await page.addInitScript((before) => {
-      const editor: Editor = { sent: [], kept: before };
+      const editor: MockEditor = { sent: [], kept: before };
       Object.assign(window, {
         editor,
         acquireVsCodeApi: () => ({
@@ -67,16 +67,18 @@ export class ScreenPage<Request> {
 
   /** Returns the messages that the page has sent to the editor. */
   sent(): Promise<Request[]> {
-    return this.page.evaluate(() => (window as unknown as { editor: Editor }).editor.sent as never);
+    return this.page.evaluate(
+      () => (window as unknown as { editor: MockEditor }).editor.sent as never,
+    );
   }
 
   /** Returns the state that the page saved for when it is shown again. */
   kept(): Promise<unknown> {
-    return this.page.evaluate(() => (window as unknown as { editor: Editor }).editor.kept);
+    return this.page.evaluate(() => (window as unknown as { editor: MockEditor }).editor.kept);
   }
 
   /** Returns the page's scroll width in pixels, and the controls that have no accessible name. */
-  measured(): Promise<{ width: number; nameless: string[] }> {
+  measureLayout(): Promise<{ width: number; nameless: string[] }> {
     return this.page.evaluate(() => ({
       width: document.documentElement.scrollWidth,
       nameless: [...document.querySelectorAll<HTMLInputElement>('input, select, button')]
@@ -98,7 +100,7 @@ function html(screen: Screen): string {
 <html lang="en">
 <head>
 <meta charset="utf-8">
-<meta http-equiv="Content-Security-Policy" content="${POLICY}">
+<meta http-equiv="Content-Security-Policy" content="${CONTENT_SECURITY_POLICY}">
 <title>${screen}</title>
 <link rel="stylesheet" href="/codicon.css">
 <link rel="stylesheet" href="/${screen}.css">

@@ -1,14 +1,14 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { ensureDebianPackage } from '../../src/sandbox/parts/debian';
-import { childOf, readiness } from '../../src/sandbox/parts/dockerLab';
+import { childOf, waitUntilReady } from '../../src/sandbox/parts/dockerLab';
 import { exists } from '../../src/sandbox/parts/folders';
-import { silent } from '../../src/sandbox/parts/log';
+import { noLog } from '../../src/sandbox/parts/log';
 import { run, startProcess } from '../../src/sandbox/parts/processes';
 import { waitFor } from '../../src/sandbox/parts/wait';
 
 /** Generous, because other tests run at the same time. */
-const PATIENCE = 120_000;
+const TIMEOUT_MS = 120_000;
 const NAMESPACES = ['--mount', '--pid', '--cgroup', '--uts', '--ipc'];
 
 /** A machine whose first process is systemd: namespaces of its own, with this machine's programs and network. */
@@ -87,13 +87,13 @@ exec env -i container=lab PATH="$PATH" /usr/lib/systemd/systemd --system --unit=
 export async function startSystemdMachine(
   mounts: Readonly<Record<string, string>>,
 ): Promise<SystemdMachine> {
-  await ensureDebianPackage('systemd', 'systemctl', silent);
+  await ensureDebianPackage('systemd', 'systemctl', noLog);
   const name = `cluster-backup-${randomBytes(4).toString('hex')}`;
   const holder = startProcess('unshare', [
     ...['--mount', 'sh', '-ec', enterGroup, 'enter', name, boot],
     ...Object.entries(mounts).flat(),
   ]);
-  await readiness(holder, 'the namespaces of systemd');
+  await waitUntilReady(holder, 'the namespaces of systemd');
   const pid = await childOf(holder.pid);
   if (pid === undefined) throw new Error(`The namespaces ended: ${holder.output()}`);
   const inside = (program: string, ...args: string[]): Promise<string> =>
@@ -105,14 +105,14 @@ export async function startSystemdMachine(
       await holder.stop('SIGKILL');
       // The first process exits only after all others in the machine.
       await waitFor('systemd to end', async () => !(await exists(`/proc/${pid}`)) || undefined, {
-        timeoutMs: PATIENCE,
+        timeoutMs: TIMEOUT_MS,
       });
       await removeGroup(name);
     },
   };
   try {
     await waitFor('systemd to be up', () => isUp(inside), {
-      timeoutMs: PATIENCE,
+      timeoutMs: TIMEOUT_MS,
       giveUp: () => (holder.ended() ? `it ended:\n${holder.output()}` : undefined),
     });
   } catch (error) {

@@ -14,7 +14,7 @@ const vault = openFolderVault({ folder, clock, settleMs: 0 });
 const isDone = () => existsSync(join(folder, '..', 'done'));
 
 /** Whether another process deleted the backup after it was listed. */
-function hasGone(error: unknown): boolean {
+function wasDeleted(error: unknown): boolean {
   const { code } = error as { code?: string };
   return code === 'core.unknownBackup' || code === 'vault.missingFile';
 }
@@ -41,7 +41,7 @@ const roles: Record<string, () => Promise<void>> = {
           if (sha256(content) !== backup.manifest.sha256.stored) throw new Error(backup.path);
           read += 1;
         } catch (error) {
-          if (!hasGone(error)) throw error;
+          if (!wasDeleted(error)) throw error;
         }
       }
     }
@@ -49,17 +49,17 @@ const roles: Record<string, () => Promise<void>> = {
   },
   /** Lists the vault on every change, as an editor does. */
   watch: async () => {
-    let told = 0;
+    let changes = 0;
     const lists: Promise<unknown>[] = [];
     const watch = vault.watch(() => {
-      told += 1;
+      changes += 1;
       lists.push(vault.list());
     });
     while (!isDone()) await delay(50);
     watch.dispose();
     await Promise.all(lists);
     if (vault.problems().length > 0) throw new Error(JSON.stringify(vault.problems()));
-    writeFileSync(1, `${told}\n`);
+    writeFileSync(1, `${changes}\n`);
   },
 };
 

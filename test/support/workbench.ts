@@ -6,7 +6,7 @@ import { repositoryRoot, temporaryFolder } from '../../src/sandbox/parts/folders
 import { freePort } from '../../src/sandbox/parts/ports';
 import { startRelay } from '../../src/sandbox/parts/relay';
 import { waitFor } from '../../src/sandbox/parts/wait';
-import { theBrowser } from './browser';
+import { sharedBrowser } from './browser';
 import { windowEnvironment } from './isolation';
 import { Views } from './window/views';
 
@@ -29,7 +29,7 @@ const themes: Record<Theme, readonly [name: string, kind: string]> = {
 };
 
 /** Turns off needless drawing, and overlays that could cover a row to be clicked. */
-const calm = {
+const QUIET_SETTINGS = {
   'workbench.reduceMotion': 'on',
   'workbench.tree.enableStickyScroll': false,
   'editor.minimap.enabled': false,
@@ -37,7 +37,7 @@ const calm = {
 };
 
 /** The timeout for any action, long enough for a busy machine. */
-const PATIENCE = 90_000;
+const TIMEOUT_MS = 90_000;
 
 /** What `npm run package` makes. */
 export const packagedExtension = join(repositoryRoot, 'cluster-backup.vsix');
@@ -65,7 +65,7 @@ export async function openWorkbench(options: WorkbenchOptions = {}): Promise<Wor
     const workspace = join(folder.path, 'workspace');
     const dataDir = join(folder.path, 'server');
     const settingsFile = join(dataDir, 'data', 'Machine', 'settings.json');
-    const settings = { ...calm, ...options.settings };
+    const settings = { ...QUIET_SETTINGS, ...options.settings };
     const files = Object.entries(options.files ?? {}).map(
       ([name, content]) => [join(workspace, name), content] as const,
     );
@@ -89,7 +89,7 @@ export async function openWorkbench(options: WorkbenchOptions = {}): Promise<Wor
         undo.push(served.stop);
         return served;
       }),
-      theBrowser(),
+      sharedBrowser(),
     ]);
     if (port !== undefined) {
       const relay = await startRelay(folder.path, { port }, { network, port });
@@ -98,7 +98,7 @@ export async function openWorkbench(options: WorkbenchOptions = {}): Promise<Wor
     const context = await browser.newContext({ viewport: { width: 1360, height: 1600 } });
     undo.push(() => context.close());
     const page = await context.newPage();
-    page.setDefaultTimeout(PATIENCE);
+    page.setDefaultTimeout(TIMEOUT_MS);
     await page.goto(server.folderUrl(workspace));
     // Extension commands are available once the extension host is connected.
     await page.locator('.statusbar [id="status.host"]').first().waitFor();
@@ -110,7 +110,7 @@ export async function openWorkbench(options: WorkbenchOptions = {}): Promise<Wor
   }
 }
 
-interface Inner {
+interface WorkbenchState {
   settings: Record<string, unknown>;
   settingsFile: string;
   undo: (() => Promise<void>)[];
@@ -125,7 +125,7 @@ export class Workbench extends Views {
     readonly folder: string,
     /** The folder that is open. */
     readonly workspace: string,
-    private readonly inner: Inner,
+    private readonly inner: WorkbenchState,
   ) {
     super(page);
   }
@@ -139,12 +139,12 @@ export class Workbench extends Views {
   /** Runs a command of the palette by its full title. */
   async runCommand(title: string): Promise<void> {
     await this.#openPalette('F1', `>${title}`);
-    await this.offered(title).click();
+    await this.quickPickItem(title).click();
   }
 
   /** Opens a workspace file in its default editor. */
   async openFile(name: string): Promise<void> {
-    const found = this.offered(name);
+    const found = this.quickPickItem(name);
     // A search does not find a file that is written after it started, so retry.
     const search = async () => {
       await this.#openPalette('Control+p', name);
@@ -155,7 +155,7 @@ export class Workbench extends Views {
       if (!isFound) await this.page.keyboard.press('Escape');
       return isFound;
     };
-    await waitFor(`${name} to be found`, search, { timeoutMs: PATIENCE });
+    await waitFor(`${name} to be found`, search, { timeoutMs: TIMEOUT_MS });
     await found.click();
   }
 
@@ -173,7 +173,7 @@ export class Workbench extends Views {
         if (!isShown) await this.runCommand('View: Close All Editors');
         return isShown;
       },
-      { timeoutMs: PATIENCE },
+      { timeoutMs: TIMEOUT_MS },
     );
   }
 
@@ -189,7 +189,7 @@ export class Workbench extends Views {
         await input.fill(text, { timeout: 3_000 });
         return true;
       },
-      { timeoutMs: PATIENCE },
+      { timeoutMs: TIMEOUT_MS },
     );
   }
 
@@ -206,7 +206,7 @@ export class Workbench extends Views {
   /** Changes settings of the running window, and waits until they take effect. */
   async changeSettings(
     settings: Record<string, unknown>,
-    isTaken: () => Promise<boolean>,
+    isApplied: () => Promise<boolean>,
   ): Promise<void> {
     const { settings: all, settingsFile } = this.inner;
     Object.assign(all, settings);
@@ -219,17 +219,17 @@ export class Workbench extends Views {
           await writeFile(`${settingsFile}.new`, JSON.stringify(all));
           await rename(`${settingsFile}.new`, settingsFile);
         }
-        return (await isTaken()) || undefined;
+        return (await isApplied()) || undefined;
       },
-      { timeoutMs: PATIENCE },
+      { timeoutMs: TIMEOUT_MS },
     );
   }
 
   /** Changes the color theme, and waits until it is applied. */
   async setTheme(theme: Theme): Promise<void> {
     const [name, kind] = themes[theme];
-    const dressed = this.page.locator(`.monaco-workbench.${kind}`);
-    await this.changeSettings({ 'workbench.colorTheme': name }, () => dressed.isVisible());
+    const themed = this.page.locator(`.monaco-workbench.${kind}`);
+    await this.changeSettings({ 'workbench.colorTheme': name }, () => themed.isVisible());
   }
 
   /** Saves a screenshot of the open page at a width of 300 px, if there is one. */

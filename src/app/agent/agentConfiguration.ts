@@ -5,9 +5,9 @@ import type { AgentCluster } from '../../core/agent/ports';
 import { configErrors } from '../../core/config/configErrors';
 import { resolveConfigPath } from '../../core/config/parse';
 import type { ClusterConfig, ConfigProblem, ParsedConfig } from '../../core/config/parse';
-import { policyFaults, policySchema } from '../../core/config/policy';
+import { policyErrors, policySchema } from '../../core/config/policy';
 import type { PolicyConfig } from '../../core/config/policy';
-import { namedVariables } from '../../core/config/secrets';
+import { referencedVariables } from '../../core/config/secrets';
 import { secretNeeds, webhookNeeds } from '../../core/config/secretNeeds';
 import type { SecretLookup, SecretNeed } from '../../core/config/secrets';
 import { toErrorInfo } from '../../core/errors';
@@ -48,7 +48,7 @@ export interface AgentConfiguration {
   secretVariables(): Set<string>;
 }
 
-interface Known {
+interface LoadedFile {
   stamp: string;
   clusters: ClusterConfig[];
   /** Why entries are invalid, by cluster name. `unread` means that the entry was never valid. */
@@ -57,69 +57,75 @@ interface Known {
 
 export function createAgentConfiguration(options: AgentConfigurationOptions): AgentConfiguration {
   const { defaultVault, log } = options;
-  let known = new Map<string, Known>();
-  const all = () => [...known.values()].flatMap(({ clusters }) => clusters);
+  let loadedFiles = new Map<string, LoadedFile>();
+  const all = () => [...loadedFiles.values()].flatMap(({ clusters }) => clusters);
   const withPolicy = () => all().filter(({ policy }) => policy !== undefined);
 
-  async function read(file: string): Promise<Known> {
-    const stamp = await stampOf(file);
-    const before = known.get(file);
+  async function read(file: string): Promise<LoadedFile> {
+    const stamp = await fileStamp(file);
+    const before = loadedFiles.get(file);
     if (before?.stamp === stamp) return before;
     const parsed = await readConfigFile(file, systems, defaultVault);
     if (parsed === undefined) {
       throw configErrors.unreadable({ message: `There is no configuration file ${file}.` });
     }
-    const ofFile = parsed.problems.find(({ cluster }) => cluster === undefined);
-    if (ofFile !== undefined) throw configErrors.invalid({ message: wordsOf(file, ofFile) });
+    const fileProblem = parsed.problems.find(({ cluster }) => cluster === undefined);
+    if (fileProblem !== undefined)
+      throw configErrors.invalid({ message: formatConfigProblem(file, fileProblem) });
     if (before !== undefined) log.info(`Read the configuration ${file} again.`);
-    for (const warning of parsed.warnings ?? []) log.warn(wordsOf(file, warning));
-    return { stamp, ...(await kept(parsed, before)) };
+    for (const warning of parsed.warnings ?? []) log.warn(formatConfigProblem(file, warning));
+    return { stamp, ...(await clustersWithFallbacks(parsed, before)) };
   }
 
   /** Returns the clusters of a file. An invalid entry is replaced with its previous version or its readable part. */
-  async function kept(
+  async function clustersWithFallbacks(
     { file, clusters, problems }: ParsedConfig,
-    before: Known | undefined,
-  ): Promise<Omit<Known, 'stamp'>> {
+    before: LoadedFile | undefined,
+  ): Promise<Omit<LoadedFile, 'stamp'>> {
     const found = new Map(clusters.map((config) => [config.name, config]));
-    const named: Known['problems'] = new Map();
+    const problemsByCluster: LoadedFile['problems'] = new Map();
     for (const problem of problems) {
       const { cluster: name = '' } = problem;
-      const words = wordsOf(file, problem);
-      const isUsable = !named.has(name) && found.get(name)?.policy !== undefined;
-      if (isUsable || named.has(name)) {
-        log.warn(words);
+      const problemText = formatConfigProblem(file, problem);
+      const isUsable = !problemsByCluster.has(name) && found.get(name)?.policy !== undefined;
+      if (isUsable || problemsByCluster.has(name)) {
+        log.warn(problemText);
         continue;
       }
-      const isHeld = before?.problems.get(name)?.unread !== true;
-      const held = isHeld ? before?.clusters.find((config) => config.name === name) : undefined;
-      const config = held ?? (await unreadEntry(file, name, { systems, defaultVault }));
+      const wasValid = before?.problems.get(name)?.unread !== true;
+      const previous = wasValid
+        ? before?.clusters.find((config) => config.name === name)
+        : undefined;
+      const config = previous ?? (await readInvalidEntry(file, name, { systems, defaultVault }));
       if (config?.policy === undefined) {
-        log.warn(words);
+        log.warn(problemText);
         continue;
       }
-      const then = held
+      const consequence = previous
         ? 'The agent continues with the previous configuration.'
         : 'The agent skips this cluster until that is fixed.';
-      log.error(`${words} ${then}`);
+      log.error(`${problemText} ${consequence}`);
       found.set(name, config);
-      const error = toErrorInfo(configErrors.invalid({ message: `${words} ${then}` }));
+      const error = toErrorInfo(configErrors.invalid({ message: `${problemText} ${consequence}` }));
       const { code, message, next } = error;
-      named.set(name, { problem: { code, message, next }, ...(!held && { unread: true }) });
+      problemsByCluster.set(name, {
+        problem: { code, message, next },
+        ...(!previous && { unread: true }),
+      });
     }
-    return { clusters: [...found.values()], problems: named };
+    return { clusters: [...found.values()], problems: problemsByCluster };
   }
 
   return {
     async clusters() {
-      const now = new Map<string, Known>();
+      const now = new Map<string, LoadedFile>();
       for (const file of await options.files()) now.set(file, await read(file));
-      known = now;
+      loadedFiles = now;
       return withPolicy().map((config) => ({
         key: policyKey(config),
         name: config.name,
         policy: config.policy ?? {},
-        ...known.get(config.file)?.problems.get(config.name),
+        ...loadedFiles.get(config.file)?.problems.get(config.name),
       }));
     },
     find: (key) => all().find((config) => policyKey(config) === key),
@@ -136,17 +142,17 @@ export function createAgentConfiguration(options: AgentConfigurationOptions): Ag
     },
     secretVariables() {
       const read = systems.flatMap(({ secretVariables = [] }) => secretVariables);
-      return new Set([...namedVariables(all()), ...read]);
+      return new Set([...referencedVariables(all()), ...read]);
     },
   };
 }
 
-async function stampOf(file: string): Promise<string> {
+async function fileStamp(file: string): Promise<string> {
   const info = await stat(file).catch(() => undefined);
   return info === undefined ? '' : `${info.mtimeMs}:${info.size}:${info.ino}`;
 }
 
-function wordsOf(file: string, { line, message }: ConfigProblem): string {
+function formatConfigProblem(file: string, { line, message }: ConfigProblem): string {
   return `${file}:${line}: ${message}`;
 }
 
@@ -158,7 +164,7 @@ export interface MissingSecret {
 }
 
 /** Returns the missing secrets of a cluster and its hooks, so that they can be reported before the first run. */
-export async function missingSecrets(
+export async function findMissingSecrets(
   config: ClusterConfig,
   lookup: SecretLookup,
 ): Promise<MissingSecret[]> {
@@ -180,12 +186,16 @@ export async function missingSecrets(
   return missing;
 }
 
-const word = z.string().min(1).optional().catch(undefined);
-const fields = z.record(z.string(), z.unknown()).optional().catch(undefined);
-const entryShape = z.object({ system: word, vault: word, policy: fields });
+const optionalString = z.string().min(1).optional().catch(undefined);
+const optionalRecord = z.record(z.string(), z.unknown()).optional().catch(undefined);
+const entryShape = z.object({
+  system: optionalString,
+  vault: optionalString,
+  policy: optionalRecord,
+});
 const fileShape = z.object({
-  vault: word,
-  policy: fields,
+  vault: optionalString,
+  policy: optionalRecord,
   clusters: z.record(z.string(), entryShape.catch({})).catch({}),
 });
 
@@ -195,7 +205,7 @@ const fileShape = z.object({
  *
  * @returns undefined if the entry has no policy
  */
-export async function unreadEntry(
+export async function readInvalidEntry(
   file: string,
   name: string,
   options: { systems: readonly SystemDefinition[]; defaultVault: string },
@@ -214,20 +224,20 @@ export async function unreadEntry(
     file,
     vault: vault === undefined ? options.defaultVault : resolveConfigPath(file, vault),
     encryption: 'none',
-    policy: policyOf({ ...defaults.policy, ...entry.policy }, system),
+    policy: validPolicyOrNotices({ ...defaults.policy, ...entry.policy }, system),
     connection: {},
   };
 }
 
 /** Returns the policy if it is valid, otherwise only its notifications. */
-function policyOf(
-  wanted: Record<string, unknown>,
+function validPolicyOrNotices(
+  rawPolicy: Record<string, unknown>,
   system: SystemDefinition | undefined,
 ): PolicyConfig {
-  const whole = policySchema.safeParse(wanted);
-  if (whole.success && (system === undefined || policyFaults(whole.data, system).length === 0)) {
-    return whole.data;
+  const parsed = policySchema.safeParse(rawPolicy);
+  if (parsed.success && (system === undefined || policyErrors(parsed.data, system).length === 0)) {
+    return parsed.data;
   }
-  const { data: notices } = policySchema.shape.notices.safeParse(wanted.notices);
+  const { data: notices } = policySchema.shape.notices.safeParse(rawPolicy.notices);
   return notices === undefined ? {} : { notices };
 }

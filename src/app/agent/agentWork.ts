@@ -11,13 +11,13 @@ import { isHostedMode } from '../../core/policy/hosted';
 import type { PolicyBackup } from '../../core/policy/policyBackup';
 import { vaultErrors } from '../../vault/errors';
 import type { Operations } from '../operations';
-import type { PolicyPlace, VaultPlace } from '../policyOperations';
+import type { PolicyLocation, VaultLocation } from '../policyOperations';
 import { resolveCluster } from '../resolvedCluster';
 import type { ResolvedCluster } from '../resolvedCluster';
 import type { AgentConfiguration } from './agentConfiguration';
-import { Listings } from './listings';
+import { ListingGuard } from './listings';
 import type { RunnerKind } from '../../vault/runners';
-import { noteRunner } from '../../vault/runners';
+import { recordRunner } from '../../vault/runners';
 
 /** The operations that the agent calls. In the editor, they run in separate processes. */
 export type AgentOperations = Pick<
@@ -27,7 +27,7 @@ export type AgentOperations = Pick<
   | 'scheduledCheck'
   | 'copyBackups'
   | 'rehearse'
-  | 'tidyVault'
+  | 'cleanUpVault'
   | 'policyBackups'
   | 'resume'
 >;
@@ -39,20 +39,20 @@ export interface AgentWorkOptions {
   lookup: SecretLookup;
   clock: Clock;
   log: Log;
-  listings?: Listings;
+  listings?: ListingGuard;
   /** Recorded in the vault, for `doctor`. */
   runner?: RunnerKind;
 }
 
 /** The default read rate for verification. */
-const RATE_MB = 50;
+const DEFAULT_VERIFY_MB_PER_SECOND = 50;
 
 /** Implements the agent's work with the operations. Secrets are looked up for each run and not kept afterwards. */
 export function createAgentWork(options: AgentWorkOptions): AgentWork {
-  const { configuration, operations, lookup, clock, log, listings = new Listings() } = options;
+  const { configuration, operations, lookup, clock, log, listings = new ListingGuard() } = options;
   /** The keys of clusters that have had backups in their vault. */
-  const filled = new Set<string>();
-  const noteRunner = options.runner && runnerNotes(options.runner, clock);
+  const clustersWithBackups = new Set<string>();
+  const recordRunnerIfDue = options.runner && createRunnerRecorder(options.runner, clock);
   const context = (signal: AbortSignal, progress = () => {}): RunContext => ({
     signal,
     clock,
@@ -67,13 +67,13 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
     const message = `Cluster "${name}" is no longer in the configuration.`;
     throw coreErrors.unknownCluster({ message });
   };
-  const resolved = (config: ClusterConfig): Promise<ResolvedCluster> =>
+  const resolveWithSecrets = (config: ClusterConfig): Promise<ResolvedCluster> =>
     resolveCluster(config, systemOf(config), lookup);
 
   /** Returns where a policy's backups are stored. Secrets are only looked up for a platform. */
-  const placeOf = async (config: ClusterConfig): Promise<PolicyPlace> =>
+  const policyLocationOf = async (config: ClusterConfig): Promise<PolicyLocation> =>
     isHosted(config)
-      ? { cluster: await resolved(config), mode: config.policy?.mode }
+      ? { cluster: await resolveWithSecrets(config), mode: config.policy?.mode }
       : { vault: config.vault, cluster: config.name };
 
   return {
@@ -81,79 +81,80 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       const clusters = await configuration.clusters();
       return clusters.map((cluster) => {
         const config = configuration.find(cluster.key);
-        const silent = config && listings.problemAt(folderOf(config));
+        const unreachable = config && listings.problemAt(locationNameOf(config));
         // During a long backup, nothing lists the backups.
-        if (config && silent === undefined && filled.has(cluster.key)) noteRunner?.(config);
-        return silent === undefined ? cluster : { ...cluster, silent };
+        if (config && unreachable === undefined && clustersWithBackups.has(cluster.key))
+          recordRunnerIfDue?.(config);
+        return unreachable === undefined ? cluster : { ...cluster, unreachable };
       });
     },
 
     watch: (changed) => listings.watch(() => configuration.vaults().keys(), changed),
 
     async backups(cluster) {
-      if (cluster.unread) return unreadBackups(cluster);
+      if (cluster.unread) return backupsOfInvalidEntry(cluster);
       const config = configOf(cluster);
-      const place = await placeOf(config);
-      if ('vault' in place) await listings.answers(place.vault);
-      const backups = await listings.within(folderOf(config), (signal) =>
-        operations.policyBackups(place, context(signal)),
+      const location = await policyLocationOf(config);
+      if ('vault' in location) await listings.probe(location.vault);
+      const backups = await listings.listWithTimeout(locationNameOf(config), (signal) =>
+        operations.policyBackups(location, context(signal)),
       );
-      noteRunner?.(config);
-      if (!('vault' in place)) return backups;
-      if (backups.length > 0) filled.add(cluster.key);
-      else if (filled.has(cluster.key)) await refuseGone(place);
+      recordRunnerIfDue?.(config);
+      if (!('vault' in location)) return backups;
+      if (backups.length > 0) clustersWithBackups.add(cluster.key);
+      else if (clustersWithBackups.has(cluster.key)) await assertClusterFolderExists(location);
       return backups;
     },
 
-    async backUp(cluster, { schedule, since, before, heard }, signal) {
+    async backUp(cluster, { schedule, since, before, reportProgress }, signal) {
       const config = configOf(cluster);
-      listings.refuseHanging(folderOf(config));
+      listings.assertResponsive(locationNameOf(config));
       return operations.scheduledBackup(
         {
-          cluster: await resolved(config),
+          cluster: await resolveWithSecrets(config),
           schedule,
           since: since.toISOString(),
           mode: config.policy?.mode,
           scope: config.policy?.parts && { parts: config.policy.parts },
           before,
         },
-        context(signal, heard),
+        context(signal, reportProgress),
       );
     },
 
-    async prune(cluster, signal, known, heard) {
+    async prune(cluster, signal, known, reportProgress) {
       const config = configOf(cluster);
       const { policy = {} } = config;
-      listings.refuseHanging(folderOf(config));
+      listings.assertResponsive(locationNameOf(config));
       return operations.prune(
-        { ...(await placeOf(config)), policy, known },
-        context(signal, heard),
+        { ...(await policyLocationOf(config)), policy, known },
+        context(signal, reportProgress),
       );
     },
 
-    async check(cluster, id, signal, heard) {
+    async check(cluster, id, signal, reportProgress) {
       const config = configOf(cluster);
-      listings.refuseHanging(folderOf(config));
+      listings.assertResponsive(locationNameOf(config));
       return operations.scheduledCheck(
         {
           vault: config.vault,
           cluster: config.name,
           id,
           decryption: await decryptionOf(config),
-          rate: (config.policy?.verify?.rate ?? RATE_MB) * 1e6,
-          rhythm: config.policy?.verify,
+          rate: (config.policy?.verify?.rate ?? DEFAULT_VERIFY_MB_PER_SECOND) * 1e6,
+          schedule: config.policy?.verify,
         },
-        context(signal, heard),
+        context(signal, reportProgress),
       );
     },
 
-    async copy(cluster, to, signal, heard) {
+    async copy(cluster, to, signal, reportProgress) {
       const { vault, name, policy } = configOf(cluster);
-      listings.refuseHanging(vault);
+      listings.assertResponsive(vault);
       const targets = policy?.copies?.filter((copy) => copy.to === to) ?? [];
       const reports = await operations.copyBackups(
         { vault, cluster: name, targets, policy, scheduled: true },
-        context(signal, heard),
+        context(signal, reportProgress),
       );
       const error = reports?.find((report) => report.error !== undefined)?.error;
       // Another process or vault is copying to this location. That is no failure: the copy is tried again later.
@@ -162,14 +163,14 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       return true;
     },
 
-    async rehearse(cluster, id, signal, heard) {
+    async rehearse(cluster, id, signal, reportProgress) {
       const config = configOf(cluster);
-      listings.refuseHanging(config.vault);
+      listings.assertResponsive(config.vault);
       const source = { kind: 'backup', vault: config.vault, id } as const;
       const decryption = await decryptionOf(config);
       const found = await operations.rehearse(
         { source, decryption, cluster: config, scheduled: true },
-        context(signal, heard),
+        context(signal, reportProgress),
       );
       if (found.result === 'ok') return true;
       throw coreErrors.notRestorable({
@@ -177,16 +178,16 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       });
     },
 
-    async tidy(signal) {
-      await Promise.all([tidyVaults(signal), resumeAll(signal)]);
+    async cleanUp(signal) {
+      await Promise.all([cleanUpVaults(signal), resumeAll(signal)]);
     },
   };
 
-  async function tidyVaults(signal: AbortSignal): Promise<void> {
+  async function cleanUpVaults(signal: AbortSignal): Promise<void> {
     for (const [vault, clusters] of configuration.vaults()) {
       try {
-        await listings.answers(vault);
-        const { adopted, removed } = await operations.tidyVault(
+        await listings.probe(vault);
+        const { adopted, removed } = await operations.cleanUpVault(
           { vault, clusters },
           context(signal),
         );
@@ -210,8 +211,8 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
     const resume = async (cluster: AgentCluster): Promise<void> => {
       try {
         const config = configOf(cluster);
-        if (!isHosted(config)) await listings.answers(config.vault);
-        await operations.resume({ cluster: await resolved(config) }, context(signal));
+        if (!isHosted(config)) await listings.probe(config.vault);
+        await operations.resume({ cluster: await resolveWithSecrets(config) }, context(signal));
       } catch (error) {
         if (signal.aborted) throw error;
         const { code, message } = toErrorInfo(error);
@@ -226,11 +227,11 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
   }
 
   /** Lists the vault only, because listing a platform needs a valid connection. */
-  async function unreadBackups({ key, name }: AgentCluster): Promise<PolicyBackup[]> {
+  async function backupsOfInvalidEntry({ key, name }: AgentCluster): Promise<PolicyBackup[]> {
     const vault = configuration.find(key)?.vault;
     if (vault === undefined) return [];
-    await listings.answers(vault);
-    return listings.within(vault, (signal) =>
+    await listings.probe(vault);
+    return listings.listWithTimeout(vault, (signal) =>
       operations.policyBackups({ vault, cluster: name }, context(signal)),
     );
   }
@@ -238,7 +239,8 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
   /** Looks up only the secrets that decrypt a cluster's backups. Returns none if they are missing on this machine. */
   async function decryptionOf(config: ClusterConfig): Promise<DecryptionSecrets> {
     try {
-      return (await resolved({ ...config, connection: withoutSecrets(config) })).decryption;
+      return (await resolveWithSecrets({ ...config, connection: connectionWithoutSecrets(config) }))
+        .decryption;
     } catch (error) {
       if (isClusterBackupError(error) && error.code === 'config.secretMissing') return {};
       throw error;
@@ -252,12 +254,12 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
  *
  * @throws `vault.notMounted`
  */
-async function refuseGone({ vault, cluster }: VaultPlace): Promise<void> {
-  const isThere = await stat(join(vault, cluster)).then(
+async function assertClusterFolderExists({ vault, cluster }: VaultLocation): Promise<void> {
+  const exists = await stat(join(vault, cluster)).then(
     () => true,
     () => false,
   );
-  if (isThere) return;
+  if (exists) return;
   throw vaultErrors.notMounted({
     next: 'Mount the disk or share. The agent then continues automatically.',
     message: `The backups of "${cluster}" in ${vault} are missing, and their folder too.`,
@@ -272,14 +274,14 @@ function systemOf({ name, system }: ClusterConfig): SystemDefinition {
   });
 }
 
-function withoutSecrets(config: ClusterConfig): Record<string, unknown> {
+function connectionWithoutSecrets(config: ClusterConfig): Record<string, unknown> {
   const { secretFields } = systemOf(config);
   const fields = Object.entries(config.connection);
   return Object.fromEntries(fields.filter(([field]) => !secretFields.includes(field)));
 }
 
 /** Names the location of a policy's backups, for messages and as a key. */
-function folderOf(config: ClusterConfig): string {
+function locationNameOf(config: ClusterConfig): string {
   return isHosted(config) ? `the platform of "${config.name}"` : config.vault;
 }
 
@@ -288,23 +290,23 @@ function isHosted(config: ClusterConfig): boolean {
   return isHostedMode({ definition: systemOf(config) }, config.policy?.mode);
 }
 
-const RENEW_MS = 50_000;
+const RUNNER_RENEW_MS = 50_000;
 
 /** Returns a function that records, in the background, that this process runs the schedules of a cluster. */
-function runnerNotes(kind: RunnerKind, clock: Clock): (cluster: ClusterConfig) => void {
-  const noted = new Map<string, number>();
+function createRunnerRecorder(kind: RunnerKind, clock: Clock): (cluster: ClusterConfig) => void {
+  const recordedAt = new Map<string, number>();
   // One write at a time for each vault, so that an unresponsive share blocks only one thread.
   const queues = new Map<string, Promise<unknown>>();
   return ({ vault, name, policy }) => {
     const folder = join(vault, name);
-    const age = performance.now() - (noted.get(folder) ?? -Infinity);
-    if (policy?.schedules === undefined || age < RENEW_MS) return;
-    noted.set(folder, Infinity);
+    const age = performance.now() - (recordedAt.get(folder) ?? -Infinity);
+    if (policy?.schedules === undefined || age < RUNNER_RENEW_MS) return;
+    recordedAt.set(folder, Infinity);
     const written = Promise.resolve(queues.get(vault))
-      .then(() => noteRunner(folder, kind, clock.now()))
+      .then(() => recordRunner(folder, kind, clock.now()))
       .then(
-        () => noted.set(folder, performance.now()),
-        () => noted.delete(folder),
+        () => recordedAt.set(folder, performance.now()),
+        () => recordedAt.delete(folder),
       );
     queues.set(vault, written);
   };

@@ -17,11 +17,11 @@ export interface HookCommand {
   env: Record<string, string | undefined>;
   /** The absolute working directory. A relative program path is resolved against it. */
   folder: string;
-  timeout: number;
+  timeoutMs: number;
   /** Values to redact from the output. */
   secrets: readonly string[];
   /** The time between SIGTERM and SIGKILL. Default: 5 seconds. */
-  grace?: number;
+  graceMs?: number;
 }
 
 const GRACE_MS = 5_000;
@@ -35,11 +35,15 @@ const isWindows = process.platform === 'win32';
  *
  * @throws `agent.hookFailed`, `agent.hookTimeout`, `agent.hookNotStarted`, `core.cancelled`
  */
-export async function runCommand(hook: HookCommand, log: Log, signal: AbortSignal): Promise<void> {
+export async function runHookCommand(
+  hook: HookCommand,
+  log: Log,
+  signal: AbortSignal,
+): Promise<void> {
   throwIfCancelled(signal);
   const [program = '', ...args] = hook.command;
   const name = basename(program);
-  if (isWindows) await mustBeRunnable(resolve(hook.folder, program));
+  if (isWindows) await assertRunnable(resolve(hook.folder, program));
   const child = spawn(program, args, {
     cwd: hook.folder,
     env: hook.env,
@@ -48,18 +52,22 @@ export async function runCommand(hook: HookCommand, log: Log, signal: AbortSigna
     detached: !isWindows,
     windowsHide: true,
   }) as ChildProcessByStdio<null, Readable, Readable>;
-  const output = linesOf([child.stdout, child.stderr], (line) =>
+  const output = forwardLines([child.stdout, child.stderr], (line) =>
     log.info(`${name}: ${redact(line, hook.secrets)}`),
   );
-  const limit = AbortSignal.timeout(hook.timeout);
+  const timeoutSignal = AbortSignal.timeout(hook.timeoutMs);
   const ended = once(child, 'exit') as Promise<[number | null, NodeJS.Signals | null]>;
-  const stop = stopping(child, AbortSignal.any([signal, limit]), hook.grace ?? GRACE_MS);
+  const stop = killOnAbort(
+    child,
+    AbortSignal.any([signal, timeoutSignal]),
+    hook.graceMs ?? GRACE_MS,
+  );
   try {
     const [code, killedBy] = await ended;
     await Promise.race([once(child, 'close'), delay(DRAIN_MS, undefined, { ref: false })]);
     throwIfCancelled(signal);
-    if (limit.aborted) {
-      const message = `The hook "${name}" was stopped: it took longer than ${hook.timeout / 1000} seconds.`;
+    if (timeoutSignal.aborted) {
+      const message = `The hook "${name}" was stopped: it took longer than ${hook.timeoutMs / 1000} seconds.`;
       throw agentErrors.hookTimeout({ message });
     }
     if (code === 0) return;
@@ -81,7 +89,7 @@ export async function runCommand(hook: HookCommand, log: Log, signal: AbortSigna
 }
 
 /** Interpreters for scripts that Windows would open in an editor or run with the wrong program. */
-const RUN_BY: Readonly<Record<string, readonly string[]>> = {
+const INTERPRETERS: Readonly<Record<string, readonly string[]>> = {
   '.ps1': ['powershell', '-File'],
   '.js': ['node'],
   '.cjs': ['node'],
@@ -91,17 +99,17 @@ const RUN_BY: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Rejects a script that needs an interpreter. Batch files and scripts with a `#!` line run as they are. */
-async function mustBeRunnable(path: string): Promise<void> {
-  const runBy = RUN_BY[extname(path).toLowerCase()];
-  if (runBy === undefined || (await beginning(path)) === '#!') return;
+async function assertRunnable(path: string): Promise<void> {
+  const interpreter = INTERPRETERS[extname(path).toLowerCase()];
+  if (interpreter === undefined || (await readFirstTwoBytes(path)) === '#!') return;
   const name = basename(path);
   throw agentErrors.hookNotStarted({
     message: `The hook "${name}" is a script without an interpreter.`,
-    next: `Put its interpreter first: "command": ${JSON.stringify([...runBy, name])}.`,
+    next: `Put its interpreter first: "command": ${JSON.stringify([...interpreter, name])}.`,
   });
 }
 
-async function beginning(path: string): Promise<string> {
+async function readFirstTwoBytes(path: string): Promise<string> {
   const file = await open(path).catch(() => undefined);
   if (file === undefined) return '';
   try {
@@ -113,10 +121,14 @@ async function beginning(path: string): Promise<string> {
 }
 
 /** Kills the child's process group when the signal is aborted. The returned function waits until that is done. */
-function stopping(child: ChildProcess, signal: AbortSignal, grace: number): () => Promise<void> {
+function killOnAbort(
+  child: ChildProcess,
+  signal: AbortSignal,
+  graceMs: number,
+): () => Promise<void> {
   let stopped: Promise<void> | undefined;
   const stop = () => {
-    stopped ??= endGroup(child, grace);
+    stopped ??= killGroup(child, graceMs);
   };
   signal.addEventListener('abort', stop);
   return async () => {
@@ -125,9 +137,9 @@ function stopping(child: ChildProcess, signal: AbortSignal, grace: number): () =
   };
 }
 
-async function endGroup(child: ChildProcess, grace: number): Promise<void> {
+async function killGroup(child: ChildProcess, graceMs: number): Promise<void> {
   if (!signalGroup(child, 'SIGTERM')) return;
-  const until = performance.now() + grace;
+  const until = performance.now() + graceMs;
   while (performance.now() < until && signalGroup(child, 0)) await delay(20);
   signalGroup(child, 'SIGKILL');
 }
@@ -149,36 +161,36 @@ function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals | 0): boolean
   }
 }
 
-export const OUTPUT_BYTES = 64 * 1024;
+export const MAX_OUTPUT_BYTES = 64 * 1024;
 
 /**
  * Passes a hook's output to a callback line by line, up to a limit. The rest is read and dropped, so that a full pipe
  * never blocks the hook.
  */
-export function linesOf(
+export function forwardLines(
   streams: readonly Readable[],
-  line: (text: string) => void,
-  limit = OUTPUT_BYTES,
+  onLine: (text: string) => void,
+  maxBytes = MAX_OUTPUT_BYTES,
 ): { end(): void } {
-  let left = limit;
+  let bytesLeft = maxBytes;
   const ends = streams.map((stream) => {
     const decoder = new StringDecoder('utf8');
     let rest = '';
     stream.on('error', () => undefined);
     stream.on('data', (chunk: Buffer) => {
-      if (left <= 0) return;
-      const taken = chunk.subarray(0, left);
-      left -= chunk.length;
+      if (bytesLeft <= 0) return;
+      const taken = chunk.subarray(0, bytesLeft);
+      bytesLeft -= chunk.length;
       const lines = (rest + decoder.write(taken)).split(/\r?\n/);
       rest = lines.pop() ?? '';
-      lines.forEach(line);
-      if (left >= 0) return;
-      if (rest !== '') line(rest);
+      lines.forEach(onLine);
+      if (bytesLeft >= 0) return;
+      if (rest !== '') onLine(rest);
       rest = '';
-      line(`… (cut off after ${limit} bytes)`);
+      onLine(`… (cut off after ${maxBytes} bytes)`);
     });
     return () => {
-      if (rest !== '') line(rest);
+      if (rest !== '') onLine(rest);
       rest = '';
     };
   });

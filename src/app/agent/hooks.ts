@@ -1,19 +1,19 @@
 import { homedir } from 'node:os';
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { AgentCluster, AgentEvent, AgentTells } from '../../core/agent/ports';
+import type { AgentCluster, AgentEvent, AgentHooks } from '../../core/agent/ports';
 import { configErrors } from '../../core/config/configErrors';
 import type { Hook } from '../../core/config/policy';
 import { webhookNeed } from '../../core/config/secretNeeds';
 import type { SecretLookup } from '../../core/config/secrets';
 import { isCancellation, toErrorInfo } from '../../core/errors';
-import { withOwnSignal } from '../../core/ownSignal';
+import { withLinkedSignal } from '../../core/ownSignal';
 import type { Log } from '../../core/ports';
 import { addInterval, parseInterval } from '../../core/retention/interval';
 import { messageText } from '../../text/escape';
 import type { AgentConfiguration } from './agentConfiguration';
-import { runCommand } from './command';
-import { NoticeQueues, callWebhook } from './webhook';
+import { runHookCommand } from './command';
+import { NotificationQueues, callWebhook } from './webhook';
 
 export interface HooksOptions {
   configuration: Pick<AgentConfiguration, 'find' | 'secretVariables'>;
@@ -24,34 +24,34 @@ export interface HooksOptions {
   /** Aborted when the agent stops. Notifications are not retried after that. */
   signal: AbortSignal;
   /** The delay before each retry of a notification. Default: 1, 5 and 25 seconds. */
-  pauses?: readonly number[];
+  retryDelaysMs?: readonly number[];
   /** How long a notification may still take after the agent stops. Default: 5 seconds. */
-  grace?: number;
+  graceMs?: number;
 }
 
-type List = 'before' | 'after' | 'notices';
+type HookList = 'before' | 'after' | 'notices';
 
-const TIMEOUT_MS = 60_000;
-const PAUSES_MS = [1_000, 5_000, 25_000];
+const DEFAULT_TIMEOUT_MS = 60_000;
+const RETRY_DELAYS_MS = [1_000, 5_000, 25_000];
 const GRACE_MS = 5_000;
 
 /** Runs the hooks and sends the notifications of a policy, as commands or webhooks. */
-export function createHooks(options: HooksOptions): AgentTells {
+export function createHooks(options: HooksOptions): AgentHooks {
   const { configuration, lookup, env, log } = options;
-  const queues = new NoticeQueues();
-  const stopped = afterGrace(options.signal, options.grace ?? GRACE_MS);
+  const queues = new NotificationQueues();
+  const stopped = delayedAbortSignal(options.signal, options.graceMs ?? GRACE_MS);
 
   return {
     async before(cluster, event, signal) {
       for (const [index, hook] of hooksOf(cluster, 'before')) {
-        await tell(cluster, hook, `policy.before.${index}`, event, signal);
+        await runHook(cluster, hook, `policy.before.${index}`, event, signal);
       }
     },
 
     async after(cluster, event, signal, report) {
       for (const [index, hook] of hooksOf(cluster, 'after')) {
         try {
-          await tell(cluster, hook, `policy.after.${index}`, event, signal);
+          await runHook(cluster, hook, `policy.after.${index}`, event, signal);
         } catch (error) {
           if (signal.aborted && isCancellation(error)) return;
           const { code, message, next } = toErrorInfo(error);
@@ -69,10 +69,10 @@ export function createHooks(options: HooksOptions): AgentTells {
     async notice(cluster, event) {
       await Promise.all(
         hooksOf(cluster, 'notices').map(([index, hook]) => {
-          const told = queues.add(`${cluster.key}\n${JSON.stringify(hook)}`, () =>
-            persistent(cluster, hook, `policy.notices.${index}`, event),
+          const sending = queues.add(`${cluster.key}\n${JSON.stringify(hook)}`, () =>
+            notifyWithRetries(cluster, hook, `policy.notices.${index}`, event),
           );
-          if (told !== undefined) return told;
+          if (sending !== undefined) return sending;
           log.warn(
             `${cluster.name}: notification "${event.kind}" was dropped: too many are waiting for the same hook.`,
           );
@@ -82,27 +82,27 @@ export function createHooks(options: HooksOptions): AgentTells {
     },
   };
 
-  async function tell(
+  async function runHook(
     cluster: AgentCluster,
     hook: Hook,
     field: string,
     event: AgentEvent,
     signal: AbortSignal,
   ): Promise<void> {
-    const timeout = milliseconds(hook.timeout);
+    const timeout = hookTimeoutMs(hook.timeout);
     if ('webhook' in hook) {
-      await callWebhook(await addressOf(hook, field, cluster), event, timeout, signal);
+      await callWebhook(await webhookUrlOf(hook, field, cluster), event, timeout, signal);
       return;
     }
-    const named = configuration.secretVariables();
+    const secretVariables = configuration.secretVariables();
     const file = configuration.find(cluster.key)?.file;
-    await runCommand(
+    await runHookCommand(
       {
         command: hook.command,
-        env: hookEnvironment(env, named, event),
+        env: hookEnvironment(env, secretVariables, event),
         folder: file === undefined ? homedir() : dirname(file),
-        timeout,
-        secrets: secretsOf(env, named),
+        timeoutMs: timeout,
+        secrets: secretsInEnvironment(env, secretVariables),
       },
       log,
       signal,
@@ -110,30 +110,32 @@ export function createHooks(options: HooksOptions): AgentTells {
   }
 
   /** Retries, because the recipient may be unreachable for a moment. Never throws. */
-  async function persistent(
+  async function notifyWithRetries(
     cluster: AgentCluster,
     hook: Hook,
     field: string,
     event: AgentEvent,
   ): Promise<void> {
-    const pauses = options.pauses ?? PAUSES_MS;
-    for (let tried = 0; ; tried++) {
+    const pauses = options.retryDelaysMs ?? RETRY_DELAYS_MS;
+    for (let attempt = 0; ; attempt++) {
       try {
-        await withOwnSignal(stopped, (signal) => tell(cluster, hook, field, event, signal));
+        await withLinkedSignal(stopped, (signal) => runHook(cluster, hook, field, event, signal));
         return;
       } catch (error) {
         const { code, message, next } = toErrorInfo(error);
-        const pause = pauses[tried];
+        const pause = pauses[attempt];
         const isLast = pause === undefined || options.signal.aborted;
-        const words = `${cluster.name}: notification "${event.kind}": ${message}`;
-        log.warn(isLast ? `${words} ${next} [${code}]` : `${words} The agent will try again.`);
+        const failureText = `${cluster.name}: notification "${event.kind}": ${message}`;
+        log.warn(
+          isLast ? `${failureText} ${next} [${code}]` : `${failureText} The agent will try again.`,
+        );
         if (isLast) return;
         await delay(pause, undefined, { signal: options.signal }).catch(() => undefined);
       }
     }
   }
 
-  async function addressOf(
+  async function webhookUrlOf(
     hook: Extract<Hook, { webhook: unknown }>,
     field: string,
     { name }: AgentCluster,
@@ -148,21 +150,21 @@ export function createHooks(options: HooksOptions): AgentTells {
   }
 }
 
-function hooksOf({ policy }: AgentCluster, list: List): [number, Hook][] {
+function hooksOf({ policy }: AgentCluster, list: HookList): [number, Hook][] {
   return (policy[list] ?? []).map((hook, index) => [index, hook]);
 }
 
-function milliseconds(timeout: string | undefined): number {
+function hookTimeoutMs(timeout: string | undefined): number {
   const interval = timeout === undefined ? undefined : parseInterval(timeout, 'vault');
-  if (interval === undefined) return TIMEOUT_MS;
-  return Math.min(addInterval(new Date(0), interval).getTime(), LONGEST_MS);
+  if (interval === undefined) return DEFAULT_TIMEOUT_MS;
+  return Math.min(addInterval(new Date(0), interval).getTime(), MAX_TIMER_MS);
 }
 
 /** The longest delay that a timer accepts. */
-const LONGEST_MS = 2 ** 31 - 1;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** Returns a signal that is aborted a grace period after the given one. All waiting notifications share it. */
-function afterGrace(signal: AbortSignal, grace: number): AbortSignal {
+function delayedAbortSignal(signal: AbortSignal, grace: number): AbortSignal {
   const controller = new AbortController();
   const start = () => {
     // Work that is still running keeps the process alive by itself.
@@ -175,33 +177,36 @@ function afterGrace(signal: AbortSignal, grace: number): AbortSignal {
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-const STORED_SECRETS = 'CLUSTER_BACKUP_SECRET_';
+const STORED_SECRET_PREFIX = 'CLUSTER_BACKUP_SECRET_';
 
 /**
  * Whether a variable may contain a secret or the path of a secret's file: the configuration names it, or it has the
  * prefix of stored secrets. Case is ignored, as on Windows.
  */
-export function isSecretVariable(name: string, named: ReadonlySet<string>): boolean {
+export function isSecretVariable(name: string, secretVariables: ReadonlySet<string>): boolean {
   const upper = name.toUpperCase();
-  if (upper.startsWith(STORED_SECRETS)) return true;
+  if (upper.startsWith(STORED_SECRET_PREFIX)) return true;
   const value = upper.replace(/_FILE$/, '');
-  return [...named].some((one) => [upper, value].includes(one.toUpperCase()));
+  return [...secretVariables].some((one) => [upper, value].includes(one.toUpperCase()));
 }
 
 /** Returns the values to redact from a hook's output. */
-export function secretsOf(env: Environment, named: ReadonlySet<string>): string[] {
+export function secretsInEnvironment(
+  env: Environment,
+  secretVariables: ReadonlySet<string>,
+): string[] {
   return Object.entries(env).flatMap(([name, value]) =>
-    value && isSecretVariable(name, named) ? [value] : [],
+    value && isSecretVariable(name, secretVariables) ? [value] : [],
   );
 }
 
 /** Returns the environment of a hook's command: that of this process without secrets, plus the event. */
 export function hookEnvironment(
   env: Environment,
-  named: ReadonlySet<string>,
+  secretVariables: ReadonlySet<string>,
   event: AgentEvent,
 ): Record<string, string | undefined> {
-  const kept = Object.entries(env).filter(([name]) => !isSecretVariable(name, named));
+  const kept = Object.entries(env).filter(([name]) => !isSecretVariable(name, secretVariables));
   return {
     ...Object.fromEntries(kept),
     // Unknown values are empty, even if a parent process had set them.

@@ -4,10 +4,10 @@ import type { Failure } from '../../core/agent/noticeBook';
 import { failureOf } from '../../core/agent/runs';
 
 /** How long a vault on a share or a platform may take to list its backups. */
-const LIMIT_MS = 60_000;
+const LISTING_TIMEOUT_MS = 60_000;
 
 /** A location that does not respond: its error, and the number of calls that have not returned. */
-interface Hanging {
+interface HangingLocation {
   error: Failure;
   calls: number;
 }
@@ -17,25 +17,28 @@ interface Hanging {
  * other call to that location starts until it returns. A vault is probed before it is listed, so that only one small
  * call hangs instead of one for each cluster. `watch` probes continuously.
  */
-export class Listings {
-  private readonly hanging = new Map<string, Hanging>();
+export class ListingGuard {
+  private readonly hanging = new Map<string, HangingLocation>();
   /** The running probes, by vault. */
-  private readonly asked = new Map<string, Promise<unknown>>();
+  private readonly probes = new Map<string, Promise<unknown>>();
   private changed = (): void => undefined;
 
   /** @param probeServer must reach the vault's server: NFS answers most calls from its cache, but not `statfs` */
   constructor(
-    private readonly limit = LIMIT_MS,
-    private readonly ask: (vault: string) => Promise<unknown> = statfs,
+    private readonly timeoutMs = LISTING_TIMEOUT_MS,
+    private readonly probeServer: (vault: string) => Promise<unknown> = statfs,
   ) {}
 
   /**
    * @param location the vault's folder, or a name that identifies a platform
    * @throws `agent.vaultSilent`, or what the listing throws
    */
-  async within<T>(place: string, list: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    this.refuseHanging(place);
-    return this.limited(place, this.limit, 'did not list its backups', list);
+  async listWithTimeout<T>(
+    location: string,
+    list: (signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
+    this.assertResponsive(location);
+    return this.runWithTimeout(location, this.timeoutMs, 'did not list its backups', list);
   }
 
   /**
@@ -43,17 +46,17 @@ export class Listings {
    *
    * @throws `agent.vaultSilent`
    */
-  async answers(vault: string): Promise<void> {
-    this.refuseHanging(vault);
-    let asked = this.asked.get(vault);
-    if (asked === undefined) {
-      const ask = () => this.ask(vault).catch(() => undefined);
-      asked = this.limited(vault, this.limit / 2, 'did not respond', ask).finally(() =>
-        this.asked.delete(vault),
+  async probe(vault: string): Promise<void> {
+    this.assertResponsive(vault);
+    let probing = this.probes.get(vault);
+    if (probing === undefined) {
+      const ask = () => this.probeServer(vault).catch(() => undefined);
+      probing = this.runWithTimeout(vault, this.timeoutMs / 2, 'did not respond', ask).finally(() =>
+        this.probes.delete(vault),
       );
-      this.asked.set(vault, asked);
+      this.probes.set(vault, probing);
     }
-    await asked;
+    await probing;
   }
 
   /**
@@ -65,8 +68,8 @@ export class Listings {
   watch(vaults: () => Iterable<string>, changed: () => void): () => void {
     this.changed = changed;
     const timer = setInterval(() => {
-      for (const vault of vaults()) this.answers(vault).catch(() => undefined);
-    }, this.limit / 6);
+      for (const vault of vaults()) this.probe(vault).catch(() => undefined);
+    }, this.timeoutMs / 6);
     timer.unref();
     return () => {
       clearInterval(timer);
@@ -75,51 +78,51 @@ export class Listings {
   }
 
   /** Returns the error of a location that does not respond. */
-  problemAt(place: string): Failure | undefined {
-    return this.hanging.get(place)?.error;
+  problemAt(location: string): Failure | undefined {
+    return this.hanging.get(location)?.error;
   }
 
   /** @throws `agent.vaultSilent` while a call to the location hangs */
-  refuseHanging(place: string): void {
-    const error = this.problemAt(place);
+  assertResponsive(location: string): void {
+    const error = this.problemAt(location);
     if (error !== undefined) throw agentErrors.vaultSilent(error);
   }
 
-  private async limited<T>(
-    place: string,
+  private async runWithTimeout<T>(
+    location: string,
     limit: number,
-    what: string,
+    failureText: string,
     work: (signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
     const stop = new AbortController();
     let timer: NodeJS.Timeout | undefined;
     const working = work(stop.signal);
-    const late = new Promise<never>((_, reject) => {
+    const timedOut = new Promise<never>((_, reject) => {
       timer = setTimeout(() => {
-        const message = `${place} ${what} within ${limit / 1000} seconds.`;
+        const message = `${location} ${failureText} within ${limit / 1000} seconds.`;
         const error = agentErrors.vaultSilent({ message });
-        this.leave(place, failureOf(error), working);
+        this.abandon(location, failureOf(error), working);
         stop.abort();
         reject(error);
       }, limit);
     });
     try {
-      return await Promise.race([working, late]);
+      return await Promise.race([working, timedOut]);
     } finally {
       clearTimeout(timer);
     }
   }
 
   /** Marks the location as unresponsive until the hanging call returns. */
-  private leave(place: string, error: Failure, working: Promise<unknown>): void {
-    const hanging = this.hanging.get(place) ?? { error, calls: 0 };
-    this.hanging.set(place, hanging);
+  private abandon(location: string, error: Failure, working: Promise<unknown>): void {
+    const hanging = this.hanging.get(location) ?? { error, calls: 0 };
+    this.hanging.set(location, hanging);
     hanging.calls += 1;
     if (hanging.calls === 1) this.changed();
     const free = () => {
       hanging.calls -= 1;
       if (hanging.calls > 0) return;
-      this.hanging.delete(place);
+      this.hanging.delete(location);
       this.changed();
     };
     working.then(free, free);

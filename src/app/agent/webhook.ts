@@ -28,7 +28,7 @@ export function webhookBody(event: AgentEvent): string {
 }
 
 /** A webhook has no `caFile`, so a TLS failure needs its own advice. */
-const TRUST =
+const TLS_ADVICE =
   'Use a certificate that this machine trusts. To add a CA, set NODE_EXTRA_CA_CERTS=FILE in the environment.';
 
 /**
@@ -41,19 +41,19 @@ const TRUST =
 export async function callWebhook(
   address: string,
   event: AgentEvent,
-  timeout: number,
+  timeoutMs: number,
   signal: AbortSignal,
 ): Promise<void> {
-  const url = parsed(address);
-  const where = `The webhook at ${url.origin}`;
-  const limit = AbortSignal.timeout(timeout);
+  const url = parseWebhookUrl(address);
+  const subject = `The webhook at ${url.origin}`;
+  const timeoutSignal = AbortSignal.timeout(timeoutMs);
   const client = new HttpClient({
     origin: url.origin,
     pathPrefix: '',
-    headers: { 'user-agent': `cluster-backup/${VERSION}`, ...credentials(url) },
-    timeouts: { connect: timeout, headers: timeout, idle: timeout },
+    headers: { 'user-agent': `cluster-backup/${VERSION}`, ...basicAuthHeader(url) },
+    timeouts: { connect: timeoutMs, headers: timeoutMs, idle: timeoutMs },
     connections: 1,
-    where,
+    where: subject,
   });
   try {
     const body = Buffer.from(webhookBody(event));
@@ -63,21 +63,21 @@ export async function callWebhook(
       body: Readable.from([body]),
       size: body.length,
       contentType: 'application/json',
-      signal: AbortSignal.any([signal, limit]),
+      signal: AbortSignal.any([signal, timeoutSignal]),
     });
   } catch (error) {
     throwIfCancelled(signal);
-    if (limit.aborted) {
-      const message = `${where} did not respond within ${timeout / 1000} seconds.`;
+    if (timeoutSignal.aborted) {
+      const message = `${subject} did not respond within ${timeoutMs / 1000} seconds.`;
       throw agentErrors.hookTimeout({ message });
     }
-    throw failed(where, error);
+    throw webhookError(subject, error);
   } finally {
     await client.close();
   }
 }
 
-function parsed(address: string): URL {
+function parseWebhookUrl(address: string): URL {
   const url = URL.canParse(address) ? new URL(address) : undefined;
   if (url !== undefined && /^https?:$/.test(url.protocol)) return url;
   // No cause is attached, because it would reveal the address.
@@ -87,14 +87,14 @@ function parsed(address: string): URL {
   });
 }
 
-function credentials({ username, password }: URL): Record<string, string> {
+function basicAuthHeader({ username, password }: URL): Record<string, string> {
   if (username === '' && password === '') return {};
-  const pair = `${decoded(username)}:${decoded(password)}`;
+  const pair = `${decodeLeniently(username)}:${decodeLeniently(password)}`;
   return { authorization: `Basic ${Buffer.from(pair).toString('base64')}` };
 }
 
 /** Returns the text unchanged if it has a `%` that starts no escape. */
-function decoded(text: string): string {
+function decodeLeniently(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {
@@ -102,19 +102,20 @@ function decoded(text: string): string {
   }
 }
 
-function failed(where: string, error: unknown) {
+function webhookError(subject: string, error: unknown) {
   if (error instanceof HttpStatusError) {
     // The response body is left out, because it may repeat the request.
     return agentErrors.webhookFailed({
-      message: `${where} responded with status ${error.status}.`,
+      message: `${subject} responded with status ${error.status}.`,
     });
   }
   const known = isClusterBackupError(error) ? error : undefined;
-  const isTrust = known?.code.startsWith('http.tls') === true;
+  const isTlsError = known?.code.startsWith('http.tls') === true;
   return agentErrors.webhookFailed({
     message:
-      known?.message ?? `Could not connect to ${where.charAt(0).toLowerCase()}${where.slice(1)}.`,
-    ...(isTrust && { next: TRUST }),
+      known?.message ??
+      `Could not connect to ${subject.charAt(0).toLowerCase()}${subject.slice(1)}.`,
+    ...(isTlsError && { next: TLS_ADVICE }),
   });
 }
 
@@ -125,13 +126,13 @@ interface Queue {
 }
 
 /** The maximum number of notifications that wait for one target. */
-const LONGEST = 100;
+const MAX_QUEUE_LENGTH = 100;
 
 /** One queue for each target, so that notifications arrive in order and a slow target delays no other. */
-export class NoticeQueues {
+export class NotificationQueues {
   private readonly queues = new Map<string, Queue>();
 
-  constructor(private readonly longest = LONGEST) {}
+  constructor(private readonly maxLength = MAX_QUEUE_LENGTH) {}
 
   /**
    * @param work must not throw
@@ -139,7 +140,7 @@ export class NoticeQueues {
    */
   add(target: string, work: () => Promise<void>): Promise<void> | undefined {
     const queue = this.queues.get(target) ?? { last: Promise.resolve(), length: 0 };
-    if (queue.length >= this.longest) return undefined;
+    if (queue.length >= this.maxLength) return undefined;
     this.queues.set(target, queue);
     queue.length += 1;
     queue.last = queue.last.then(work).finally(() => {

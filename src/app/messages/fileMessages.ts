@@ -1,4 +1,4 @@
-import type { FilesLeft } from '../../core/contents/searchFiles';
+import type { SkippedFiles } from '../../core/contents/searchFiles';
 import type { ErrorInfo } from '../../core/errors';
 import type { ContentsEntry, ContentsSort, InspectedFile, ProgressUpdate } from '../../core/ports';
 
@@ -49,7 +49,7 @@ export interface ContentsRows {
   /** The bytes of files that have not been searched yet. Set on the last page before the file search. */
   files?: number;
   /** The files of this page that are not searched. */
-  left?: FilesLeft;
+  left?: SkippedFiles;
 }
 
 /** From the page to the editor. */

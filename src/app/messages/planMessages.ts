@@ -12,14 +12,14 @@ export interface PlanOutcome {
 }
 
 /** The inputs of a plan. Changing one makes a new plan. */
-export interface PlanWish {
+export interface PlanInputs {
   choices: RestoreChoices;
   /** Make a safety backup first. It is chosen on the page if the platform makes it. */
   safetyBackup: boolean;
 }
 
 /** A plan as the page shows it. */
-export interface ShownPlan extends PlanWish {
+export interface ShownPlan extends PlanInputs {
   plan: AnyPlan;
   /** The title of the cluster type. */
   system: string;

@@ -5,7 +5,7 @@ import type { EditedPolicy, SetIn } from '../../core/config/policyText';
 import type { PlanLine } from '../../core/plan';
 import type { PolicyBackup } from '../../core/policy/policyBackup';
 import type { RetentionSettings } from '../../core/retention/settings';
-import type { ProblemShown } from './problemShown';
+import type { ShownProblem } from './problemShown';
 
 export interface NamedBackup extends PolicyBackup {
   label?: string;
@@ -30,7 +30,7 @@ export interface ShownPolicy {
   /** A planned change. Each has its own number. `asks`: saving it needs a confirmation. */
   review?: { kind: string; items: PlanLine[]; request?: string; asks: boolean; number: number };
   busy?: 'reading' | 'planning' | 'asked' | 'saving';
-  problem?: ProblemShown;
+  problem?: ShownProblem;
   /** Someone else changed the settings during the review, and they were read again. */
   overtaken?: true;
   /** The kind whose change was just saved. */

@@ -1,5 +1,5 @@
 /** A failure or cancellation, as a page shows it. */
-export interface ProblemShown {
+export interface ShownProblem {
   /** What failed, where and why. */
   message: string;
   /** What to do now. */

@@ -5,20 +5,25 @@ import type { Activity, ActivityStore } from '../../core/operations/activity';
 import type { Clock } from '../../core/ports';
 import { bytesText } from '../../text/figures';
 import { open, unlink } from '../../vault/patient';
-import { FileLimitError, whileResponding } from '../../vault/smallFile';
-import { describeLine, journalErrors, parseLines, toActivity } from './activityLines';
+import { FileLimitError, withFileTimeout } from '../../vault/smallFile';
+import {
+  formatActivityLine,
+  activityLogErrors,
+  parseActivityLines,
+  toActivity,
+} from './activityLines';
 import type { ActivityLine } from './activityLines';
 import { STALE_MS } from '../../vault/heartbeat';
 import { startActivityWriter } from './activityWriter';
 
-const KEPT = 500;
+const KEPT_ACTIVITIES = 500;
 
 /** How much of a file is read for a list: enough for its start, progress and end. */
-const TO_LIST = 256 * 1024;
+const MAX_LIST_BYTES = 256 * 1024;
 /** How much of a log is shown. */
-const TO_SHOW = 16 * 1024 * 1024;
+const MAX_LOG_BYTES = 16 * 1024 * 1024;
 /** The timeout for reading. A list reads several hundred files. */
-const LONGEST = 60_000;
+const READ_TIMEOUT_MS = 60_000;
 
 /**
  * Opens the activity log: one JSON Lines file for each activity, in a folder that all windows and the command line
@@ -34,7 +39,7 @@ export function openActivityFolder(options: {
 }): ActivityStore {
   const { folder, clock } = options;
   const cache = new Map<string, { key: string; lines: ActivityLine[] }>();
-  const prune = activityPruning(folder, KEPT);
+  const prune = createActivityPruner(folder, KEPT_ACTIVITIES);
 
   async function readLines(
     name: string,
@@ -43,10 +48,10 @@ export function openActivityFolder(options: {
     try {
       const info = await stat(path);
       const key = `${info.mtimeMs}:${info.size}`;
-      const known = cache.get(name);
-      if (known?.key === key) return { lines: known.lines, touched: info.mtimeMs };
-      const { beginning, end } = await readEnds(path, TO_LIST);
-      const lines = [...parseLines(beginning), ...parseLines(end)];
+      const cached = cache.get(name);
+      if (cached?.key === key) return { lines: cached.lines, touched: info.mtimeMs };
+      const { beginning, end } = await readFileEnds(path, MAX_LIST_BYTES);
+      const lines = [...parseActivityLines(beginning), ...parseActivityLines(end)];
       cache.set(name, { key, lines });
       return { lines, touched: info.mtimeMs };
     } catch {
@@ -55,17 +60,17 @@ export function openActivityFolder(options: {
   }
 
   /** @throws `journal.notReadable` */
-  function responding<T>(work: () => Promise<T>): Promise<T> {
-    return whileResponding(folder, work, LONGEST).catch((cause: unknown) => {
+  function withReadTimeout<T>(work: () => Promise<T>): Promise<T> {
+    return withFileTimeout(folder, work, READ_TIMEOUT_MS).catch((cause: unknown) => {
       if (!(cause instanceof FileLimitError)) throw cause;
-      throw journalErrors.notReadable({
+      throw activityLogErrors.notReadable({
         message: `The activity log in ${folder} ${cause.message}.`,
         cause,
       });
     });
   }
 
-  async function names(): Promise<string[]> {
+  async function listFileNames(): Promise<string[]> {
     const all = await readdir(folder).catch(() => []);
     return all
       .filter((n) => /^[0-9A-Z]{26}\.jsonl$/.test(n))
@@ -76,28 +81,28 @@ export function openActivityFolder(options: {
   return {
     async start(activity) {
       try {
-        await whileResponding(folder, async () => {
+        await withFileTimeout(folder, async () => {
           await mkdir(folder, { recursive: true, mode: 0o700 });
           await access(folder, constants.W_OK);
         });
       } catch (cause) {
-        const why = cause instanceof Error ? cause.message : String(cause);
-        throw journalErrors.notWritable({
-          message: `The activity log can't be written: ${why}.`,
+        const reason = cause instanceof Error ? cause.message : String(cause);
+        throw activityLogErrors.notWritable({
+          message: `The activity log can't be written: ${reason}.`,
           cause,
         });
       }
-      const all = await names();
+      const all = await listFileNames();
       await prune(all);
-      const there = new Set(all);
-      for (const name of cache.keys()) if (!there.has(name)) cache.delete(name);
+      const existing = new Set(all);
+      for (const name of cache.keys()) if (!existing.has(name)) cache.delete(name);
       const from = options.from?.();
       return startActivityWriter(folder, clock, { ...(from && { from }), ...activity });
     },
     list: (limit = 200) =>
-      responding(async () => {
+      withReadTimeout(async () => {
         const activities: Activity[] = [];
-        for (const name of (await names()).slice(0, limit)) {
+        for (const name of (await listFileNames()).slice(0, limit)) {
           const read = await readLines(name);
           if (read === undefined) continue;
           const isAlive = Date.now() - read.touched < STALE_MS;
@@ -109,11 +114,14 @@ export function openActivityFolder(options: {
     async log(id) {
       if (!/^[0-9A-Z]{26}$/.test(id)) return '';
       const path = join(folder, `${id}.jsonl`);
-      const read = await responding(() => readEnds(path, TO_SHOW).catch(() => undefined));
+      const read = await withReadTimeout(() =>
+        readFileEnds(path, MAX_LOG_BYTES).catch(() => undefined),
+      );
       if (read === undefined) return '';
-      const told = (text: string) => parseLines(text).map(describeLine).filter(Boolean);
+      const formatLines = (text: string) =>
+        parseActivityLines(text).map(formatActivityLine).filter(Boolean);
       const gap = read.leftOut === 0 ? [] : [`… ${bytesText(read.leftOut)} of the log left out …`];
-      return [...told(read.beginning), ...gap, ...told(read.end)].join('\n');
+      return [...formatLines(read.beginning), ...gap, ...formatLines(read.end)].join('\n');
     },
     watch(listener) {
       return watchFolder(folder, listener);
@@ -156,14 +164,14 @@ const HEAD_BYTES = 4096;
  *
  * @param kept how many of each group to keep
  */
-export function activityPruning(folder: string, kept: number) {
+export function createActivityPruner(folder: string, kept: number) {
   /** Files known to be manual activities, so that each is read only once. */
-  const byPerson = new Set<string>();
+  const manualActivities = new Set<string>();
 
-  async function isByPerson(name: string): Promise<boolean> {
-    if (byPerson.has(name)) return true;
+  async function isManual(name: string): Promise<boolean> {
+    if (manualActivities.has(name)) return true;
     if (await isScheduled(join(folder, name))) return false;
-    byPerson.add(name);
+    manualActivities.add(name);
     return true;
   }
 
@@ -171,11 +179,11 @@ export function activityPruning(folder: string, kept: number) {
   return async (newestFirst: readonly string[]): Promise<void> => {
     let room = kept;
     for (const name of newestFirst.slice(kept)) {
-      if (room > 0 && (await isByPerson(name))) {
+      if (room > 0 && (await isManual(name))) {
         room -= 1;
         continue;
       }
-      byPerson.delete(name);
+      manualActivities.delete(name);
       await unlink(join(folder, name)).catch(() => undefined);
     }
   };
@@ -198,7 +206,7 @@ async function isScheduled(path: string): Promise<boolean> {
 }
 
 /** The text of a file, or only the beginning and the end of a long one. */
-export interface Ends {
+export interface FileEnds {
   beginning: string;
   /** Empty if `beginning` is the whole file. */
   end: string;
@@ -207,10 +215,10 @@ export interface Ends {
 }
 
 /** Enough for the first line of an activity. */
-const BEGINNING = 64 * 1024;
+const BEGINNING_BYTES = 64 * 1024;
 
 /** Reads a file of any length in constant memory. @param maxBytes more than 64 kB */
-async function readEnds(path: string, most: number): Promise<Ends> {
+async function readFileEnds(path: string, maxBytes: number): Promise<FileEnds> {
   const file = await open(path, 'r');
   try {
     const { size } = await file.stat();
@@ -218,12 +226,12 @@ async function readEnds(path: string, most: number): Promise<Ends> {
       const { buffer, bytesRead } = await file.read(Buffer.alloc(to - from), 0, to - from, from);
       return buffer.toString('utf8', 0, bytesRead);
     };
-    if (size <= most) return { beginning: await part(0, size), end: '', leftOut: 0 };
-    const from = size - (most - BEGINNING);
+    if (size <= maxBytes) return { beginning: await part(0, size), end: '', leftOut: 0 };
+    const from = size - (maxBytes - BEGINNING_BYTES);
     return {
-      beginning: await part(0, BEGINNING),
+      beginning: await part(0, BEGINNING_BYTES),
       end: await part(from, size),
-      leftOut: from - BEGINNING,
+      leftOut: from - BEGINNING_BYTES,
     };
   } finally {
     await file.close();

@@ -60,7 +60,7 @@ const anyLine = z.discriminatedUnion('event', [startLine, progressLine, logLine,
 export type ActivityLine = z.infer<typeof anyLine>;
 
 /** Parses an activity's file, and skips invalid lines. */
-export function parseLines(text: string): ActivityLine[] {
+export function parseActivityLines(text: string): ActivityLine[] {
   const lines: ActivityLine[] = [];
   for (const raw of text.split('\n')) {
     if (!raw.startsWith('{')) continue;
@@ -103,16 +103,16 @@ export function toActivity(
       backupId: end?.backupId,
       error: end?.error,
     }),
-    ...(progress !== undefined && { progress: toUpdate(progress) }),
+    ...(progress !== undefined && { progress: toProgressUpdate(progress) }),
   };
 }
 
-function toUpdate(line: z.infer<typeof progressLine>): ProgressUpdate {
+function toProgressUpdate(line: z.infer<typeof progressLine>): ProgressUpdate {
   return { phase: line.phase, ...defined({ done: line.done, total: line.total, unit: line.unit }) };
 }
 
 /** Formats a line for display. Progress lines give an empty string. */
-export function describeLine(line: ActivityLine): string {
+export function formatActivityLine(line: ActivityLine): string {
   switch (line.event) {
     case 'start':
       return `${line.at} started: ${line.kind} of ${line.cluster}${line.subject === undefined ? '' : `, ${line.subject}`}, by ${line.by}`;
@@ -126,7 +126,7 @@ export function describeLine(line: ActivityLine): string {
 }
 
 /** Errors of the activity log. They are only warnings: the work continues without the log. */
-export const journalErrors = errorTable('journal', {
+export const activityLogErrors = errorTable('journal', {
   /** The user has no writable folder for the activity log. */
   notWritable: {
     category: 'failed',

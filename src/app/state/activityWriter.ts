@@ -3,15 +3,15 @@ import { join } from 'node:path';
 import { ulid } from 'ulid';
 import { defined } from '../../core/defined';
 import { startHeartbeat } from '../../vault/heartbeat';
-import { open, patiently } from '../../vault/patient';
+import { open, retryWhileInUse } from '../../vault/patient';
 import type { ActivityWriter, NewActivity } from '../../core/operations/activity';
 import type { Clock } from '../../core/ports';
 import type { ActivityLine } from './activityLines';
 import { messageText } from '../../text/escape';
-import { FileLimitError, whileResponding } from '../../vault/smallFile';
+import { FileLimitError, withFileTimeout } from '../../vault/smallFile';
 
 /** The limit for one activity. It is a little less than is shown of a log, so that the result fits too. */
-const MOST_BYTES = 15 * 1024 ** 2;
+const MAX_LOG_BYTES = 15 * 1024 ** 2;
 
 /**
  * Creates the file of an activity, and touches it regularly until the activity ends.
@@ -31,7 +31,7 @@ export async function startActivityWriter(
   let bytes = 0;
   let isResponding = true;
   const append = (text: string) =>
-    whileResponding(path, () => patiently(() => appendFile(path, text, { mode: 0o600 })));
+    withFileTimeout(path, () => retryWhileInUse(() => appendFile(path, text, { mode: 0o600 })));
   const write = (line: ActivityLine) => {
     const text = `${JSON.stringify(line)}\n`;
     bytes += Buffer.byteLength(text);
@@ -53,9 +53,9 @@ export async function startActivityWriter(
   const heartbeat = startHeartbeat(path);
   let lastProgress = 0;
   const writeUpToLimit = (line: ActivityLine): void => {
-    if (ended || bytes > MOST_BYTES) return;
+    if (ended || bytes > MAX_LOG_BYTES) return;
     void write(line);
-    if (bytes <= MOST_BYTES) return;
+    if (bytes <= MAX_LOG_BYTES) return;
     const message = 'This log has reached 15 MiB. From here on, only the result is recorded.';
     void write({ event: 'log', at: now(), level: 'warn', message });
   };

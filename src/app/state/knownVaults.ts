@@ -3,12 +3,12 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { writeFileAtomic } from '../../vault/patient';
-import { readText } from '../../vault/smallFile';
+import { readSmallText } from '../../vault/smallFile';
 import type { KnownVaults } from '../../vault/mark';
 
 const schema = z.object({ version: z.literal(1), folder: z.string(), vaults: z.array(z.string()) });
 /** Several disks may be mounted at the same folder in turn. This many are remembered. */
-const KEPT = 50;
+const MAX_IDS_PER_FOLDER = 50;
 
 /**
  * Records the vaults in which this user has had backups, in one small file for each folder.
@@ -22,7 +22,7 @@ export function openKnownVaults(state: string): KnownVaults {
   };
   const ids = async (folder: string): Promise<string[]> => {
     try {
-      const known = schema.parse(JSON.parse(await readText(fileOf(folder))));
+      const known = schema.parse(JSON.parse(await readSmallText(fileOf(folder))));
       return known.folder === folder ? known.vaults : [];
     } catch {
       // The file is missing or invalid.
@@ -32,7 +32,10 @@ export function openKnownVaults(state: string): KnownVaults {
   return {
     ids,
     async remember(folder, id) {
-      const vaults = [id, ...(await ids(folder)).filter((one) => one !== id)].slice(0, KEPT);
+      const vaults = [id, ...(await ids(folder)).filter((one) => one !== id)].slice(
+        0,
+        MAX_IDS_PER_FOLDER,
+      );
       const text = `${JSON.stringify({ version: 1, folder, vaults })}\n`;
       try {
         await mkdir(join(state, 'vaults'), { recursive: true, mode: 0o700 });

@@ -1,7 +1,7 @@
 import type { ActivityStore } from '../../core/operations/activity';
 
 /** Returns the activity log of a folder. Its code is loaded on first use. */
-export function lateActivities(folder: string, from?: () => string | undefined): ActivityStore {
+export function lazyActivityLog(folder: string, from?: () => string | undefined): ActivityStore {
   const clock = { now: () => new Date() };
   let opened: Promise<ActivityStore> | undefined;
   const open = () =>

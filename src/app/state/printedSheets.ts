@@ -2,9 +2,9 @@ import { createHash } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { sheetEssence, type SheetCluster } from '../../core/recoverySheet';
+import { stableSheetText, type RecoverySheetCluster } from '../../core/recoverySheet';
 import { writeFileAtomic } from '../../vault/patient';
-import { readText } from '../../vault/smallFile';
+import { readSmallText } from '../../vault/smallFile';
 
 const schema = z.object({
   version: z.literal(1),
@@ -22,20 +22,22 @@ const schema = z.object({
     }),
   ),
 });
-type Printed = z.infer<typeof schema>;
+type PrintedSheets = z.infer<typeof schema>;
 
-const keyOf = ({ vault, name }: SheetCluster): string => `${vault}/${name}`;
-const sumOf = (text: string): string =>
+const keyOf = ({ vault, name }: RecoverySheetCluster): string => `${vault}/${name}`;
+const checksumOf = (text: string): string =>
   createHash('sha256').update(text).digest('hex').slice(0, 32);
-const sumsOf = (cluster: SheetCluster) => ({
-  sum: sumOf(sheetEssence(cluster)),
-  environment: sumOf(cluster.printer?.environment ?? ''),
-  common: sumOf(sheetEssence({ ...cluster, steps: cluster.printer?.steps ?? cluster.steps })),
+const checksumsOf = (cluster: RecoverySheetCluster) => ({
+  sum: checksumOf(stableSheetText(cluster)),
+  environment: checksumOf(cluster.printer?.environment ?? ''),
+  common: checksumOf(
+    stableSheetText({ ...cluster, steps: cluster.printer?.steps ?? cluster.steps }),
+  ),
 });
 
-async function read(file: string): Promise<Printed['clusters']> {
+async function readPrintedSheets(file: string): Promise<PrintedSheets['clusters']> {
   try {
-    return schema.parse(JSON.parse(await readText(file))).clusters;
+    return schema.parse(JSON.parse(await readSmallText(file))).clusters;
   } catch {
     // No sheet is known to have been printed.
     return {};
@@ -48,13 +50,16 @@ async function read(file: string): Promise<Printed['clusters']> {
  */
 export async function rememberSheet(
   state: string,
-  clusters: readonly SheetCluster[],
+  clusters: readonly RecoverySheetCluster[],
   now: Date,
 ): Promise<void> {
   const file = join(state, 'sheets.json');
   const printed = now.toISOString();
-  const added = clusters.map((one) => [keyOf(one), { printed, ...sumsOf(one) }]);
-  const all = { ...(await read(file)), ...(Object.fromEntries(added) as Printed['clusters']) };
+  const added = clusters.map((one) => [keyOf(one), { printed, ...checksumsOf(one) }]);
+  const all = {
+    ...(await readPrintedSheets(file)),
+    ...(Object.fromEntries(added) as PrintedSheets['clusters']),
+  };
   try {
     await mkdir(state, { recursive: true, mode: 0o700 });
     await writeFileAtomic(file, `${JSON.stringify({ version: 1, clusters: all })}\n`, {
@@ -66,15 +71,15 @@ export async function rememberSheet(
 }
 
 /** Returns when a cluster's sheet was last printed, and whether a new one would be the same. */
-export async function printedSheet(
+export async function printedSheetStatus(
   state: string,
-  cluster: SheetCluster,
+  cluster: RecoverySheetCluster,
 ): Promise<{ printed: string; isCurrent: boolean } | undefined> {
-  const known = (await read(join(state, 'sheets.json')))[keyOf(cluster)];
-  if (known === undefined) return undefined;
-  const { sum, environment, common } = sumsOf(cluster);
+  const stored = (await readPrintedSheets(join(state, 'sheets.json')))[keyOf(cluster)];
+  if (stored === undefined) return undefined;
+  const { sum, environment, common } = checksumsOf(cluster);
   // In another environment, different addresses and remotes don't mean that the printed ones have changed.
   const isCurrent =
-    known.sum === sum || (known.environment !== environment && known.common === common);
-  return { printed: known.printed, isCurrent };
+    stored.sum === sum || (stored.environment !== environment && stored.common === common);
+  return { printed: stored.printed, isCurrent };
 }

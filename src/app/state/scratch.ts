@@ -12,22 +12,22 @@ import {
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { contentsErrors } from '../../core/contents/errors';
-import type { Scratch } from '../../core/ports';
+import type { EncryptedTempFile } from '../../core/ports';
 
 const CIPHER = 'aes-256-ctr';
-const CIPHER_BLOCK = 16;
-const PAGE = 64 * 1024;
+const CIPHER_BLOCK_BYTES = 16;
+const PAGE_BYTES = 64 * 1024;
 /** Pages kept in memory: 8 MB. */
-const PAGES = 128;
+const MAX_CACHED_PAGES = 128;
 /** A larger snapshot could not be restored either. */
-const MOST_BYTES = 32 * 1024 ** 3;
+const MAX_FILE_BYTES = 32 * 1024 ** 3;
 
 /** The limit for encrypted bytes that are queued for the disk. */
-const MOST_WAITING = 4 << 20;
+const MAX_QUEUED_BYTES = 4 << 20;
 
-const MOST_AT_ONCE = 32;
+const MAX_CHUNKS_PER_WRITE = 32;
 
-const writeTogether = promisify(writev);
+const writevAsync = promisify(writev);
 
 /**
  * Opens a temporary file with random access, encrypted with a key that exists only in memory. It is unlinked at once
@@ -36,18 +36,18 @@ const writeTogether = promisify(writev);
  * @param folder files that a crash left in it are deleted
  * @throws `contents.noScratch`
  */
-export function openScratch(folder: string): Scratch {
+export function openEncryptedTempFile(folder: string): EncryptedTempFile {
   return new EncryptedFile(folder);
 }
 
-class EncryptedFile implements Scratch {
+class EncryptedFile implements EncryptedTempFile {
   readonly #file: number;
   readonly #key = randomBytes(32);
-  readonly #start = randomBytes(CIPHER_BLOCK).fill(0, 8);
+  readonly #start = randomBytes(CIPHER_BLOCK_BYTES).fill(0, 8);
   readonly #cipher = createCipheriv(CIPHER, this.#key, this.#start);
   /** A cache of decrypted pages, by page number. */
   readonly #pages = new Map<number, Buffer>();
-  readonly #encryptedPage = Buffer.allocUnsafe(PAGE);
+  readonly #encryptedPage = Buffer.allocUnsafe(PAGE_BYTES);
   #size = 0;
   /** The bytes that are on the disk. The rest is queued. */
   #written = 0;
@@ -58,17 +58,19 @@ class EncryptedFile implements Scratch {
   #failure: Error | undefined;
 
   constructor(private readonly folder: string) {
-    this.#file = told(folder, () => openNameless(folder));
+    this.#file = withTempFileError(folder, () => openUnlinkedFile(folder));
   }
 
   write(bytes: Buffer): void {
-    const pieces = this.#encrypt(bytes);
-    for (const piece of pieces) {
-      for (let at = 0; at < piece.length;) {
-        const left = piece.length - at;
-        at += told(this.folder, () => writeSync(this.#file, piece, at, left, this.#written + at));
+    const chunks = this.#encrypt(bytes);
+    for (const chunk of chunks) {
+      for (let at = 0; at < chunk.length;) {
+        const left = chunk.length - at;
+        at += withTempFileError(this.folder, () =>
+          writeSync(this.#file, chunk, at, left, this.#written + at),
+        );
       }
-      this.#written += piece.length;
+      this.#written += chunk.length;
     }
   }
 
@@ -76,13 +78,13 @@ class EncryptedFile implements Scratch {
     if (this.#failure !== undefined) throw this.#failure;
     this.#waiting.push(...this.#encrypt(bytes));
     this.#writing ??= this.#writeWaiting().finally(() => (this.#writing = undefined));
-    if (this.#size - this.#written > MOST_WAITING) await this.#batch;
+    if (this.#size - this.#written > MAX_QUEUED_BYTES) await this.#batch;
   }
 
   read(offset: number, length: number): Buffer {
-    let number = Math.floor(offset / PAGE);
-    let at = offset - number * PAGE;
-    if (at + length <= PAGE) return this.#page(number).subarray(at, at + length);
+    let number = Math.floor(offset / PAGE_BYTES);
+    let at = offset - number * PAGE_BYTES;
+    if (at + length <= PAGE_BYTES) return this.#page(number).subarray(at, at + length);
     const all = Buffer.allocUnsafe(length);
     for (let filled = 0; filled < length; at = 0) {
       filled += this.#page(number++).copy(all, filled, at);
@@ -99,74 +101,77 @@ class EncryptedFile implements Scratch {
 
   /** Encrypts in small chunks, because allocating large buffers costs more than the cipher. */
   #encrypt(bytes: Buffer): Buffer[] {
-    if (this.#size + bytes.length > MOST_BYTES) {
+    if (this.#size + bytes.length > MAX_FILE_BYTES) {
       throw contentsErrors.noScratch({
-        message: `This is larger than ${MOST_BYTES / 1024 ** 3} GiB, the limit for showing contents.`,
+        message: `This is larger than ${MAX_FILE_BYTES / 1024 ** 3} GiB, the limit for showing contents.`,
         next: 'To see the contents, restore the backup into a test cluster.',
       });
     }
-    const pieces: Buffer[] = [];
-    for (let at = 0; at < bytes.length; at += PAGE) {
-      pieces.push(this.#cipher.update(bytes.subarray(at, at + PAGE)));
+    const chunks: Buffer[] = [];
+    for (let at = 0; at < bytes.length; at += PAGE_BYTES) {
+      chunks.push(this.#cipher.update(bytes.subarray(at, at + PAGE_BYTES)));
     }
-    this.#pages.delete(Math.floor(this.#size / PAGE));
+    this.#pages.delete(Math.floor(this.#size / PAGE_BYTES));
     this.#size += bytes.length;
-    return pieces;
+    return chunks;
   }
 
   async #writeWaiting(): Promise<void> {
     while (this.#waiting.length > 0) {
-      const batch = this.#waiting.slice(0, MOST_AT_ONCE);
-      const writing = writeTogether(this.#file, batch, this.#written);
+      const batch = this.#waiting.slice(0, MAX_CHUNKS_PER_WRITE);
+      const writing = writevAsync(this.#file, batch, this.#written);
       this.#batch = writing.catch(() => undefined);
       try {
         let { bytesWritten } = await writing;
         this.#written += bytesWritten;
-        for (const piece of batch) {
-          if (bytesWritten < piece.length) {
-            this.#waiting[0] = piece.subarray(bytesWritten);
+        for (const chunk of batch) {
+          if (bytesWritten < chunk.length) {
+            this.#waiting[0] = chunk.subarray(bytesWritten);
             break;
           }
-          bytesWritten -= piece.length;
+          bytesWritten -= chunk.length;
           this.#waiting.shift();
         }
       } catch (error) {
-        this.#failure = notStored(this.folder, error);
+        this.#failure = tempFileError(this.folder, error);
         return;
       }
     }
   }
 
   #page(number: number): Buffer {
-    const known = this.#pages.get(number);
-    if (known !== undefined) return known;
-    const begin = number * PAGE;
-    const encrypted = this.#encryptedPage.subarray(0, Math.min(PAGE, this.#size - begin));
+    const cached = this.#pages.get(number);
+    if (cached !== undefined) return cached;
+    const begin = number * PAGE_BYTES;
+    const encrypted = this.#encryptedPage.subarray(0, Math.min(PAGE_BYTES, this.#size - begin));
     const stored = Math.max(0, Math.min(encrypted.length, this.#written - begin));
-    told(this.folder, () => readFully(this.#file, encrypted.subarray(0, stored), begin));
+    withTempFileError(this.folder, () =>
+      readFully(this.#file, encrypted.subarray(0, stored), begin),
+    );
     let from = this.#written;
-    for (const piece of this.#waiting) {
+    for (const chunk of this.#waiting) {
       if (from >= begin + encrypted.length) break;
-      if (from + piece.length > begin) {
-        piece.copy(encrypted, Math.max(0, from - begin), Math.max(0, begin - from));
+      if (from + chunk.length > begin) {
+        chunk.copy(encrypted, Math.max(0, from - begin), Math.max(0, begin - from));
       }
-      from += piece.length;
+      from += chunk.length;
     }
     const counter = Buffer.from(this.#start);
-    counter.writeBigUInt64BE(BigInt(begin / CIPHER_BLOCK), 8);
+    counter.writeBigUInt64BE(BigInt(begin / CIPHER_BLOCK_BYTES), 8);
     const plain = createDecipheriv(CIPHER, this.#key, counter).update(encrypted);
-    const oldest = this.#pages.size < PAGES ? undefined : this.#pages.keys().next().value;
+    const oldest =
+      this.#pages.size < MAX_CACHED_PAGES ? undefined : this.#pages.keys().next().value;
     if (oldest !== undefined) this.#pages.delete(oldest);
     this.#pages.set(number, plain);
     return plain;
   }
 }
 
-function openNameless(folder: string): number {
+function openUnlinkedFile(folder: string): number {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  for (const left of readdirSync(folder)) {
+  for (const leftover of readdirSync(folder)) {
     try {
-      rmSync(join(folder, left), { force: true });
+      rmSync(join(folder, leftover), { force: true });
     } catch {
       // On Windows another process may still have it open.
     }
@@ -185,28 +190,28 @@ function readFully(file: number, into: Buffer, position: number): void {
   }
 }
 
-function told<T>(folder: string, work: () => T): T {
+function withTempFileError<T>(folder: string, work: () => T): T {
   try {
     return work();
   } catch (error) {
-    throw notStored(folder, error);
+    throw tempFileError(folder, error);
   }
 }
 
-function notStored(folder: string, cause: unknown) {
-  const why = cause instanceof Error ? cause.message : String(cause);
+function tempFileError(folder: string, cause: unknown) {
+  const reason = cause instanceof Error ? cause.message : String(cause);
   return contentsErrors.noScratch({
-    message: `The temporary data for showing the contents can't be stored in ${folder}: ${why}.`,
+    message: `The temporary data for showing the contents can't be stored in ${folder}: ${reason}.`,
     cause,
   });
 }
 
 /** Opens temporary files on demand, and closes them together. */
-export function scratchFiles(folder: string) {
-  const opened: Scratch[] = [];
+export function createTempFileSet(folder: string) {
+  const opened: EncryptedTempFile[] = [];
   return {
-    scratch: (): Scratch => {
-      const file = openScratch(folder);
+    openTempFile: (): EncryptedTempFile => {
+      const file = openEncryptedTempFile(folder);
       opened.push(file);
       return file;
     },

@@ -2,7 +2,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { toErrorInfo } from '../../core/errors';
 import type { CheckerData, CheckerReply, CheckerRequest } from '../messages/workerMessages';
 import { formatById } from '../../systems/formats';
-import { formatByBytes } from '../../systems/byBytes';
+import { autoDetectingFormat } from '../../systems/byBytes';
 
 // Verifies one backup while another thread hashes, encrypts and writes the same bytes.
 
@@ -11,14 +11,14 @@ if (port === null) throw new Error('This file runs as a worker thread.');
 const send = (reply: CheckerReply) => port.postMessage(reply);
 const { format: id, byBytes } = workerData as CheckerData;
 const opened = formatById(id).then((named) => {
-  const format = byBytes ? formatByBytes(named) : named;
+  const format = byBytes ? autoDetectingFormat(named) : named;
   return { checker: format.checker(), borrows: format.borrows === true };
 });
 // Messages are handled in order, even if a push has to wait.
 let queue: Promise<unknown> = opened;
 let failed = false;
 
-async function take(message: CheckerRequest): Promise<void> {
+async function handleRequest(message: CheckerRequest): Promise<void> {
   if (failed) return;
   const { checker, borrows } = await opened;
   try {
@@ -41,5 +41,5 @@ async function take(message: CheckerRequest): Promise<void> {
 }
 
 port.on('message', (message: CheckerRequest) => {
-  queue = queue.then(() => take(message));
+  queue = queue.then(() => handleRequest(message));
 });

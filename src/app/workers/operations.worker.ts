@@ -7,7 +7,7 @@ import type { WorkerReply, WorkerRequest } from '../messages/workerMessages';
 // Runs the table of operations in a separate process, for the caller that started it.
 
 /** Progress is sent a few times a second. More often would only cost time. */
-const PROGRESS_MS = 100;
+const PROGRESS_INTERVAL_MS = 100;
 
 type Call = Extract<WorkerRequest, { type: 'call' }>;
 
@@ -17,31 +17,34 @@ const send = (reply: WorkerReply): void => void process.send?.(reply);
 let operations: Operations | undefined;
 const running = new Map<number, AbortController>();
 /** Callbacks that the caller has not finished yet. A caller that cancels also ends them, and answers. */
-const asked = new Map<number, { resolve: () => void; reject: (error: unknown) => void }>();
+const pendingCallbacks = new Map<
+  number,
+  { resolve: () => void; reject: (error: unknown) => void }
+>();
 let asks = 0;
 
-function ask(id: number, name: string, given: unknown[]): Promise<void> {
+function requestCallback(id: number, name: string, args: unknown[]): Promise<void> {
   const number = ++asks;
   return new Promise((resolve, reject) => {
-    asked.set(number, { resolve, reject });
-    send({ type: 'ask', id, ask: number, name, given });
+    pendingCallbacks.set(number, { resolve, reject });
+    send({ type: 'ask', id, ask: number, name, given: args });
   });
 }
 
 const isSignal = (one: unknown) => one instanceof AbortSignal;
 
-async function run({ id, method, params, asks: names }: Call): Promise<void> {
+async function runOperation({ id, method, params, asks: names }: Call): Promise<void> {
   const abort = new AbortController();
   running.set(id, abort);
-  let last = 0;
+  let lastProgressAt = 0;
   let phase = '';
   const context: RunContext = {
     signal: abort.signal,
     clock: { now: () => new Date() },
     progress: (update) => {
       const now = performance.now();
-      if (update.phase === phase && now - last < PROGRESS_MS) return;
-      last = now;
+      if (update.phase === phase && now - lastProgressAt < PROGRESS_INTERVAL_MS) return;
+      lastProgressAt = now;
       phase = update.phase;
       send({ type: 'progress', id, update });
     },
@@ -62,17 +65,17 @@ async function run({ id, method, params, asks: names }: Call): Promise<void> {
         // The caller passes its own signal.
         [
           name,
-          (...given: unknown[]) =>
-            ask(
+          (...args: unknown[]) =>
+            requestCallback(
               id,
               name,
-              given.filter((one) => !isSignal(one)),
+              args.filter((one) => !isSignal(one)),
             ),
         ] as const,
     );
-    const whole =
+    const paramsWithCallbacks =
       functions.length === 0 ? params : Object.assign({}, params, Object.fromEntries(functions));
-    send({ type: 'result', id, value: await operation(whole, context) });
+    send({ type: 'result', id, value: await operation(paramsWithCallbacks, context) });
   } catch (error) {
     send({ type: 'error', id, error: toErrorInfo(error) });
   } finally {
@@ -84,10 +87,10 @@ process.on('message', (message: WorkerRequest) => {
   if (message.type === 'start') {
     operations = createOperations({ ...message.options, workers: __dirname });
   } else if (message.type === 'cancel') running.get(message.id)?.abort();
-  else if (message.type === 'call') void run(message);
+  else if (message.type === 'call') void runOperation(message);
   else {
-    const waiting = asked.get(message.ask);
-    asked.delete(message.ask);
+    const waiting = pendingCallbacks.get(message.ask);
+    pendingCallbacks.delete(message.ask);
     if (message.error === undefined) waiting?.resolve();
     else waiting?.reject(fromErrorInfo(message.error));
   }

@@ -10,7 +10,7 @@ import type { WorkerReply, WorkerRequest } from '../messages/workerMessages';
 /** How long a cancelled operation may clean up before its process is killed. */
 const CANCEL_GRACE_MS = 10_000;
 /** An idle shared process ends after this time, to free its memory. */
-const IDLE_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 
 export interface CallOptions {
   signal?: AbortSignal | undefined;
@@ -26,18 +26,18 @@ interface PendingCall {
   resolve: (value: never) => void;
   reject: (error: unknown) => void;
   progress: Progress | undefined;
-  callback: (name: string, given: unknown[]) => Promise<void>;
+  callback: (name: string, args: unknown[]) => Promise<void>;
 }
 
 /**
  * A function parameter. It runs in the caller's process when the operation calls it, with the arguments and a signal.
  */
-type Callback = (...given: unknown[]) => Promise<void>;
+type Callback = (...args: unknown[]) => Promise<void>;
 
 /** Calls operations in child processes. Worker threads would share garbage collection with the editor, and pause it. */
 export class OperationsClient {
   #shared: OperationsProcess | undefined;
-  readonly #own = new Set<OperationsProcess>();
+  readonly #dedicated = new Set<OperationsProcess>();
 
   /** @param workerFolder the folder that contains `operations.worker.js` */
   constructor(
@@ -56,22 +56,25 @@ export class OperationsClient {
     options: CallOptions = {},
   ): Promise<Result<M>> {
     if (!options.own) {
-      if (this.#shared?.ended !== false) this.#shared = this.#start(IDLE_MS);
+      if (this.#shared?.ended !== false) this.#shared = this.#start(IDLE_TIMEOUT_MS);
       return this.#shared.call(method, params, options) as Promise<Result<M>>;
     }
-    const own = this.#start(undefined);
-    this.#own.add(own);
+    const dedicated = this.#start(undefined);
+    this.#dedicated.add(dedicated);
     try {
-      return (await own.call(method, params, options)) as Result<M>;
+      return (await dedicated.call(method, params, options)) as Result<M>;
     } finally {
-      this.#own.delete(own);
-      await own.end();
+      this.#dedicated.delete(dedicated);
+      await dedicated.end();
     }
   }
 
   /** Kills all processes. The next start cleans up after interrupted operations. */
   async dispose(): Promise<void> {
-    await Promise.all([this.#shared?.end(), ...[...this.#own].map((own) => own.end())]);
+    await Promise.all([
+      this.#shared?.end(),
+      ...[...this.#dedicated].map((dedicated) => dedicated.end()),
+    ]);
   }
 
   #start(idleMs: number | undefined): OperationsProcess {
@@ -105,14 +108,14 @@ class OperationsProcess {
     this.#process.stderr?.on('data', (text: Buffer) => this.log.warn(text.toString().trimEnd()));
     this.#process.on('message', (reply) => this.#receive(reply as WorkerReply));
     this.#exit = new Promise<void>((resolve) => {
-      const ended = (how: unknown) => {
-        this.#fail(new Error(`The process of the operations ended (${String(how)}).`));
+      const ended = (reason: unknown) => {
+        this.#fail(new Error(`The process of the operations ended (${String(reason)}).`));
         resolve();
       };
       this.#process.on('error', ended);
       this.#process.on('exit', (code, signal) => ended(code ?? signal));
     });
-    this.#hold(false);
+    this.#setKeepAlive(false);
     this.#post({ type: 'start', options });
   }
 
@@ -120,7 +123,7 @@ class OperationsProcess {
     const { signal } = options;
     if (signal?.aborted) throw coreErrors.cancelled({ message: 'Cancelled.' });
     clearTimeout(this.#idle);
-    this.#hold(true);
+    this.#setKeepAlive(true);
     const id = this.#nextId++;
     let grace: NodeJS.Timeout | undefined;
     const cancel = () => {
@@ -132,12 +135,12 @@ class OperationsProcess {
       }, CANCEL_GRACE_MS);
     };
     signal?.addEventListener('abort', cancel, { once: true });
-    const { plain, callbacks } = apart(params);
+    const { plain, callbacks } = splitCallbacks(params);
     const ended = new AbortController();
     const stop = AbortSignal.any([ended.signal, ...(signal === undefined ? [] : [signal])]);
     const called = new Set<Promise<void>>();
-    const callback = (name: string, given: unknown[]) => {
-      const call = Promise.resolve().then(() => callbacks.get(name)?.(...given, stop));
+    const callback = (name: string, args: unknown[]) => {
+      const call = Promise.resolve().then(() => callbacks.get(name)?.(...args, stop));
       called.add(call);
       return call;
     };
@@ -150,7 +153,7 @@ class OperationsProcess {
       clearTimeout(grace);
       signal?.removeEventListener('abort', cancel);
       this.#pending.delete(id);
-      this.#rest();
+      this.#startIdleTimer();
       ended.abort();
       await Promise.allSettled(called);
     }
@@ -158,10 +161,10 @@ class OperationsProcess {
 
   async #answer(
     call: PendingCall | undefined,
-    { ask, name, given }: Extract<WorkerReply, { type: 'ask' }>,
+    { ask, name, given: args }: Extract<WorkerReply, { type: 'ask' }>,
   ): Promise<void> {
     try {
-      await call?.callback(name, given);
+      await call?.callback(name, args);
       this.#post({ type: 'answer', ask });
     } catch (error) {
       this.#post({ type: 'answer', ask, error: toErrorInfo(error) });
@@ -171,16 +174,16 @@ class OperationsProcess {
   async end(): Promise<void> {
     this.ended = true;
     clearTimeout(this.#idle);
-    this.#hold(true);
+    this.#setKeepAlive(true);
     this.#process.kill('SIGKILL');
     await this.#exit;
   }
 
   /** Sets whether this process keeps the caller's process alive. */
-  #hold(stays: boolean): void {
+  #setKeepAlive(keepsAlive: boolean): void {
     const { channel, stderr } = this.#process;
     for (const each of [this.#process, channel, stderr as Socket | null]) {
-      if (stays) each?.ref();
+      if (keepsAlive) each?.ref();
       else each?.unref();
     }
   }
@@ -190,9 +193,9 @@ class OperationsProcess {
     this.#process.send(message, () => undefined);
   }
 
-  #rest(): void {
+  #startIdleTimer(): void {
     if (this.#pending.size > 0 || this.ended) return;
-    this.#hold(false);
+    this.#setKeepAlive(false);
     if (this.idleMs === undefined) return;
     this.#idle = setTimeout(() => void this.end(), this.idleMs);
     this.#idle.unref();
@@ -225,7 +228,7 @@ class OperationsProcess {
 }
 
 /** Separates the data that can be sent to a process from the functions that can't. */
-function apart(params: unknown): { plain: unknown; callbacks: Map<string, Callback> } {
+function splitCallbacks(params: unknown): { plain: unknown; callbacks: Map<string, Callback> } {
   const isFunction = ([, value]: [string, unknown]) => typeof value === 'function';
   const all = Object.entries(Object(params) as Record<string, unknown>);
   const callbacks = new Map(all.filter(isFunction) as [string, Callback][]);

@@ -7,7 +7,7 @@ import type { CheckerData, CheckerReply, CheckerRequest } from '../messages/work
 /** Bytes are sent to the thread in batches, because a message costs more than copying a small chunk. */
 const BATCH_BYTES = 1 << 20;
 /** The sender waits while more bytes than this are unacknowledged. */
-const MOST_BYTES_UNDER_WAY = 4 << 20;
+const MAX_IN_FLIGHT_BYTES = 4 << 20;
 
 /**
  * Returns a format whose checker runs in a separate thread, so that verifying and encrypting use different cores.
@@ -26,7 +26,7 @@ function checkerData({ id, byBytes = false }: SnapshotFormat): CheckerData {
 class ThreadedChecker implements SnapshotChecker {
   readonly #worker: Worker;
   readonly #waiting = new Set<() => void>();
-  #underWay = 0;
+  #inFlightBytes = 0;
   #batch = new Uint8Array(BATCH_BYTES);
   #filled = 0;
   /** Buffers that the thread has returned. */
@@ -54,15 +54,15 @@ class ThreadedChecker implements SnapshotChecker {
       this.#batch.set(part, this.#filled);
       this.#filled += part.length;
       at += part.length;
-      if (this.#filled === BATCH_BYTES) this.#send();
+      if (this.#filled === BATCH_BYTES) this.#sendBatch();
     }
-    await this.#until(() => this.#underWay <= MOST_BYTES_UNDER_WAY);
+    await this.#waitUntil(() => this.#inFlightBytes <= MAX_IN_FLIGHT_BYTES);
   }
 
   async finish(): Promise<SnapshotReport> {
-    this.#send();
+    this.#sendBatch();
     this.#post({ type: 'finish' }, []);
-    await this.#until(() => this.#report !== undefined);
+    await this.#waitUntil(() => this.#report !== undefined);
     if (this.#report === undefined) throw new Error('The check ended without a report.');
     return this.#report;
   }
@@ -70,9 +70,9 @@ class ThreadedChecker implements SnapshotChecker {
   async partial(): Promise<SnapshotReport> {
     // If the input ended early, the thread can still report what it has read.
     if (this.#report === undefined && this.#failure === undefined) {
-      this.#send();
+      this.#sendBatch();
       this.#post({ type: 'partial' }, []);
-      await this.#until(() => this.#partial !== undefined).catch(() => undefined);
+      await this.#waitUntil(() => this.#partial !== undefined).catch(() => undefined);
     }
     return this.#report ?? this.#partial ?? this.format.checker().partial();
   }
@@ -81,12 +81,12 @@ class ThreadedChecker implements SnapshotChecker {
     void this.#worker.terminate();
   }
 
-  #send(): void {
+  #sendBatch(): void {
     if (this.#filled === 0) return;
     const chunk = this.#batch.subarray(0, this.#filled);
     this.#batch = this.#spare.pop() ?? new Uint8Array(BATCH_BYTES);
     this.#filled = 0;
-    this.#underWay += chunk.length;
+    this.#inFlightBytes += chunk.length;
     this.#post({ type: 'push', chunk }, [chunk.buffer]);
   }
 
@@ -96,8 +96,8 @@ class ThreadedChecker implements SnapshotChecker {
   }
 
   /** Waits until the condition is true. Throws if the thread fails. */
-  async #until(holds: () => boolean): Promise<void> {
-    while (this.#failure === undefined && !holds()) {
+  async #waitUntil(condition: () => boolean): Promise<void> {
+    while (this.#failure === undefined && !condition()) {
       await new Promise<void>((resolve) => this.#waiting.add(resolve));
     }
     if (this.#failure !== undefined) throw this.#failure;
@@ -105,7 +105,7 @@ class ThreadedChecker implements SnapshotChecker {
 
   #receive(reply: CheckerReply): void {
     if (reply.type === 'taken') {
-      this.#underWay -= reply.bytes;
+      this.#inFlightBytes -= reply.bytes;
       if (reply.chunk !== undefined) {
         this.#spare.push(new Uint8Array(reply.chunk.buffer as ArrayBuffer));
       }

@@ -8,33 +8,33 @@ interface Alert {
   summary: string;
 }
 
-const CLUSTER = '{{ $labels.cluster }}';
+const CLUSTER_LABEL = '{{ $labels.cluster }}';
 
 const ALERTS: readonly Alert[] = [
   {
     name: 'BackupOverdue',
     expr: 'cluster_backup_overdue == 1',
     for: '5m',
-    summary: `A scheduled backup of ${CLUSTER} is missing.`,
+    summary: `A scheduled backup of ${CLUSTER_LABEL} is missing.`,
   },
   {
     name: 'BackupDamaged',
     expr: 'cluster_backup_damaged_backups > 0',
     for: '0m',
-    summary: `A backup of ${CLUSTER} is damaged.`,
+    summary: `A backup of ${CLUSTER_LABEL} is damaged.`,
   },
   {
     name: 'BackupIncomplete',
     expr: 'cluster_backup_incomplete > 0',
     for: '0m',
-    summary: `The newest backup of ${CLUSTER} is incomplete.`,
+    summary: `The newest backup of ${CLUSTER_LABEL} is incomplete.`,
   },
   {
     name: 'BackupNotCopied',
     expr: 'cluster_backup_copy_problem == 1',
     // Failed copies are retried, so a short interruption needs no alert.
     for: '15m',
-    summary: `Backups of ${CLUSTER} can't be copied to {{ $labels.location }}.`,
+    summary: `Backups of ${CLUSTER_LABEL} can't be copied to {{ $labels.location }}.`,
   },
   {
     name: 'BackupAgentProblem',
@@ -66,14 +66,14 @@ export function alertRules(clusters: readonly string[]): string {
   const absent = clusters.map(
     (name) => `absent(cluster_backup_backups{cluster=${JSON.stringify(name)}})`,
   );
-  const gone: Alert = {
+  const clusterGoneAlert: Alert = {
     name: 'BackupClusterGone',
     // If the agent itself is down, one alert is enough.
     expr: `(${absent.join(' or ')}) and on () cluster_backup_agent_start_timestamp_seconds`,
     for: '5m',
-    summary: `The agent no longer backs up ${CLUSTER}. The cluster may have been removed from the configuration.`,
+    summary: `The agent no longer backs up ${CLUSTER_LABEL}. The cluster may have been removed from the configuration.`,
   };
-  const rules = [...ALERTS, ...(clusters.length === 0 ? [] : [gone])].map(
+  const rules = [...ALERTS, ...(clusters.length === 0 ? [] : [clusterGoneAlert])].map(
     ({ name, expr, summary, ...rest }) => ({
       alert: name,
       expr,

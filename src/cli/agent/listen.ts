@@ -8,10 +8,10 @@ export interface ListenAddress {
   port: number;
 }
 
-export const DEFAULT_LISTEN = '127.0.0.1:9745';
+export const DEFAULT_LISTEN_ADDRESS = '127.0.0.1:9745';
 
 /** Parses `HOST:PORT`. An IPv6 address must be in brackets. */
-export function listenAddress(text: string): ListenAddress {
+export function parseListenAddress(text: string): ListenAddress {
   const [, bracketed, plain, digits = ''] =
     /^(?:\[([0-9A-Fa-f:.]+)\]|([^:[\]\s]+)):(\d{1,5})$/.exec(text) ?? [];
   const host = bracketed ?? plain;
@@ -23,7 +23,7 @@ export function listenAddress(text: string): ListenAddress {
 }
 
 /** `127.0.0.1:9745`, `[::1]:9745`. */
-export function addressText({ host, port }: ListenAddress): string {
+export function listenAddressText({ host, port }: ListenAddress): string {
   return `${isIPv6(host) ? `[${host}]` : host}:${port}`;
 }
 
@@ -42,6 +42,6 @@ export function isLoopback(host: string): boolean {
 export function isHostAllowed(header: string | undefined, host: string): boolean {
   if (!isLoopback(host)) return true;
   const [, bracketed, plain] = /^(?:\[([^\]]*)\]|([^:]*))(?::\d+)?$/.exec(header ?? '') ?? [];
-  const asked = (bracketed ?? plain ?? '').toLowerCase();
-  return isLoopback(asked) || asked === host.toLowerCase();
+  const requestedHost = (bracketed ?? plain ?? '').toLowerCase();
+  return isLoopback(requestedHost) || requestedHost === host.toLowerCase();
 }

@@ -1,15 +1,15 @@
 import type { AgentClusterState } from '../../core/agent/ports';
-import { placeText } from '../../core/copyAddress';
+import { locationText } from '../../core/copyAddress';
 import { VERSION } from '../../core/version';
-import { SEVERITY, worst, type ReportedState } from './readiness';
+import { SEVERITY, worstState, type ReportedState } from './readiness';
 
 /** Returns a metric's value for a cluster, or undefined to omit the sample. */
-type OfCluster = (cluster: AgentClusterState) => number | undefined;
+type ClusterMetricValue = (cluster: AgentClusterState) => number | undefined;
 
 interface Metric {
   name: string;
   help: string;
-  value: OfCluster;
+  value: ClusterMetricValue;
 }
 
 const seconds = (milliseconds: number | undefined) =>
@@ -98,7 +98,7 @@ const STATES = ['good', 'warning', 'bad', 'none'] as const;
  * Returns the metrics for Prometheus. Times are Unix seconds. Part of the documented interface
  * (docs/reference/metrics.md).
  */
-export async function metricsText(state: ReportedState): Promise<{ type: string; text: string }> {
+export async function renderMetrics(state: ReportedState): Promise<{ type: string; text: string }> {
   const { Counter, Gauge, Registry } = await import('./promClient');
   // A new registry for each request, so that a cluster that was removed from the configuration leaves no metrics.
   const registry = new Registry();
@@ -127,35 +127,38 @@ export async function metricsText(state: ReportedState): Promise<{ type: string;
     '1 if the last attempt to copy backups of the cluster to the location failed.',
     ['cluster', 'location'],
   );
-  const standing = gauge(
+  const stateGauge = gauge(
     'state',
     'Backup status of the cluster: 1 for the current state, 0 for the others.',
     ['cluster', 'state'],
   );
   for (const cluster of state.clusters) {
-    const named = { cluster: cluster.name };
-    runs.inc({ ...named, result: 'done' }, cluster.runs.done);
-    runs.inc({ ...named, result: 'incomplete' }, cluster.runs.incomplete);
-    runs.inc({ ...named, result: 'failed' }, cluster.runs.failed);
-    pruned.inc(named, cluster.pruned);
-    const failed = new Map<string, boolean>();
+    const labels = { cluster: cluster.name };
+    runs.inc({ ...labels, result: 'done' }, cluster.runs.done);
+    runs.inc({ ...labels, result: 'incomplete' }, cluster.runs.incomplete);
+    runs.inc({ ...labels, result: 'failed' }, cluster.runs.failed);
+    pruned.inc(labels, cluster.pruned);
+    const failedByLocation = new Map<string, boolean>();
     for (const { to, problem } of cluster.copies ?? []) {
       // Two addresses may differ only in their options.
-      failed.set(placeText(to), failed.get(placeText(to)) === true || problem !== undefined);
+      failedByLocation.set(
+        locationText(to),
+        failedByLocation.get(locationText(to)) === true || problem !== undefined,
+      );
     }
-    for (const [location, isFailed] of failed) {
-      copyProblem.set({ ...named, location }, Number(isFailed));
+    for (const [location, isFailed] of failedByLocation) {
+      copyProblem.set({ ...labels, location }, Number(isFailed));
     }
     for (const one of STATES) {
-      standing.set({ ...named, state: one }, Number(cluster.standing.state === one));
+      stateGauge.set({ ...labels, state: one }, Number(cluster.standing.state === one));
     }
   }
-  const ready = gauge(
+  const readinessGauge = gauge(
     'readiness',
     'Worst result of the checks of doctor: 0 ok, 1 warning, 2 bad, 3 not known.',
     ['cluster'],
   );
-  const result = gauge('check', 'Result of a check of doctor: 0 ok, 1 warning, 2 bad.', [
+  const checkGauge = gauge('check', 'Result of a check of doctor: 0 ok, 1 warning, 2 bad.', [
     'cluster',
     'what',
   ]);
@@ -167,15 +170,20 @@ export async function metricsText(state: ReportedState): Promise<{ type: string;
   const rehearsed = gauge('rehearsal_timestamp_seconds', 'Time of the last rehearsal.', [
     'cluster',
   ]);
-  const took = gauge('rehearsal_duration_seconds', 'Duration of the last rehearsal.', ['cluster']);
+  const rehearsalDuration = gauge('rehearsal_duration_seconds', 'Duration of the last rehearsal.', [
+    'cluster',
+  ]);
   const free = gauge('vault_free_bytes', 'Free disk space in the vault.', ['cluster']);
   for (const [cluster, { state: overall, checks }] of Object.entries(state.readiness ?? {})) {
-    ready.set({ cluster }, SEVERITY[overall]);
+    readinessGauge.set({ cluster }, SEVERITY[overall]);
     for (const { what, at, seconds: duration, freeBytes } of checks) {
-      result.set({ cluster, what }, SEVERITY[worst(checks.filter((one) => one.what === what))]);
+      checkGauge.set(
+        { cluster, what },
+        SEVERITY[worstState(checks.filter((one) => one.what === what))],
+      );
       if (at !== undefined)
         (what === 'rehearsal' ? rehearsed : restorable).set({ cluster }, Date.parse(at) / 1000);
-      if (duration !== undefined) took.set({ cluster }, duration);
+      if (duration !== undefined) rehearsalDuration.set({ cluster }, duration);
       if (freeBytes !== undefined) free.set({ cluster }, freeBytes);
     }
   }

@@ -1,13 +1,13 @@
-import { createAgentConfiguration, missingSecrets } from '../../app/agent/agentConfiguration';
+import { createAgentConfiguration, findMissingSecrets } from '../../app/agent/agentConfiguration';
 import type { AgentConfiguration } from '../../app/agent/agentConfiguration';
 import { createAgentWork } from '../../app/agent/agentWork';
 import { createHooks } from '../../app/agent/hooks';
 import type { AgentCluster, AgentParts } from '../../core/agent/ports';
 import { configErrors } from '../../core/config/configErrors';
 import { untilCancelled } from '../../core/untilCancelled';
-import { FileLimitError, whileResponding } from '../../vault/smallFile';
+import { FileLimitError, withFileTimeout } from '../../vault/smallFile';
 import type { Cli } from '../cli';
-import { secretLookup } from '../secrets';
+import { createSecretLookup } from '../secrets';
 import { systemClock } from '../../app/agent/systemClock';
 import type { RunnerKind } from '../../vault/runners';
 import type { Clock, Log } from '../../core/ports';
@@ -20,7 +20,7 @@ export interface PreparedAgent {
   /** The absolute path of the configuration file. */
   file: string;
   /** Logs a warning for each missing secret. A missing secret does not stop the agent. */
-  tellMissingSecrets(): Promise<void>;
+  warnOfMissingSecrets(): Promise<void>;
 }
 
 /**
@@ -32,19 +32,19 @@ export async function prepareAgent(cli: Cli): Promise<PreparedAgent> {
   const { file } = await cli.configuration();
   const { vault: defaultVault } = await cli.services.folders();
   const { signal } = cli.context;
-  const log = agentLog(cli.out, systemClock);
-  const lookup = secretLookup(cli, false);
-  const read = createAgentConfiguration({ files: () => [file], defaultVault, log });
-  let known: AgentCluster[] | undefined;
+  const log = createAgentLog(cli.out, systemClock);
+  const lookup = createSecretLookup(cli, false);
+  const fileConfiguration = createAgentConfiguration({ files: () => [file], defaultVault, log });
+  let lastClusters: AgentCluster[] | undefined;
   const configuration: AgentConfiguration = {
-    ...read,
+    ...fileConfiguration,
     // The agent must report problems and be able to stop, even if the share with its configuration does not respond.
     async clusters() {
       try {
-        const reading = whileResponding(file, () => read.clusters());
-        return (known = await untilCancelled(reading, signal));
+        const reading = withFileTimeout(file, () => fileConfiguration.clusters());
+        return (lastClusters = await untilCancelled(reading, signal));
       } catch (cause) {
-        if (signal.aborted && known !== undefined) return known;
+        if (signal.aborted && lastClusters !== undefined) return lastClusters;
         if (!(cause instanceof FileLimitError)) throw cause;
         throw configErrors.unreadable({ message: `${file} ${cause.message}.`, cause });
       }
@@ -57,22 +57,22 @@ export async function prepareAgent(cli: Cli): Promise<PreparedAgent> {
     clock: systemClock,
     log,
   };
-  const tells = createHooks({ configuration, lookup, env: cli.terminal.env, log, signal });
+  const hooks = createHooks({ configuration, lookup, env: cli.terminal.env, log, signal });
   return {
     parts: (runner) => ({
       work: createAgentWork({ ...options, runner }),
-      tells,
+      hooks,
       clock: systemClock,
       log,
       random: Math.random,
     }),
     configuration,
     file,
-    async tellMissingSecrets() {
+    async warnOfMissingSecrets() {
       for (const { key, name } of await configuration.clusters()) {
         const config = configuration.find(key);
         if (config === undefined) continue;
-        for (const { message, next } of await missingSecrets(config, lookup)) {
+        for (const { message, next } of await findMissingSecrets(config, lookup)) {
           log.warn(`${name}: ${message} ${next}`);
         }
       }
@@ -81,8 +81,9 @@ export async function prepareAgent(cli: Cli): Promise<PreparedAgent> {
 }
 
 /** Creates the agent's log, which prints one timestamped line per message to stderr. */
-function agentLog(out: Output, clock: Clock): Log {
-  const write = (level: keyof Log) => (message: string) => out.entry(clock.now(), level, message);
+function createAgentLog(out: Output, clock: Clock): Log {
+  const write = (level: keyof Log) => (message: string) =>
+    out.logEntry(clock.now(), level, message);
   return {
     debug: write('debug'),
     info: write('info'),

@@ -8,7 +8,7 @@ import { failureOf } from '../../core/agent/runs';
 /**
  * How often to check that the program file exists. It must be missing twice in a row, because an update takes a moment.
  */
-const LOOK_MS = 20_000;
+const CHECK_INTERVAL_MS = 20_000;
 
 /** Returns the real path of the running script, resolving links such as a package's `bin`. */
 export function programFile(): Promise<string> {
@@ -19,66 +19,66 @@ export function programFile(): Promise<string> {
  * Loads all modules that the packaged program would load lazily, because an update of the extension deletes the
  * program's folder while the agent runs. An unbundled test build has no list of such modules.
  */
-export async function loadWhole(program: string): Promise<void> {
+export async function preloadLazyModules(program: string): Promise<void> {
   const list = join(dirname(program), 'late.js');
   if (existsSync(list)) await import(list);
 }
 
 /** Watches whether the program file still exists. Without the file the agent keeps running, but can't be restarted. */
-export class ProgramWatch {
-  private gone: AgentState['programGone'];
-  private missed = 0;
+export class ProgramFileWatcher {
+  private missingError: AgentState['programGone'];
+  private missedChecks = 0;
   private readonly timer: NodeJS.Timeout;
 
   /** @param clusters returns the clusters whose notification targets are notified */
   constructor(
     private readonly program: string,
-    private readonly parts: Pick<AgentParts, 'tells' | 'log' | 'clock'>,
+    private readonly parts: Pick<AgentParts, 'hooks' | 'log' | 'clock'>,
     private readonly clusters: () => Promise<AgentCluster[]>,
-    interval = LOOK_MS,
+    intervalMs = CHECK_INTERVAL_MS,
   ) {
-    this.timer = setInterval(() => this.look(), interval);
+    this.timer = setInterval(() => this.check(), intervalMs);
     this.timer.unref();
   }
 
   state(): Pick<AgentState, 'programGone'> {
-    return this.gone === undefined ? {} : { programGone: this.gone };
+    return this.missingError === undefined ? {} : { programGone: this.missingError };
   }
 
-  end(): void {
+  stop(): void {
     clearInterval(this.timer);
   }
 
-  private look(): void {
+  private check(): void {
     const { log } = this.parts;
     if (existsSync(this.program)) {
-      this.missed = 0;
-      if (this.gone === undefined) return;
-      this.gone = undefined;
+      this.missedChecks = 0;
+      if (this.missingError === undefined) return;
+      this.missingError = undefined;
       const text = 'The program file of the agent is back.';
       log.info(text);
-      void this.tell({ kind: 'recovered', text });
+      void this.notify({ kind: 'recovered', text });
       return;
     }
-    this.missed += 1;
-    if (this.missed !== 2) return;
+    this.missedChecks += 1;
+    if (this.missedChecks !== 2) return;
     const message = `The program file of this agent, ${this.program}, no longer exists, probably because of an update. The agent keeps running, but can't be restarted from this path.`;
     const error = failureOf(agentErrors.programGone({ message }));
-    this.gone = error;
+    this.missingError = error;
     log.error(`${message} ${error.next} [${error.code}]`);
-    void this.tell({ kind: 'programGone', text: message, error });
+    void this.notify({ kind: 'programGone', text: message, error });
   }
 
   /** Notifies once for all clusters that have the same notification targets. */
-  private async tell(event: Omit<AgentEvent, 'cluster' | 'at'>): Promise<void> {
-    const { tells, clock } = this.parts;
+  private async notify(event: Omit<AgentEvent, 'cluster' | 'at'>): Promise<void> {
+    const { hooks, clock } = this.parts;
     const clusters = await this.clusters().catch(() => []);
     const targets = new Map(
       clusters.map((cluster) => [JSON.stringify(cluster.policy.notices), cluster]),
     );
     const at = clock.now().toISOString();
     for (const cluster of targets.values()) {
-      void tells.notice(cluster, { ...event, cluster: cluster.name, at });
+      void hooks.notice(cluster, { ...event, cluster: cluster.name, at });
     }
   }
 }

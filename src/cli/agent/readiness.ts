@@ -2,9 +2,9 @@ import type { AgentState } from '../../core/agent/ports';
 import type { ClusterConfig } from '../../core/config/parse';
 import type { Check } from '../check';
 
-const EVERY_MS = 5 * 60_000;
+const CHECK_INTERVAL_MS = 5 * 60_000;
 /** An older result is ignored, e.g. because the next check hangs on a disconnected share. */
-const VALID_MS = 3 * EVERY_MS;
+const MAX_RESULT_AGE_MS = 3 * CHECK_INTERVAL_MS;
 export const SEVERITY = { ok: 0, warning: 1, bad: 2, unknown: 3 };
 
 /** The results of `doctor` for a cluster, without the messages, which contain paths and addresses. */
@@ -16,16 +16,16 @@ export interface Readiness {
 
 export type ReportedState = AgentState & { readiness?: Record<string, Readiness> };
 
-export function worst(checks: Readiness['checks']): Check['state'] {
+export function worstState(checks: Readiness['checks']): Check['state'] {
   return (
     (['bad', 'warning'] as const).find((one) => checks.some(({ state }) => state === one)) ?? 'ok'
   );
 }
 
 /** Runs the checks in the background. Neither a request nor a backup waits for them. */
-export class ReadinessWatch {
+export class ReadinessMonitor {
   private readonly results = new Map<string, Required<Readiness>>();
-  private readonly busy = new Set<string>();
+  private readonly busyVaults = new Set<string>();
   // The first check is delayed, so that the backups that are due at startup run first.
   private timer = setTimeout(() => this.refresh(), 60_000).unref();
 
@@ -36,36 +36,37 @@ export class ReadinessWatch {
       vault: string,
       clusters: ClusterConfig[],
     ) => AsyncIterable<[string, Check[]]>,
-    private readonly failed: (error: unknown) => void,
+    private readonly onError: (error: unknown) => void,
   ) {}
 
   state(now: Date): Record<string, Readiness> {
     return Object.fromEntries(
       this.clusters().map(({ name }): [string, Readiness] => {
         const found = this.results.get(name);
-        const isValid = found !== undefined && now.getTime() - Date.parse(found.checked) < VALID_MS;
+        const isValid =
+          found !== undefined && now.getTime() - Date.parse(found.checked) < MAX_RESULT_AGE_MS;
         return [name, isValid ? found : { state: 'unknown', checks: [] }];
       }),
     );
   }
 
   refresh(): void {
-    this.end();
-    this.timer = setTimeout(() => this.refresh(), EVERY_MS).unref();
+    this.stop();
+    this.timer = setTimeout(() => this.refresh(), CHECK_INTERVAL_MS).unref();
     for (const { vault } of this.clusters()) {
-      if (this.busy.has(vault)) continue;
-      this.busy.add(vault);
-      void this.round(vault)
-        .catch(this.failed)
-        .finally(() => this.busy.delete(vault));
+      if (this.busyVaults.has(vault)) continue;
+      this.busyVaults.add(vault);
+      void this.checkClustersOfVault(vault)
+        .catch(this.onError)
+        .finally(() => this.busyVaults.delete(vault));
     }
   }
 
-  end(): void {
+  stop(): void {
     clearTimeout(this.timer);
   }
 
-  private async round(vault: string): Promise<void> {
+  private async checkClustersOfVault(vault: string): Promise<void> {
     const clusters = this.clusters().filter((one) => one.vault === vault);
     for await (const [name, found] of this.check(vault, clusters)) {
       const checks = found.map(({ what, state, backup, at, seconds, freeBytes, runner }) => ({
@@ -77,7 +78,11 @@ export class ReadinessWatch {
         freeBytes,
         runner,
       }));
-      this.results.set(name, { state: worst(checks), checked: new Date().toISOString(), checks });
+      this.results.set(name, {
+        state: worstState(checks),
+        checked: new Date().toISOString(),
+        checks,
+      });
     }
   }
 }

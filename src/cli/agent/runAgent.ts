@@ -2,26 +2,26 @@ import { unwatchFile, watchFile } from 'node:fs';
 import { createAgent } from '../../core/agent/agent';
 import type { AgentCluster, AgentParts } from '../../core/agent/ports';
 import { toErrorInfo } from '../../core/errors';
-import { rhythmText } from '../../core/retention/interval';
-import { dueOf } from '../../core/schedule/planned';
+import { formatIntervalText } from '../../core/retention/interval';
+import { backupDueOf } from '../../core/schedule/planned';
 import { VERSION } from '../../core/version';
 import type { Cli } from '../cli';
-import { timeText } from '../../text/terminal';
-import { addressText, isLoopback } from './listen';
+import { utcTimeText } from '../../text/terminal';
+import { listenAddressText, isLoopback } from './listen';
 import type { ListenAddress } from './listen';
 import type { PreparedAgent } from './prepareAgent';
-import { loadWhole, programFile, ProgramWatch } from './program';
-import { startServer } from './server';
+import { preloadLazyModules, programFile, ProgramFileWatcher } from './program';
+import { startMetricsServer } from './server';
 import { counted } from '../../text/figures';
 import type { ClusterConfig } from '../../core/config/parse';
-import { askClusters } from '../askClusters';
-import { checkBackups } from '../checkBackups';
+import { queryClusterStatuses } from '../askClusters';
+import { checkCluster } from '../checkBackups';
 import type { Check } from '../check';
 import { checkVault } from '../checkVault';
-import { ReadinessWatch } from './readiness';
+import { ReadinessMonitor } from './readiness';
 
 /** How often the configuration file is polled for changes. */
-const LOOK_MS = 2_000;
+const CONFIG_POLL_MS = 2_000;
 
 /**
  * Runs the agent until it is cancelled.
@@ -37,10 +37,10 @@ export async function runAgent(
   const parts = prepared.parts('agent');
   const { log, clock } = parts;
   const script = await programFile();
-  await loadWhole(script);
+  await preloadLazyModules(script);
   const agent = createAgent(parts);
-  const program = new ProgramWatch(script, parts, () => parts.work.clusters());
-  const readiness = new ReadinessWatch(
+  const programWatcher = new ProgramFileWatcher(script, parts, () => parts.work.clusters());
+  const readiness = new ReadinessMonitor(
     () =>
       listen
         ? agent.state().clusters.flatMap(({ key }) => prepared.configuration.find(key) ?? [])
@@ -48,7 +48,7 @@ export async function runAgent(
     async function* (vault, clusters) {
       // The address of a cluster with an invalid configuration is unknown, and a default address must not be used.
       const unread = (await prepared.configuration.clusters()).filter((one) => one.unread);
-      yield* checksOf(
+      yield* runReadinessChecks(
         cli,
         vault,
         clusters.filter(({ name }) => !unread.some((one) => one.name === name)),
@@ -58,34 +58,34 @@ export async function runAgent(
   );
   const state = () => ({
     ...agent.state(),
-    ...program.state(),
+    ...programWatcher.state(),
     readiness: readiness.state(clock.now()),
   });
-  const server = listen && (await startServer({ listen, state, clock, log }));
-  const forgetHangUp = cli.services.onHangUp(() => {
+  const server = listen && (await startMetricsServer({ listen, state, clock, log }));
+  const removeHangUpListener = cli.services.onHangUp(() => {
     log.info('SIGHUP: reading the configuration again.');
     agent.wake();
     readiness.refresh();
   });
   const wake = () => agent.wake();
-  watchFile(file, { interval: LOOK_MS, persistent: false }, wake);
+  watchFile(file, { interval: CONFIG_POLL_MS, persistent: false }, wake);
   try {
     log.info(`The agent of Cluster Backup ${VERSION} uses ${file}.`);
-    if (server) log.info(`Metrics and health: http://${addressText(server.address)}`);
+    if (server) log.info(`Metrics and health: http://${listenAddressText(server.address)}`);
     if (server && !isLoopback(server.address.host)) {
       log.warn(
         'Anyone who can reach this address can read the states and names of the clusters and copy locations.',
       );
     }
-    await introduce(parts, file);
-    await prepared.tellMissingSecrets();
+    await logSchedules(parts, file);
+    await prepared.warnOfMissingSecrets();
     await agent.run(cli.context.signal);
     log.info('The agent has stopped.');
   } finally {
-    program.end();
-    readiness.end();
+    programWatcher.stop();
+    readiness.stop();
     unwatchFile(file, wake);
-    forgetHangUp();
+    removeHangUpListener();
     await server?.close();
   }
 }
@@ -94,52 +94,52 @@ export async function runAgent(
  * Logs each cluster's policy and next run as its vault responds, without waiting for any vault. The runs report the
  * problems that can't be reported now.
  */
-async function introduce({ work, log, clock }: AgentParts, file: string): Promise<void> {
+async function logSchedules({ work, log, clock }: AgentParts, file: string): Promise<void> {
   const clusters = await work.clusters();
   if (clusters.length === 0) {
     log.warn(`No cluster in ${file} has a policy, so there is nothing to do yet.`);
   }
   for (const cluster of clusters) {
-    void nextRun(cluster)
+    void nextRunText(cluster)
       .catch((error: unknown) => `its backups can't be listed: ${toErrorInfo(error).message}`)
-      .then((next) => log.info(`${cluster.name}: ${policyText(cluster)}; ${next}`));
+      .then((next) => log.info(`${cluster.name}: ${policySummary(cluster)}; ${next}`));
   }
 
-  async function nextRun(cluster: AgentCluster): Promise<string> {
+  async function nextRunText(cluster: AgentCluster): Promise<string> {
     const backups = await work.backups(cluster);
-    const due = dueOf(cluster.policy, cluster.key, backups, clock.now());
-    const there = counted(backups.length, 'backup');
-    if (due === undefined) return there;
+    const due = backupDueOf(cluster.policy, cluster.key, backups, clock.now());
+    const countText = counted(backups.length, 'backup');
+    if (due === undefined) return countText;
     return due.due
-      ? `${there}, next backup now`
-      : `${there}, next backup at ${timeText(due.next.toISOString())}`;
+      ? `${countText}, next backup now`
+      : `${countText}, next backup at ${utcTimeText(due.next.toISOString())}`;
   }
 }
 
-function policyText({ policy: { schedules = [], verify } }: AgentCluster): string {
-  const kept = schedules.map(({ interval, count }) => `${count} (${rhythmText(interval)})`);
+function policySummary({ policy: { schedules = [], verify } }: AgentCluster): string {
+  const kept = schedules.map(({ interval, count }) => `${count} (${formatIntervalText(interval)})`);
   return [
     kept.length === 0 ? 'no schedules' : `keeps ${kept.join(', ')}`,
-    ...(verify === undefined ? [] : [`verifies ${rhythmText(verify.every)}`]),
+    ...(verify === undefined ? [] : [`verifies ${formatIntervalText(verify.every)}`]),
   ].join(', ');
 }
 
 /** Runs the checks of `doctor`, one cluster at a time, without prompts, progress or repeated warnings. */
-async function* checksOf(
+async function* runReadinessChecks(
   cli: Cli,
   vault: string,
   clusters: ClusterConfig[],
 ): AsyncIterable<[string, Check[]]> {
   const debug = (message: string) => cli.context.log.debug(message);
   const log = { debug, info: debug, warn: debug, error: debug };
-  const quiet = {
+  const quietCli = {
     ...cli,
     interactive: false,
     context: { ...cli.context, log, progress: () => undefined },
   };
-  const ofVault = await checkVault(quiet, vault, clusters);
+  const vaultChecks = await checkVault(quietCli, vault, clusters);
   for (const cluster of clusters) {
-    const [answer = {}] = await askClusters(quiet, [cluster], 10);
-    yield [cluster.name, [...ofVault, ...(await checkBackups(quiet, cluster, answer))]];
+    const [answer = {}] = await queryClusterStatuses(quietCli, [cluster], 10);
+    yield [cluster.name, [...vaultChecks, ...(await checkCluster(quietCli, cluster, answer))]];
   }
 }

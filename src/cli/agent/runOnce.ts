@@ -7,7 +7,7 @@ import { EXIT } from '../cliErrors';
 import type { PreparedAgent } from './prepareAgent';
 
 /** The events that do not mean that a run failed. */
-const GOOD: ReadonlySet<AgentEvent['kind']> = new Set([
+const NON_FAILURE_EVENTS: ReadonlySet<AgentEvent['kind']> = new Set([
   'before',
   'done',
   'missed',
@@ -23,31 +23,31 @@ const GOOD: ReadonlySet<AgentEvent['kind']> = new Set([
  */
 export async function runOnce(prepared: PreparedAgent, cli: Cli): Promise<void> {
   const parts = prepared.parts('once');
-  const { tells, log } = parts;
-  const told: AgentEvent[] = [];
+  const { hooks, log } = parts;
+  const events: AgentEvent[] = [];
   const agent = createAgent({
     ...parts,
-    tells: {
-      before: (cluster, event, signal) => tells.before(cluster, event, signal),
-      after: (cluster, event, signal, tell) => tells.after(cluster, event, signal, tell),
+    hooks: {
+      before: (cluster, event, signal) => hooks.before(cluster, event, signal),
+      after: (cluster, event, signal, notify) => hooks.after(cluster, event, signal, notify),
       notice(cluster, event) {
-        told.push(event);
-        return tells.notice(cluster, event);
+        events.push(event);
+        return hooks.notice(cluster, event);
       },
     },
   });
   const { signal } = cli.context;
-  await prepared.tellMissingSecrets();
+  await prepared.warnOfMissingSecrets();
   await agent.runOnce(signal);
   throwIfCancelled(signal);
-  const failed = told.filter(({ kind }) => !GOOD.has(kind)).map(({ text }) => text);
-  const undone = [...failed, ...notBegun(agent.state())];
-  if (undone.length > 0) {
+  const failed = events.filter(({ kind }) => !NON_FAILURE_EVENTS.has(kind)).map(({ text }) => text);
+  const problems = [...failed, ...skippedWorkMessages(agent.state())];
+  if (problems.length > 0) {
     throw agentErrors.runsFailed({
-      message: ['Some of the due tasks failed.', ...undone].join(' '),
+      message: ['Some of the due tasks failed.', ...problems].join(' '),
     });
   }
-  if (told.some(({ kind }) => kind === 'incomplete')) cli.outcome.exit = EXIT.incomplete;
+  if (events.some(({ kind }) => kind === 'incomplete')) cli.outcome.exit = EXIT.incomplete;
   else log.info('All due tasks are done.');
 }
 
@@ -55,7 +55,7 @@ export async function runOnce(prepared: PreparedAgent, cli: Cli): Promise<void> 
  * Returns the problems that cause no notification, because a running agent would soon retry: configuration errors, and
  * clusters locked by another run.
  */
-function notBegun({ error, clusters }: AgentState): string[] {
+function skippedWorkMessages({ error, clusters }: AgentState): string[] {
   return [
     ...(error === undefined ? [] : [error.message]),
     ...clusters.flatMap(({ name, locked }) =>

@@ -4,10 +4,10 @@ import type { AddressInfo } from 'node:net';
 import { agentErrors } from '../../core/agent/problem';
 import type { ReportedState, Readiness } from './readiness';
 import type { Clock, Log } from '../../core/ports';
-import { addressText, isHostAllowed } from './listen';
+import { listenAddressText, isHostAllowed } from './listen';
 import type { ListenAddress } from './listen';
 import type { AgentState } from '../../core/agent/ports';
-import { placeText } from '../../core/copyAddress';
+import { locationText } from '../../core/copyAddress';
 
 export interface ServerOptions {
   listen: ListenAddress;
@@ -22,46 +22,46 @@ export interface RunningServer {
   close(): Promise<void>;
 }
 
-interface Answer {
+interface HttpResponse {
   status: number;
   type: string;
   text: string;
   headers?: Record<string, string>;
 }
 
-const TEXT = 'text/plain; charset=utf-8';
+const PLAIN_TEXT = 'text/plain; charset=utf-8';
 /** The clients are scrapers and health checks, which send one line, a few headers and no body. */
-const LIMITS = {
+const REQUEST_LIMITS = {
   maxHeaderSize: 8 * 1024,
   headersTimeout: 5_000,
   requestTimeout: 10_000,
   keepAliveTimeout: 5_000,
   connectionsCheckingInterval: 2_000,
 };
-const MOST_CONNECTIONS = 32;
+const MAX_CONNECTIONS = 32;
 
 /**
  * Starts the HTTP server for metrics and health.
  *
  * @throws `agent.addressInUse`, `agent.notListening`
  */
-export async function startServer(options: ServerOptions): Promise<RunningServer> {
+export async function startMetricsServer(options: ServerOptions): Promise<RunningServer> {
   const { listen } = options;
-  const server = createServer(LIMITS, (request, response) => {
-    void answer(request, options)
-      .catch((error: unknown): Answer => {
+  const server = createServer(REQUEST_LIMITS, (request, response) => {
+    void handleRequest(request, options)
+      .catch((error: unknown): HttpResponse => {
         options.log.error(`The request ${request.url ?? ''} failed: ${String(error)}`);
         return {
           status: 500,
-          type: TEXT,
+          type: PLAIN_TEXT,
           text: 'The request failed. For the reason, see the log of the agent.\n',
         };
       })
-      .then((told) => send(response, told, request.method === 'HEAD'));
+      .then((result) => sendResponse(response, result, request.method === 'HEAD'));
   });
-  server.maxConnections = MOST_CONNECTIONS;
+  server.maxConnections = MAX_CONNECTIONS;
   server.maxRequestsPerSocket = 1000;
-  await listening(server, listen);
+  await startListening(server, listen);
   const { port } = server.address() as AddressInfo;
   return {
     address: { ...listen, port },
@@ -73,15 +73,21 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   };
 }
 
-function listening(server: Server, listen: ListenAddress): Promise<void> {
+function startListening(server: Server, listen: ListenAddress): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once('error', (cause: NodeJS.ErrnoException) => {
-      const where = addressText(listen);
+      const addressLabel = listenAddressText(listen);
       const code = cause.code ?? cause.message;
       reject(
         code === 'EADDRINUSE'
-          ? agentErrors.addressInUse({ message: `Another program already uses ${where}.`, cause })
-          : agentErrors.notListening({ message: `Can't listen on ${where} (${code}).`, cause }),
+          ? agentErrors.addressInUse({
+              message: `Another program already uses ${addressLabel}.`,
+              cause,
+            })
+          : agentErrors.notListening({
+              message: `Can't listen on ${addressLabel} (${code}).`,
+              cause,
+            }),
       );
     });
     server.listen(listen, () => {
@@ -92,31 +98,38 @@ function listening(server: Server, listen: ListenAddress): Promise<void> {
   });
 }
 
-async function answer(request: IncomingMessage, options: ServerOptions): Promise<Answer> {
+async function handleRequest(
+  request: IncomingMessage,
+  options: ServerOptions,
+): Promise<HttpResponse> {
   if (!isHostAllowed(request.headers.host, options.listen.host)) {
-    return { status: 403, type: TEXT, text: 'Requests for this host name are refused.\n' };
+    return { status: 403, type: PLAIN_TEXT, text: 'Requests for this host name are refused.\n' };
   }
   if (request.method !== 'GET' && request.method !== 'HEAD') {
     const headers = { allow: 'GET, HEAD' };
-    return { status: 405, type: TEXT, text: 'Use GET or HEAD.\n', headers };
+    return { status: 405, type: PLAIN_TEXT, text: 'Use GET or HEAD.\n', headers };
   }
   const path = (request.url ?? '/').split('?')[0];
   if (path === '/metrics') {
-    const { metricsText } = await import('./metrics');
-    return { status: 200, ...(await metricsText(options.state())) };
+    const { renderMetrics } = await import('./metrics');
+    return { status: 200, ...(await renderMetrics(options.state())) };
   }
   if (path === '/healthz') {
-    const { status, body } = health(options.state(), options.clock.now());
+    const { status, body } = agentHealth(options.state(), options.clock.now());
     return { status, type: 'application/json', text: `${JSON.stringify(body)}\n` };
   }
   if (path === '/') {
     const text = 'The agent of Cluster Backup: /metrics for Prometheus, /healthz for its health.\n';
-    return { status: 200, type: TEXT, text };
+    return { status: 200, type: PLAIN_TEXT, text };
   }
-  return { status: 404, type: TEXT, text: 'Not found. Use /metrics or /healthz.\n' };
+  return { status: 404, type: PLAIN_TEXT, text: 'Not found. Use /metrics or /healthz.\n' };
 }
 
-function send(response: ServerResponse, { status, type, text, headers }: Answer, isHead: boolean) {
+function sendResponse(
+  response: ServerResponse,
+  { status, type, text, headers }: HttpResponse,
+  isHead: boolean,
+) {
   response.writeHead(status, {
     ...headers,
     'content-type': type,
@@ -157,17 +170,17 @@ export interface Health {
 }
 
 /** The agent's main loop runs at least once a minute. */
-const STALLED_MS = 3 * 60_000;
+const STALL_TIMEOUT_MS = 3 * 60_000;
 
 /**
  * Returns the agent's health, so that a service manager can decide whether a restart would help. A degraded agent
  * counts as healthy: it continues with what it last read, which a restarted agent could not.
  */
-export function health(state: ReportedState, now: Date): Health {
+export function agentHealth(state: ReportedState, now: Date): Health {
   const { started, lastTurn, clusters, error, readiness } = state;
   const states = Object.fromEntries(clusters.map(({ name, standing }) => [name, standing.state]));
-  const problems = problemsOf(state);
-  const isStalled = now.getTime() - (lastTurn ?? started) > STALLED_MS;
+  const problems = healthProblems(state);
+  const isStalled = now.getTime() - (lastTurn ?? started) > STALL_TIMEOUT_MS;
   const isConfigured = clusters.length > 0 || error === undefined;
   const working = problems.length === 0 ? 'ok' : 'degraded';
   const status = isStalled ? 'stalled' : isConfigured ? working : 'notConfigured';
@@ -182,13 +195,15 @@ export function health(state: ReportedState, now: Date): Health {
   };
 }
 
-function problemsOf({ clusters, error, programGone }: AgentState): HealthProblem[] {
-  const own = [error, programGone].flatMap((problem) => (problem ? [{ code: problem.code }] : []));
-  const theirs = clusters.flatMap(({ name, problem, copies = [] }) => [
+function healthProblems({ clusters, error, programGone }: AgentState): HealthProblem[] {
+  const agentProblems = [error, programGone].flatMap((problem) =>
+    problem ? [{ code: problem.code }] : [],
+  );
+  const clusterProblems = clusters.flatMap(({ name, problem, copies = [] }) => [
     ...(problem ? [{ cluster: name, code: problem.code }] : []),
     ...copies.flatMap(({ to, problem: failure }) =>
-      failure ? [{ cluster: name, location: placeText(to), code: failure.code }] : [],
+      failure ? [{ cluster: name, location: locationText(to), code: failure.code }] : [],
     ),
   ]);
-  return [...own, ...theirs];
+  return [...agentProblems, ...clusterProblems];
 }

@@ -2,17 +2,17 @@ import { userInfo } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { DEFAULT_LISTEN, addressText, listenAddress } from '../agent/listen';
+import { DEFAULT_LISTEN_ADDRESS, listenAddressText, parseListenAddress } from '../agent/listen';
 import type { ListenAddress } from '../agent/listen';
 import { programFile } from '../agent/program';
-import { containerFacts, dockerfile } from '../agent/units/container';
-import { kubernetesManifests } from '../agent/units/kubernetes';
-import { needsOf, ofUser } from '../agent/units/needs';
-import { swarmStack } from '../agent/units/swarm';
-import { systemdUnit } from '../agent/units/systemd';
+import { readContainerOptions, renderDockerfile } from '../agent/units/container';
+import { renderKubernetesManifests } from '../agent/units/kubernetes';
+import { agentRequirements, readUserSetup } from '../agent/units/needs';
+import { renderSwarmStack } from '../agent/units/swarm';
+import { renderSystemdUnit } from '../agent/units/systemd';
 import type { Cli, WithCli } from '../cli';
 import { cliErrors } from '../cliErrors';
-import { refuseLeftOut } from '../configuration';
+import { assertAllClustersValid } from '../configuration';
 
 interface Options {
   /** False with --no-listen. */
@@ -27,15 +27,15 @@ export function agentCommand(program: Command, withCli: WithCli): void {
     .description('run the agent: make, prune and verify backups according to the policies')
     .addOption(
       new Option('--listen <host:port>', 'address to serve metrics and health on')
-        .argParser(listenAddress)
-        .default(listenAddress(DEFAULT_LISTEN), DEFAULT_LISTEN),
+        .argParser(parseListenAddress)
+        .default(parseListenAddress(DEFAULT_LISTEN_ADDRESS), DEFAULT_LISTEN_ADDRESS),
     )
     .option('--no-listen', 'do not serve metrics and health')
     .option('--once', 'do what is due now, then exit (for cron)')
     .action(
       withCli<Options>(async (cli, _args, { listen, once }) => {
-        const { widenThreadPool } = await import('../agent/threadPool');
-        widenThreadPool();
+        const { enlargeThreadPool } = await import('../agent/threadPool');
+        enlargeThreadPool();
         const { prepareAgent } = await import('../agent/prepareAgent');
         const prepared = await prepareAgent(cli);
         if (once === true) {
@@ -57,31 +57,31 @@ export function agentCommand(program: Command, withCli: WithCli): void {
       withCli(async (cli) => {
         const { alertRules } = await import('../agent/alerts');
         const configuration = await cli.configuration();
-        const kept = configuration.clusters.filter(({ policy }) => policy !== undefined);
-        cli.out.raw(alertRules(kept.map(({ name }) => name)));
-        refuseLeftOut(cli.out, configuration);
+        const withPolicy = configuration.clusters.filter(({ policy }) => policy !== undefined);
+        cli.out.raw(alertRules(withPolicy.map(({ name }) => name)));
+        assertAllClustersValid(cli.out, configuration);
       }),
     );
 }
 
-interface SystemdChoice {
+interface SystemdCommandOptions {
   user?: true;
   runAs?: string;
   credentials?: true;
 }
 
 /** The options of `agent` that its subcommands inherit. */
-interface AgentChoice {
+interface InheritedOptions {
   listen: ListenAddress | false;
 }
 
-interface ContainerChoice {
+interface ContainerCommandOptions {
   image: string;
   node?: string;
   storage: string;
 }
 
-const IMAGE: [string, string, string] = [
+const IMAGE_OPTION: [string, string, string] = [
   '--image <name>',
   'container image to run',
   'cluster-backup:latest',
@@ -104,57 +104,60 @@ export function unitCommand(agent: Command, withCli: WithCli): void {
       'pass secrets as systemd credentials, one file each (systemd 250 or later)',
     )
     .action(
-      withCli<SystemdChoice>((cli, _, options) =>
-        printSystemd(cli, { ...options, ...agent.opts<AgentChoice>() }),
+      withCli<SystemdCommandOptions>((cli, _, options) =>
+        printSystemdUnit(cli, { ...options, ...agent.opts<InheritedOptions>() }),
       ),
     );
   unit
     .command('swarm')
     .description('a stack file for a Docker Swarm')
-    .option(...IMAGE)
+    .option(...IMAGE_OPTION)
     .option(
       '--node <name>',
       'node that stores the vault (default: the node with the label in the file)',
     )
     .action(
-      withCli<ContainerChoice>(async (cli, _, { image, node }) => {
-        const facts = await containerFacts(cli);
-        cli.out.raw(swarmStack({ ...facts, image, node }));
-        refuseLeftOut(cli.out, await cli.configuration());
+      withCli<ContainerCommandOptions>(async (cli, _, { image, node }) => {
+        const containerOptions = await readContainerOptions(cli);
+        cli.out.raw(renderSwarmStack({ ...containerOptions, image, node }));
+        assertAllClustersValid(cli.out, await cli.configuration());
       }),
     );
   unit
     .command('kubernetes')
     .description('manifests for Kubernetes')
-    .option(...IMAGE)
+    .option(...IMAGE_OPTION)
     .option('--storage <size>', 'size of the volume for the vault', '20Gi')
     .action(
-      withCli<ContainerChoice>(async (cli, _, { image, storage }) => {
+      withCli<ContainerCommandOptions>(async (cli, _, { image, storage }) => {
         if (!/^[1-9]\d*(Mi|Gi|Ti|M|G|T)$/.test(storage)) {
           throw cliErrors.usage({
             message: `"${storage}" is not a valid volume size.`,
             next: 'Write the size like 20Gi.',
           });
         }
-        const facts = await containerFacts(cli);
-        cli.out.raw(kubernetesManifests({ ...facts, image, storage }));
-        refuseLeftOut(cli.out, await cli.configuration());
+        const containerOptions = await readContainerOptions(cli);
+        cli.out.raw(renderKubernetesManifests({ ...containerOptions, image, storage }));
+        assertAllClustersValid(cli.out, await cli.configuration());
       }),
     );
   unit
     .command('dockerfile')
     .description('a Dockerfile for the image that swarm and kubernetes run')
-    .option(...IMAGE)
+    .option(...IMAGE_OPTION)
     .action(
-      withCli<ContainerChoice>(async (cli, _, { image }) => {
-        const { needs } = await containerFacts(cli);
-        cli.out.raw(dockerfile(image, needs, dirname(dirname(await programFile()))));
-        refuseLeftOut(cli.out, await cli.configuration());
+      withCli<ContainerCommandOptions>(async (cli, _, { image }) => {
+        const { needs } = await readContainerOptions(cli);
+        cli.out.raw(renderDockerfile(image, needs, dirname(dirname(await programFile()))));
+        assertAllClustersValid(cli.out, await cli.configuration());
       }),
     );
 }
 
-async function printSystemd(cli: Cli, options: SystemdChoice & AgentChoice): Promise<void> {
+async function printSystemdUnit(
+  cli: Cli,
+  options: SystemdCommandOptions & InheritedOptions,
+): Promise<void> {
   const [configuration, systems, folders] = await Promise.all([
     cli.configuration(),
     cli.services.systems(),
@@ -164,20 +167,20 @@ async function printSystemd(cli: Cli, options: SystemdChoice & AgentChoice): Pro
   const home = cli.terminal.env.CLUSTER_BACKUP_HOME;
   const { username } = userInfo();
   const { runAs = username } = options;
-  const theirs = runAs === username ? undefined : await ofUser(cli, runAs);
+  const otherUser = runAs === username ? undefined : await readUserSetup(cli, runAs);
   cli.out.raw(
-    systemdUnit({
-      needs: needsOf(theirs?.clusters ?? clusters, systems),
+    renderSystemdUnit({
+      needs: agentRequirements(otherUser?.clusters ?? clusters, systems),
       program: [process.execPath, await programFile()],
       config: file,
-      listen: options.listen === false ? undefined : addressText(options.listen),
-      folders: theirs?.folders ?? [folders.activities, folders.state],
+      listen: options.listen === false ? undefined : listenAddressText(options.listen),
+      folders: otherUser?.folders ?? [folders.activities, folders.state],
       environment: home ? { CLUSTER_BACKUP_HOME: resolve(home) } : {},
       user: options.user === true,
       runAs,
-      isOther: theirs !== undefined,
+      isOtherUser: otherUser !== undefined,
       credentials: options.credentials === true,
     }),
   );
-  refuseLeftOut(cli.out, configuration);
+  assertAllClustersValid(cli.out, configuration);
 }

@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
-import { notThere } from '../../core/contents/errors';
-import { layOut } from '../../core/contents/layOut';
-import type { SharedThing } from '../../core/contents/share';
+import { pathNotFoundError } from '../../core/contents/errors';
+import { formatValue } from '../../core/contents/layOut';
+import type { SharedObject } from '../../core/contents/share';
 import { bytesText } from '../../text/figures';
 import { cliErrors } from '../cliErrors';
-import { allPages, openContents } from '../openContents';
+import { readAllPages, openContents } from '../openContents';
 import type { WithCli } from '../cli';
 import { sourceDocument, SOURCE_HELP, withDecryptionOptions } from '../source';
 import type { DecryptionOptions } from '../source';
@@ -40,29 +40,29 @@ export function catCommand(program: Command, withCli: WithCli): void {
       const folder = path === '' || path.endsWith('/') ? path : `${path}/`;
       const secrets = options.showSecrets ?? false;
       if (options.all) {
-        const things = await allPages(async (query) => {
+        const objects = await readAllPages(async (query) => {
           const request = { session, folder, secrets, ...query };
           const page = await operations.contentsShare(request, cli.context);
           return { ...page, items: page.things };
         });
-        if (things.length === 0) throw notThere(folder);
-        cli.out.document({ source: sourceDocument(source), path: folder, things });
-        cli.out.text(things.map(thingText).join('\n'));
+        if (objects.length === 0) throw pathNotFoundError(folder);
+        cli.out.document({ source: sourceDocument(source), path: folder, things: objects });
+        cli.out.text(objects.map(objectText).join('\n'));
         return;
       }
       if (options.export) {
-        const all = await allPages(async (query) => {
+        const all = await readAllPages(async (query) => {
           const page = await operations.contentsExport({ session, folder, ...query }, cli.context);
           return { ...page, items: page.exported };
         });
-        if (all.length === 0) throw notThere(folder);
+        if (all.length === 0) throw pathNotFoundError(folder);
         cli.out.raw(`${JSON.stringify(all, null, '\t')}\n`);
         return;
       }
       const read = await operations.contentsRead({ session, path, secrets }, cli.context);
       const { kind, facts, masked } = read;
       const bytes = Buffer.from(read.bytes);
-      const { form, text: shown } = layOut(bytes);
+      const { form, text: shown } = formatValue(bytes);
       const value =
         form === 'binary' ? { base64: bytes.toString('base64') } : { text: bytes.toString('utf8') };
       cli.out.document({ source: sourceDocument(source), path, kind, form, ...value, facts });
@@ -76,7 +76,7 @@ export function catCommand(program: Command, withCli: WithCli): void {
 }
 
 /** Formats an object with a header, as `tail` does for several files. */
-function thingText({ path, size, text, base64 }: SharedThing): string {
+function objectText({ path, size, text, base64 }: SharedObject): string {
   const shown = text ?? base64 ?? `(${bytesText(size)})`;
   return `==> ${path} <==\n${shown}${shown.endsWith('\n') ? '' : '\n'}`;
 }

@@ -4,16 +4,16 @@ import { throwIfCancelled } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import type { ClusterStatus } from '../../core/model';
 import { policyKey } from '../../core/policy/effective';
-import { askClusters } from '../askClusters';
+import { queryClusterStatuses } from '../askClusters';
 import { listBackups } from '../backups';
 import type { FoundBackup } from '../backups';
 import { backupDocument } from '../backupText';
 import type { BackupDocument } from '../backupText';
-import { refuseLeftOut } from '../configuration';
+import { assertAllClustersValid } from '../configuration';
 import type { WithCli } from '../cli';
 import type { Column, Table } from '../../core/sheet';
-import { HEALTH } from '../../sheets/cluster';
-import { wholeNumber } from './activities';
+import { HEALTH_DISPLAY } from '../../sheets/cluster';
+import { parsePositiveInteger } from './activities';
 import { ageText } from '../../text/figures';
 
 interface Options {
@@ -38,22 +38,24 @@ export function clustersCommand(program: Command, withCli: WithCli): void {
     .command('clusters')
     .description('list the clusters of the configuration, their health and their last backup')
     .option('--no-status', 'do not connect to the clusters')
-    .option('--timeout <seconds>', 'how long to wait for each cluster', wholeNumber, 10)
+    .option('--timeout <seconds>', 'how long to wait for each cluster', parsePositiveInteger, 10)
     .action(
       withCli<Options>(async (cli, _args, options) => {
         const { file, clusters, problems, hint } = await cli.configuration();
         const { found, failures } = await listBackups(cli, { adopt: false });
-        const answers = options.status ? await askClusters(cli, clusters, options.timeout) : [];
-        const backups = byCluster(found);
+        const statusResults = options.status
+          ? await queryClusterStatuses(cli, clusters, options.timeout)
+          : [];
+        const backups = groupByCluster(found);
         const documents = clusters.map(({ name, system, vault }, index): ClusterDocument => {
-          const own = backups.get(policyKey({ vault, name })) ?? [];
-          const [last] = own;
+          const clusterBackups = backups.get(policyKey({ vault, name })) ?? [];
+          const [last] = clusterBackups;
           return {
             name,
             system,
             vault,
-            ...answers[index],
-            backups: own.length,
+            ...statusResults[index],
+            backups: clusterBackups.length,
             ...defined({ lastBackup: last && backupDocument(last) }),
           };
         });
@@ -73,19 +75,19 @@ export function clustersCommand(program: Command, withCli: WithCli): void {
           for (const warning of status?.warnings ?? []) cli.out.note(`${name}: ${warning}`);
           if (error !== undefined) cli.out.note(`${name}: ${error.message} [${error.code}]`);
         }
-        refuseLeftOut(cli.out, { file, problems });
+        assertAllClustersValid(cli.out, { file, problems });
         if (failures.length > 0) throw failures[0];
       }),
     );
 }
 
-function byCluster(found: readonly FoundBackup[]): Map<string, FoundBackup[]> {
+function groupByCluster(found: readonly FoundBackup[]): Map<string, FoundBackup[]> {
   const backups = new Map<string, FoundBackup[]>();
   for (const one of found) {
     const key = policyKey({ vault: one.vault, name: one.backup.manifest.cluster });
-    const own = backups.get(key);
-    if (own === undefined) backups.set(key, [one]);
-    else own.push(one);
+    const clusterBackups = backups.get(key);
+    if (clusterBackups === undefined) backups.set(key, [one]);
+    else clusterBackups.push(one);
   }
   return backups;
 }
@@ -104,7 +106,7 @@ function clusterTable(clusters: readonly ClusterDocument[], withStatus: boolean,
 }
 
 function healthCell({ health, quorum }: ClusterStatus): string {
-  const { word, tone } = HEALTH[health];
+  const { word, tone } = HEALTH_DISPLAY[health];
   const voters = quorum ? ` (${quorum.alive}/${quorum.total} voters)` : '';
   return (tone === 'good' ? word : word.toUpperCase()) + voters;
 }

@@ -1,18 +1,18 @@
 import type { Command } from 'commander';
 import { coreErrors } from '../../core/errors';
-import { unknownItem } from '../choiceOptions';
+import { unknownItemError } from '../choiceOptions';
 import type { Cli, WithCli } from '../cli';
 import { cliErrors } from '../cliErrors';
-import { clusterNamed } from '../configuration';
-import { resolved } from '../secrets';
+import { requireCluster } from '../configuration';
+import { resolveClusterSecrets } from '../secrets';
 import {
-  chooseSource,
-  decryptionOf,
+  resolveSource,
+  resolveSourceDecryption,
   SOURCE_HELP,
   sourceDocument,
   withDecryptionOptions,
 } from '../source';
-import type { ChosenSource, DecryptionOptions } from '../source';
+import type { ResolvedSource, DecryptionOptions } from '../source';
 
 interface Options extends DecryptionOptions {
   to: string;
@@ -31,18 +31,18 @@ export function compareCommand(program: Command, withCli: WithCli): void {
       .requiredOption('--to <cluster>', 'cluster to compare with'),
   ).action(
     withCli<Options>(async (cli, [text = '', id = ''], options) => {
-      const config = clusterNamed(await cli.configuration(), options.to);
-      await refuseOtherKinds(cli, config.system, id);
-      const source = await chooseSource(cli, text);
-      const archived = await archivedText(cli, source, id, options);
-      const cluster = await resolved(cli, config);
+      const config = requireCluster(await cli.configuration(), options.to);
+      await assertComparable(cli, config.system, id);
+      const source = await resolveSource(cli, text);
+      const backedUpText = await readObjectFromBackup(cli, source, id, options);
+      const cluster = await resolveClusterSecrets(cli, config);
       const live = await (await cli.operations()).liveText({ cluster, id }, cli.context);
-      const same = archived === live;
+      const same = backedUpText === live;
       const { unifiedDiff } = await import('../unifiedDiff');
       const patch = same
         ? ''
         : unifiedDiff(
-            { name: `${source.name} ${id}`, text: archived },
+            { name: `${source.name} ${id}`, text: backedUpText },
             {
               name: `${options.to} ${id}`,
               text: live ?? '',
@@ -73,7 +73,7 @@ export function compareCommand(program: Command, withCli: WithCli): void {
   );
 }
 
-async function refuseOtherKinds(cli: Cli, systemId: string, id: string): Promise<void> {
+async function assertComparable(cli: Cli, systemId: string, id: string): Promise<void> {
   const system = (await cli.services.systems()).find((known) => known.id === systemId);
   if (system === undefined) return;
   const kinds = system.capabilities.contents?.compares ?? [];
@@ -92,20 +92,20 @@ async function refuseOtherKinds(cli: Cli, systemId: string, id: string): Promise
 }
 
 /** Reads the object from the backup, in the same format as the cluster returns it. */
-async function archivedText(
+async function readObjectFromBackup(
   cli: Cli,
-  source: ChosenSource,
+  source: ResolvedSource,
   id: string,
   options: DecryptionOptions,
 ): Promise<string> {
-  const decryption = await decryptionOf(cli, source, options);
+  const decryption = await resolveSourceDecryption(cli, source, options);
   const operations = await cli.operations();
   const { text } = await operations.backupText(
     { source: source.ref, decryption, id, as: 'portable' },
     cli.context,
   );
   if (text !== undefined) return text;
-  throw unknownItem(
+  throw unknownItemError(
     id,
     'To find its ID, run "cluster-backup inspect" or "cluster-backup contents".',
   );

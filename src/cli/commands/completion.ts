@@ -5,7 +5,7 @@ import type { Cli, WithCli } from '../cli';
 import { loadConfiguration } from '../configuration';
 
 /** Only the newest backups are offered. */
-const MOST = 50;
+const MAX_BACKUPS = 50;
 
 /**
  * Each script calls the hidden command `complete` with the words typed so far. If it prints nothing, the shell
@@ -59,84 +59,93 @@ export function completionCommand(program: Command, withCli: WithCli): void {
   const complete = program.command('complete', { hidden: true });
   complete.argument('[words...]').action(
     withCli<object>(async (cli, [words]) => {
-      const typed = joined((words ?? []) as unknown as string[]);
-      const found = await candidates(program, withConfigOf(cli, typed), typed);
+      const typed = withoutEqualsSigns((words ?? []) as unknown as string[]);
+      const found = await findCompletions(program, withTypedConfig(cli, typed), typed);
       cli.out.raw(found.map((one) => `${one}\n`).join(''));
     }),
   );
 }
 
 /** Removes the `=` word: Bash splits `--config=FILE` into three words. */
-function joined(words: readonly string[]): string[] {
-  const isSign = (at: number) => words[at] === '=' && words[at - 1]?.startsWith('--') === true;
-  return words.flatMap((word, at) => (!isSign(at) ? word : at === words.length - 1 ? '' : []));
+function withoutEqualsSigns(words: readonly string[]): string[] {
+  const isEqualsSign = (at: number) =>
+    words[at] === '=' && words[at - 1]?.startsWith('--') === true;
+  return words.flatMap((word, at) =>
+    !isEqualsSign(at) ? word : at === words.length - 1 ? '' : [],
+  );
 }
 
 /** Returns a `Cli` that uses the `--config` of the typed line, so that its clusters and backups are offered. */
-function withConfigOf(cli: Cli, words: readonly string[]): Cli {
-  const done = words.slice(0, -1);
-  const at = done.lastIndexOf('--config');
-  const named =
-    at < 0 ? done.findLast((one) => one.startsWith('--config='))?.slice(9) : done[at + 1];
-  if (named === undefined) return cli;
+function withTypedConfig(cli: Cli, words: readonly string[]): Cli {
+  const completeWords = words.slice(0, -1);
+  const at = completeWords.lastIndexOf('--config');
+  const configPath =
+    at < 0
+      ? completeWords.findLast((one) => one.startsWith('--config='))?.slice(9)
+      : completeWords[at + 1];
+  if (configPath === undefined) return cli;
   const { services, terminal } = cli;
   // The shell has not yet expanded or unquoted the word.
-  const file = named.replace(/^~(?=\/)/, terminal.env.HOME ?? '~').replace(/\\(.)|["']/g, '$1');
+  const file = configPath
+    .replace(/^~(?=\/)/, terminal.env.HOME ?? '~')
+    .replace(/\\(.)|["']/g, '$1');
   return { ...cli, configuration: () => loadConfiguration(services, terminal, file, cli.out.log) };
 }
 
 /** Returns the completions for the last word. */
-async function candidates(
+async function findCompletions(
   program: Command,
   cli: Cli,
   words: readonly string[],
 ): Promise<readonly string[]> {
-  const begun = words.at(-1) ?? '';
-  const beginsSo = (text: string) => text.startsWith(begun);
+  const prefix = words.at(-1) ?? '';
+  const hasPrefix = (text: string) => text.startsWith(prefix);
   let command = program;
-  let place = 0;
+  let argumentIndex = 0;
   /** The option whose value comes next. */
-  let open: Option | undefined;
+  let pendingOption: Option | undefined;
   for (const word of words.slice(0, -1)) {
-    const isValue = open !== undefined;
-    open = isValue ? undefined : optionsOf(command, program).find((one) => takesNext(one, word));
+    const isValue = pendingOption !== undefined;
+    pendingOption = isValue
+      ? undefined
+      : optionsOf(command, program).find((one) => takesNextWord(one, word));
     if (isValue || word.startsWith('-')) continue;
     const next = command.commands.find((one) => one.name() === word);
-    if (next === undefined) place++;
-    else [command, place] = [next, 0];
+    if (next === undefined) argumentIndex++;
+    else [command, argumentIndex] = [next, 0];
   }
-  if (open !== undefined) {
-    if (open.long === '--to') return (await clusterNames(cli)).filter(beginsSo);
-    return (open.argChoices ?? []).filter(beginsSo);
+  if (pendingOption !== undefined) {
+    if (pendingOption.long === '--to') return (await clusterNames(cli)).filter(hasPrefix);
+    return (pendingOption.argChoices ?? []).filter(hasPrefix);
   }
-  if (begun.startsWith('-')) {
+  if (prefix.startsWith('-')) {
     return optionsOf(command, program)
       .flatMap(({ long }) => long ?? [])
-      .filter(beginsSo);
+      .filter(hasPrefix);
   }
   const names = program
     .createHelp()
     .visibleCommands(command)
     .map((one) => one.name())
     .filter((name) => name !== 'help');
-  if (names.length > 0) return names.filter(beginsSo);
+  if (names.length > 0) return names.filter(hasPrefix);
   const last = command.registeredArguments.at(-1);
   const argument =
-    command.registeredArguments[place] ?? (last?.variadic === true ? last : undefined);
-  if (argument?.argChoices !== undefined) return argument.argChoices.filter(beginsSo);
-  if (argument?.name() === 'cluster') return (await clusterNames(cli)).filter(beginsSo);
+    command.registeredArguments[argumentIndex] ?? (last?.variadic === true ? last : undefined);
+  if (argument?.argChoices !== undefined) return argument.argChoices.filter(hasPrefix);
+  if (argument?.name() === 'cluster') return (await clusterNames(cli)).filter(hasPrefix);
   if (!['backup', 'source', 'before', 'after'].includes(argument?.name() ?? '')) return [];
   const { found } = await listBackups(cli, { adopt: false });
   return found
     .map(({ backup }) => backup.manifest.id)
-    .filter(beginsSo)
-    .slice(0, MOST);
+    .filter(hasPrefix)
+    .slice(0, MAX_BACKUPS);
 }
 
 const optionsOf = (command: Command, program: Command) => [...command.options, ...program.options];
 
 /** Whether the word is this option, with its value as the next word. */
-const takesNext = (option: Option, word: string) =>
+const takesNextWord = (option: Option, word: string) =>
   option.required && [option.short, option.long].includes(word);
 
 async function clusterNames(cli: Cli): Promise<string[]> {

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import { coreErrors } from '../../core/errors';
-import { clusterNamed } from '../configuration';
+import { requireCluster } from '../configuration';
 import type { WithCli } from '../cli';
-import { resolved } from '../secrets';
+import { resolveClusterSecrets } from '../secrets';
 import { contentsSheet } from '../../sheets/contents';
 import { warningsOf } from '../../sheets/row';
 
@@ -13,7 +13,7 @@ export function contentsCommand(program: Command, withCli: WithCli): void {
     .argument('<cluster>', 'name of a cluster of the configuration')
     .action(
       withCli<object>(async (cli, [name = '']) => {
-        const config = clusterNamed(await cli.configuration(), name);
+        const config = requireCluster(await cli.configuration(), name);
         const system = (await cli.services.systems()).find(({ id }) => id === config.system);
         if (system !== undefined && system.capabilities.contents === undefined) {
           throw coreErrors.unsupported({
@@ -21,7 +21,7 @@ export function contentsCommand(program: Command, withCli: WithCli): void {
             next: 'To see the contents of a backup, run "cluster-backup inspect".',
           });
         }
-        const cluster = await resolved(cli, config);
+        const cluster = await resolveClusterSecrets(cli, config);
         const groups = await (await cli.operations()).contents({ cluster }, cli.context);
         cli.out.document({ cluster: name, groups });
         const sheet = contentsSheet(groups);

@@ -1,27 +1,32 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { announces, canPlace } from '../../core/backupQuestions';
+import { needsBackupPlan, canChooseServer } from '../../core/backupQuestions';
 import { defined } from '../../core/defined';
 import { toErrorInfo } from '../../core/errors';
 import type { BackupScope, ItemSelector, BackupChoices } from '../../core/model';
-import { blockedBackup, checkLabel } from '../../core/operations/backup';
+import { backupBlockerError, assertValidLabel } from '../../core/operations/backup';
 import { whyNotCopied } from '../../core/policy/hosted';
 import type { BackupModeInfo, BackupPlan, SystemDefinition } from '../../core/ports';
 import { destructiveLines } from '../../core/restoreChoices';
 import { listText } from '../../text/figures';
-import { answerPlan } from '../answerPlan';
+import { askPlanQuestions } from '../answerPlan';
 import { backupPlanSheet, planNotices } from '../../sheets/planLines';
-import { tellBackup } from '../backupText';
-import { pairs, refuseUnaskedAnswers, selectors, texts } from '../choiceOptions';
+import { printNewBackup } from '../backupText';
+import {
+  collectPairs,
+  assertAnswersMatchPlan,
+  collectSelectors,
+  collectValues,
+} from '../choiceOptions';
 import type { Cli, WithCli } from '../cli';
 import { cliErrors } from '../cliErrors';
-import { clusterNamed, invalid } from '../configuration';
-import { containerVault } from '../containerVault';
-import { cancelled, copyNewBackups } from '../newBackups';
+import { requireCluster, invalidConfigError } from '../configuration';
+import { containerVaultWarning } from '../containerVault';
+import { cancelledAfterBackupsError, copyNewBackups } from '../newBackups';
 import type { NewBackup } from '../newBackups';
-import { confirmByTyping, needConfirmation } from '../prompt';
-import { resolved } from '../secrets';
-import { backedUp, newHostedSheet } from '../../sheets/result';
+import { confirmByTyping, assertCanConfirm } from '../prompt';
+import { resolveClusterSecrets } from '../secrets';
+import { backedUpTitle, newHostedSheet } from '../../sheets/result';
 
 interface Options {
   label?: string;
@@ -49,15 +54,15 @@ export function createCommand(program: Command, withCli: WithCli): void {
     .option('--all', 'back up all clusters of the configuration, one after the other')
     .option('--label <label>', '3 to 25 characters of A-Za-z0-9_.-')
     .option('--mode <mode>', 'backup mode, e.g. consistent or stale (default: the safest)')
-    .option('--part <id>', 'also back up this part, e.g. raft; repeatable', texts)
-    .addOption(noPart.argParser(texts))
+    .option('--part <id>', 'also back up this part, e.g. raft; repeatable', collectValues)
+    .addOption(noPart.argParser(collectValues))
     .option(
       '--only <kind:name>',
       'back up only this object and its dependencies, or stack:NAME; repeatable',
-      selectors,
+      collectSelectors,
     )
     .option('--on <name>', 'server or environment to back up, if there is a choice')
-    .option('--answer <key=value>', 'answer to a question in the plan; repeatable', pairs)
+    .option('--answer <key=value>', 'answer to a question in the plan; repeatable', collectPairs)
     .option(
       '--new-vault',
       'create a new vault here, although an earlier one is missing (its disk may not be mounted)',
@@ -77,8 +82,8 @@ export function createCommand(program: Command, withCli: WithCli): void {
             next: 'Name a cluster, or add --all.',
           });
         }
-        if (name === undefined) return createAll(cli, options);
-        const made = await create(cli, name, options);
+        if (name === undefined) return backUpAllClusters(cli, options);
+        const made = await backUpCluster(cli, name, options);
         if (made !== undefined) await copyNewBackups(cli, [made]);
       }),
     );
@@ -88,38 +93,38 @@ export function createCommand(program: Command, withCli: WithCli): void {
  * Backs up each cluster independently, so that one failure does not stop the others. Copying starts after all backups
  * are made and reported.
  */
-async function createAll(cli: Cli, options: Options): Promise<void> {
+async function backUpAllClusters(cli: Cli, options: Options): Promise<void> {
   const { clusters, problems, file, hint } = await cli.configuration();
   if (clusters.length + problems.length === 0) {
     throw cliErrors.usage({ message: `There are no clusters in ${file}.`, next: hint });
   }
   const results: object[] = [];
-  const made: NewBackup[] = [];
-  const isStopped = () => cli.context.signal.aborted;
+  const newBackups: NewBackup[] = [];
+  const isCancelled = () => cli.context.signal.aborted;
   const failed: string[] = problems.flatMap(({ cluster }) => cluster ?? []);
-  for (const problem of problems) cli.out.error(toErrorInfo(invalid(file, problem)));
+  for (const problem of problems) cli.out.error(toErrorInfo(invalidConfigError(file, problem)));
   for (const { name } of clusters) {
-    if (isStopped()) throw await cancelled(cli, made);
+    if (isCancelled()) throw await cancelledAfterBackupsError(cli, newBackups);
     const documents: object[] = [];
     // Collects the JSON documents, because only one is printed, at the end.
     const out = Object.create(cli.out, {
       document: { value: (document: object) => documents.push(document) },
     }) as Cli['out'];
     try {
-      const backup = await create({ ...cli, out }, name, options);
-      if (backup !== undefined) made.push(backup);
+      const backup = await backUpCluster({ ...cli, out }, name, options);
+      if (backup !== undefined) newBackups.push(backup);
       results.push({ cluster: name, ...documents[0] });
     } catch (error) {
-      if (isStopped()) throw await cancelled(cli, made);
-      const { detail: _, ...told } = toErrorInfo(error);
-      cli.out.clear();
+      if (isCancelled()) throw await cancelledAfterBackupsError(cli, newBackups);
+      const { detail: _, ...errorInfo } = toErrorInfo(error);
+      cli.out.clearProgress();
       cli.out.error(toErrorInfo(error));
       failed.push(name);
-      results.push({ cluster: name, error: told });
+      results.push({ cluster: name, error: errorInfo });
     }
   }
   cli.out.document({ results });
-  await copyNewBackups(cli, made);
+  await copyNewBackups(cli, newBackups);
   if (failed.length === 0) return;
   throw cliErrors.someFailed({
     message: `These clusters were not backed up: ${listText(failed)}.`,
@@ -127,43 +132,48 @@ async function createAll(cli: Cli, options: Options): Promise<void> {
 }
 
 /** @returns undefined for a dry run */
-async function create(cli: Cli, name: string, options: Options): Promise<NewBackup | undefined> {
+async function backUpCluster(
+  cli: Cli,
+  name: string,
+  options: Options,
+): Promise<NewBackup | undefined> {
   const { label, mode, on, answer, newVault, dryRun, yes } = options;
   const { context } = cli;
-  const config = clusterNamed(await cli.configuration(), name);
+  const config = requireCluster(await cli.configuration(), name);
   const system = (await cli.services.systems()).find(({ id }) => id === config.system);
   // Validates the options before prompting for a secret.
-  checkLabel(label, system);
+  assertValidLabel(label, system);
   const modes = system?.capabilities.modes ?? [];
-  const chosen = mode === undefined ? modes[0] : modes.find(({ id }) => id === mode);
-  const scope = scopeOf(system, options);
-  if (on !== undefined) refuseUnplaced(system, chosen);
+  const chosenMode = mode === undefined ? modes[0] : modes.find(({ id }) => id === mode);
+  const scope = backupScope(system, options);
+  if (on !== undefined) assertOnOptionAllowed(system, chosenMode);
   const answers = answer === undefined ? undefined : Object.fromEntries(answer);
-  const isPlanned = system !== undefined && announces(system.capabilities, mode);
+  const isPlanned = system !== undefined && needsBackupPlan(system.capabilities, mode);
   if (answers !== undefined && !isPlanned) {
-    refuseUnaskedAnswers('backup', { answers }, []);
+    assertAnswersMatchPlan('backup', { answers }, []);
   }
-  const cluster = await resolved(cli, config);
+  const cluster = await resolveClusterSecrets(cli, config);
   const { encryption } = cluster;
   // A typed passphrase was already tested at the prompt.
   const knownPassphrase =
     options.newPassphrase === true ||
-    (encryption.kind === 'passphrase' && [...cli.answers.values()].includes(encryption.passphrase));
+    (encryption.kind === 'passphrase' &&
+      [...cli.typedSecrets.values()].includes(encryption.passphrase));
   const operations = await cli.operations();
   const choices: BackupChoices = defined({ mode, scope, on, answers });
   if (dryRun || isPlanned) {
     let plan = await operations.planBackup({ cluster, ...choices }, context);
-    refuseUnaskedAnswers('backup', { answers: answers ?? {} }, plan.items);
+    assertAnswersMatchPlan('backup', { answers: answers ?? {} }, plan.items);
     if (!dryRun && !yes) {
-      const answered = await answerPlan(cli, plan, answers ?? {}, (all) =>
+      const answered = await askPlanQuestions(cli, plan, answers ?? {}, (all) =>
         operations.planBackup({ cluster, ...choices, answers: all }, context),
       );
       if (answered.plan !== plan) choices.answers = answered.answers;
       ({ plan } = answered);
     }
-    announce(cli, name, plan, dryRun);
+    printBackupPlan(cli, name, plan, dryRun);
     if (dryRun) return undefined;
-    await confirmLoss(cli, name, plan, yes);
+    await confirmDestructiveBackup(cli, name, plan, yes);
   }
   const { backup, hosted } = await operations.backup(
     { cluster, label, newVault, knownPassphrase, origin: { kind: 'manual' }, ...choices },
@@ -171,7 +181,7 @@ async function create(cli: Cli, name: string, options: Options): Promise<NewBack
   );
   if (backup === undefined) {
     const { fetch: downloads, covers } = system?.capabilities.hosted ?? {};
-    const title = backedUp(`"${name}"`);
+    const title = backedUpTitle(`"${name}"`);
     cli.out.document({ hosted });
     if (cli.out.options.quiet) cli.out.text(`${hosted.id}\n`);
     else cli.out.result(newHostedSheet(title, hosted, { cluster: name, downloads, covers }));
@@ -181,21 +191,26 @@ async function create(cli: Cli, name: string, options: Options): Promise<NewBack
     }
     return { config, id: hosted.id, isHosted: true };
   }
-  tellBackup(cli, backedUp(`"${name}"`, system?.capabilities), backup, config.vault);
-  const lost = await containerVault(cli.terminal, config);
-  if (lost !== undefined) cli.out.alert(`${lost.message} ${lost.next}`);
+  printNewBackup(cli, backedUpTitle(`"${name}"`, system?.capabilities), backup, config.vault);
+  const containerWarning = await containerVaultWarning(cli.terminal, config);
+  if (containerWarning !== undefined)
+    cli.out.alert(`${containerWarning.message} ${containerWarning.next}`);
   return { config, id: backup.manifest.id, isHosted: false };
 }
 
 /** @throws `cli.usage` if this mode does not allow choosing a server or environment */
-function refuseUnplaced(system: SystemDefinition | undefined, mode: BackupModeInfo | undefined) {
+function assertOnOptionAllowed(
+  system: SystemDefinition | undefined,
+  mode: BackupModeInfo | undefined,
+) {
   const takenOn = system?.capabilities.takenOn;
   // An unknown mode is reported later.
   if (takenOn !== undefined && mode === undefined) return;
-  if (system !== undefined && mode !== undefined && canPlace(system.capabilities, mode.id)) return;
-  const which = takenOn === undefined || mode === undefined ? '' : ` in mode "${mode.id}"`;
+  if (system !== undefined && mode !== undefined && canChooseServer(system.capabilities, mode.id))
+    return;
+  const modeText = takenOn === undefined || mode === undefined ? '' : ` in mode "${mode.id}"`;
   throw cliErrors.usage({
-    message: `You can't choose a server or environment for a backup of ${system?.title ?? 'this system'}${which}.`,
+    message: `You can't choose a server or environment for a backup of ${system?.title ?? 'this system'}${modeText}.`,
     next: 'Remove --on.',
   });
 }
@@ -205,16 +220,16 @@ function refuseUnplaced(system: SystemDefinition | undefined, mode: BackupModeIn
  *
  * @throws `cli.confirmationNeeded`, `cli.notConfirmed`
  */
-async function confirmLoss(
+async function confirmDestructiveBackup(
   cli: Cli,
   name: string,
   { items }: BackupPlan,
   yes: boolean | undefined,
 ): Promise<void> {
-  const lost = destructiveLines(items).map(({ title }) => `${title}.`);
-  if (lost.length === 0) return;
-  needConfirmation(cli, yes, `What this backup deletes or stops (${lost.join(' ')})`);
-  const question = `${lost.join(' ')} Type the cluster's name to continue: `;
+  const losses = destructiveLines(items).map(({ title }) => `${title}.`);
+  if (losses.length === 0) return;
+  assertCanConfirm(cli, yes, `What this backup deletes or stops (${losses.join(' ')})`);
+  const question = `${losses.join(' ')} Type the cluster's name to continue: `;
   await confirmByTyping(cli, yes, question, name);
 }
 
@@ -223,21 +238,26 @@ async function confirmLoss(
  *
  * @throws `cli.backupBlocked`
  */
-function announce(cli: Cli, name: string, plan: BackupPlan, dryRun: boolean | undefined): void {
+function printBackupPlan(
+  cli: Cli,
+  name: string,
+  plan: BackupPlan,
+  dryRun: boolean | undefined,
+): void {
   const { out } = cli;
   if (dryRun) {
     out.document({ plan });
     out.sheet(backupPlanSheet(name, plan));
   } else if (plan.items.length > 0) {
-    out.clear();
+    out.clearProgress();
     out.note(out.sheetText({ notices: planNotices(plan.items) }).trimEnd());
   }
-  const blocked = blockedBackup(name, plan);
+  const blocked = backupBlockerError(name, plan);
   if (blocked !== undefined) throw cliErrors.backupBlocked(blocked);
 }
 
 /** Returns the default parts, plus those of --part, minus those of --no-part. */
-function scopeOf(
+function backupScope(
   system: SystemDefinition | undefined,
   { part = [], noPart = [], only }: Pick<Options, 'part' | 'noPart' | 'only'>,
 ): BackupScope | undefined {
@@ -249,22 +269,22 @@ function scopeOf(
       next: 'Remove --part, --no-part and --only.',
     });
   }
-  const known = parts.map(({ id }) => id);
-  const stranger = [...part, ...noPart].find((id) => !known.includes(id));
-  if (stranger !== undefined) {
+  const knownParts = parts.map(({ id }) => id);
+  const unknownPart = [...part, ...noPart].find((id) => !knownParts.includes(id));
+  if (unknownPart !== undefined) {
     throw cliErrors.usage({
-      message: `There is no part "${stranger}".`,
-      next: `Use one of: ${known.join(', ')}.`,
+      message: `There is no part "${unknownPart}".`,
+      next: `Use one of: ${knownParts.join(', ')}.`,
     });
   }
-  const taken = parts
+  const selectedParts = parts
     .filter(({ id, byDefault }) => (byDefault || part.includes(id)) && !noPart.includes(id))
     .map(({ id }) => id);
-  if (taken.length === 0) {
+  if (selectedParts.length === 0) {
     throw cliErrors.usage({
       message: 'All parts are left out, so there is nothing to back up.',
       next: 'Keep at least one part.',
     });
   }
-  return defined({ parts: part.length + noPart.length === 0 ? undefined : taken, only });
+  return defined({ parts: part.length + noPart.length === 0 ? undefined : selectedParts, only });
 }

@@ -1,14 +1,14 @@
 import type { Command } from 'commander';
-import { planRemoval, refuseBlockedRemoval } from '../../core/operations/remove';
+import { planRemoval, assertRemovable } from '../../core/operations/remove';
 import type { Notice } from '../../core/sheet';
 import { findAnyBackup } from '../backups';
 import type { FoundBackup } from '../backups';
 import { backupDocument } from '../backupText';
 import type { Cli, WithCli } from '../cli';
-import { refOf } from '../hosted';
+import { hostedRefOf } from '../hosted';
 import type { FoundHosted } from '../hosted';
-import { confirmByTyping, needConfirmation } from '../prompt';
-import { nameOfBackup } from '../../sheets/backup';
+import { confirmByTyping, assertCanConfirm } from '../prompt';
+import { backupDisplayName } from '../../sheets/backup';
 import { removalSheet } from '../../sheets/removal';
 
 interface Options {
@@ -23,14 +23,14 @@ export function deleteCommand(program: Command, withCli: WithCli): void {
     .option('--yes', 'do not ask for confirmation')
     .action(
       withCli<Options>(async (cli, [text = ''], options) => {
-        needConfirmation(cli, options.yes, 'Deleting a backup');
-        await deleteFound(cli, await findAnyBackup(cli, text), options);
+        assertCanConfirm(cli, options.yes, 'Deleting a backup');
+        await confirmAndDeleteBackup(cli, await findAnyBackup(cli, text), options);
       }),
     );
 }
 
 /** Shows what will be deleted, asks for confirmation, and deletes a backup from its vault or platform. */
-export async function deleteFound(
+export async function confirmAndDeleteBackup(
   cli: Cli,
   found: FoundBackup | FoundHosted,
   { dryRun, yes }: Options & { dryRun?: boolean },
@@ -40,21 +40,21 @@ export async function deleteFound(
   const now = cli.services.clock.now();
   type Params = Parameters<typeof operations.remove>[0];
   const remove = async (id: string, { title }: Notice, params: Params) => {
-    const tail = id.slice(-6);
-    await confirmByTyping(cli, yes, `${title} Type ${tail} to confirm: `, tail);
+    const idSuffix = id.slice(-6);
+    await confirmByTyping(cli, yes, `${title} Type ${idSuffix} to confirm: `, idSuffix);
     await operations.remove(params, context);
   };
   if ('hosted' in found) {
-    const { config, cluster, abilities, hosted } = found;
-    const plan = await operations.planHostedRemove({ cluster, ref: refOf(hosted) }, context);
+    const { config, cluster, capabilities, hosted } = found;
+    const plan = await operations.planHostedRemove({ cluster, ref: hostedRefOf(hosted) }, context);
     const { id, name } = plan.backup;
-    const terminal = { vault: config.vault, group: abilities.group, now };
+    const terminal = { vault: config.vault, group: capabilities.group, now };
     const { verdict, ...sheet } = removalSheet([{ ...plan, name, cluster: config.name }], terminal);
     out.sheet(sheet, now);
     const blocked = plan.items.some(({ severity }) => severity === 'blocker');
     if (dryRun || blocked) {
       out.document({ plan, deleted: false });
-      refuseBlockedRemoval(plan);
+      assertRemovable(plan);
       return;
     }
     await remove(id, verdict, { plans: [plan], cluster, vault: config.vault });
@@ -65,7 +65,7 @@ export async function deleteFound(
   const { id, file, cluster } = found.backup.manifest;
   const vault = await cli.services.openVault(found.vault, context.log);
   const plans = planRemoval([found.backup], await vault.list(cluster), now);
-  const name = nameOfBackup(found.backup.manifest);
+  const name = backupDisplayName(found.backup.manifest);
   const named = plans.map((plan) => ({ ...plan, name, cluster }));
   const { verdict, ...sheet } = removalSheet(named, { vault: found.vault, now });
   if (!yes) out.note(out.sheetText(sheet, now));

@@ -4,11 +4,11 @@ import { countByKind } from '../../core/contents/compare';
 import { changesText } from '../../sheets/backup';
 import type { Cli, WithCli } from '../cli';
 import { cliErrors } from '../cliErrors';
-import { clusterNamed } from '../configuration';
+import { requireCluster } from '../configuration';
 import { counted } from '../../text/figures';
-import { allPages, openContents } from '../openContents';
+import { readAllPages, openContents } from '../openContents';
 import type { OpenedContents } from '../openContents';
-import { resolved } from '../secrets';
+import { resolveClusterSecrets } from '../secrets';
 import { sourceDocument, SOURCE_HELP, withDecryptionOptions } from '../source';
 import type { DecryptionOptions } from '../source';
 
@@ -43,10 +43,10 @@ export function diffCommand(program: Command, withCli: WithCli): void {
       const before = await openContents(cli, first, options);
       const after =
         second === undefined
-          ? await openCluster(cli, before, options.to)
-          : await opened(cli, second, options);
+          ? await openLiveCluster(cli, before, options.to)
+          : await openSecondBackup(cli, second, options);
       let notCompared = 0;
-      const differences = await allPages(async (query) => {
+      const differences = await readAllPages(async (query) => {
         const sessions = { before: before.session, after: after.session };
         const page = await before.operations.contentsCompare(
           { ...sessions, ...query },
@@ -65,9 +65,9 @@ export function diffCommand(program: Command, withCli: WithCli): void {
         ...(notCompared !== 0 && { notCompared }),
       });
       if (notCompared > 0) {
-        const what = counted(notCompared, 'object');
+        const objectCount = counted(notCompared, 'object');
         cli.out.warn(
-          `${what} not compared: only one side contains them, and the other is a partial backup.`,
+          `${objectCount} not compared: only one side contains them, and the other is a partial backup.`,
         );
       }
       if (differences.length === 0) {
@@ -84,26 +84,34 @@ export function diffCommand(program: Command, withCli: WithCli): void {
 }
 
 /** What the first backup is compared with: a second backup or the cluster. */
-interface Other {
+interface ComparisonTarget {
   session: number;
   name: string;
   document: object;
 }
 
-async function opened(cli: Cli, text: string, options: DecryptionOptions): Promise<Other> {
+async function openSecondBackup(
+  cli: Cli,
+  text: string,
+  options: DecryptionOptions,
+): Promise<ComparisonTarget> {
   const { session, source } = await openContents(cli, text, options);
   return { session, name: source.name, document: sourceDocument(source) };
 }
 
-async function openCluster(cli: Cli, before: OpenedContents, named?: string): Promise<Other> {
-  const name = named ?? before.source.backup?.backup.manifest.cluster;
+async function openLiveCluster(
+  cli: Cli,
+  before: OpenedContents,
+  clusterOption?: string,
+): Promise<ComparisonTarget> {
+  const name = clusterOption ?? before.source.backup?.backup.manifest.cluster;
   if (name === undefined) {
     throw cliErrors.usage({
       message: `${before.source.name} is not in a vault, so its cluster is unknown.`,
       next: 'Name the cluster with --to, or a second backup.',
     });
   }
-  const cluster = await resolved(cli, clusterNamed(await cli.configuration(), name));
+  const cluster = await resolveClusterSecrets(cli, requireCluster(await cli.configuration(), name));
   const session = await before.operations.contentsOpenLive({ cluster }, cli.context);
   return { session, name: `"${name}"`, document: { cluster: name } };
 }

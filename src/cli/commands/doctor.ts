@@ -1,22 +1,22 @@
 import type { Command } from 'commander';
 import type { ClusterConfig } from '../../core/config/parse';
 import { counted } from '../../text/figures';
-import { askClusters } from '../askClusters';
-import { checkBackups } from '../checkBackups';
+import { queryClusterStatuses } from '../askClusters';
+import { checkCluster } from '../checkBackups';
 import type { Check } from '../check';
 import type { Cli, WithCli } from '../cli';
 import { cliErrors } from '../cliErrors';
-import { invalid, vaultsOf } from '../configuration';
+import { invalidConfigError, configuredVaults } from '../configuration';
 import { checkVault } from '../checkVault';
 import { printable } from '../../text/escape';
-import { wholeNumber } from './activities';
+import { parsePositiveInteger } from './activities';
 import { findDamage } from '../checkRestore';
 
 interface Options {
   timeout: number;
 }
 
-const MARKS = { ok: 'ok  ', warning: 'WARN', bad: 'BAD ' } as const;
+const STATE_LABELS = { ok: 'ok  ', warning: 'WARN', bad: 'BAD ' } as const;
 
 export function doctorCommand(program: Command, withCli: WithCli): void {
   program
@@ -24,18 +24,18 @@ export function doctorCommand(program: Command, withCli: WithCli): void {
     .description(
       'check the configuration, vaults, connections, backups and copies, and suggest fixes',
     )
-    .option('--timeout <seconds>', 'how long to wait for each cluster', wholeNumber, 10)
+    .option('--timeout <seconds>', 'how long to wait for each cluster', parsePositiveInteger, 10)
     .action(
       withCli<Options>(async (cli, _, { timeout }) => {
         const { clusters } = await cli.configuration();
-        const asked = askClusters(cli, clusters, timeout);
-        const checks = await ofConfiguration(cli);
+        const statusResults = queryClusterStatuses(cli, clusters, timeout);
+        const checks = await checkConfiguration(cli);
         for (const cluster of clusters) checks.push(...(await findDamage(cli, cluster)));
-        for (const vault of vaultsOf(await cli.configuration())) {
+        for (const vault of configuredVaults(await cli.configuration())) {
           checks.push(...(await checkVault(cli, vault.folder, vault.clusters)));
         }
-        for (const [at, answer] of (await asked).entries()) {
-          checks.push(...(await checkBackups(cli, clusters[at] as ClusterConfig, answer)));
+        for (const [at, statusResult] of (await statusResults).entries()) {
+          checks.push(...(await checkCluster(cli, clusters[at] as ClusterConfig, statusResult)));
         }
         cli.out.document({ checks });
         cli.out.text(checks.map(checkText).join(''));
@@ -50,16 +50,16 @@ export function doctorCommand(program: Command, withCli: WithCli): void {
 }
 
 function checkText({ of, what, state, message, next }: Check): string {
-  const about = of === what ? of : `${of}, ${what}`;
+  const subject = of === what ? of : `${of}, ${what}`;
   const advice = next === undefined || next === '' ? '' : `      Next: ${printable(next)}\n`;
-  return `${MARKS[state]}  ${printable(about)}: ${printable(message)}\n${advice}`;
+  return `${STATE_LABELS[state]}  ${printable(subject)}: ${printable(message)}\n${advice}`;
 }
 
-async function ofConfiguration(cli: Cli): Promise<Check[]> {
+async function checkConfiguration(cli: Cli): Promise<Check[]> {
   const { file, clusters, problems, hint } = await cli.configuration();
   const what = 'configuration' as const;
   const broken = problems.map((problem): Check => {
-    const { message, next } = invalid(file, problem);
+    const { message, next } = invalidConfigError(file, problem);
     return { of: problem.cluster ?? what, what, state: 'bad', message, next };
   });
   if (broken.length > 0) return broken;

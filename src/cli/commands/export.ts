@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import type { Writable } from 'node:stream';
 import type { Command } from 'commander';
 import { throwIfCancelled } from '../../core/errors';
-import { checkStored } from '../../core/operations/verifySource';
+import { assertMatchesManifest } from '../../core/operations/verifySource';
 import { vaultError } from '../../vault/errors';
 import { findBackup } from '../backups';
 import type { FoundBackup } from '../backups';
@@ -34,7 +34,7 @@ export function exportCommand(program: Command, withCli: WithCli): void {
   ).action(
     withCli<Options>(async (cli, [text = '', target = ''], options) => {
       if (options.only !== undefined) {
-        await exportThings(cli, text, resolve(cli.terminal.cwd, target), {
+        await exportObjects(cli, text, resolve(cli.terminal.cwd, target), {
           ...options,
           only: options.only,
         });
@@ -42,7 +42,7 @@ export function exportCommand(program: Command, withCli: WithCli): void {
       }
       const found = await findBackup(cli, text);
       if (target === STDOUT) {
-        await toStdout(cli, found);
+        await exportToStdout(cli, found);
         return;
       }
       const { id, file } = found.backup.manifest;
@@ -60,7 +60,7 @@ export function exportCommand(program: Command, withCli: WithCli): void {
 }
 
 /** Streams the stored bytes and verifies them on the way. The reader learns of damage from the exit code. */
-async function toStdout(cli: Cli, { vault, backup }: FoundBackup): Promise<void> {
+async function exportToStdout(cli: Cli, { vault, backup }: FoundBackup): Promise<void> {
   const stored = await (await cli.services.openVault(vault, cli.context.log)).read(backup);
   const hash = createHash('sha256');
   let bytes = 0;
@@ -68,13 +68,13 @@ async function toStdout(cli: Cli, { vault, backup }: FoundBackup): Promise<void>
     throwIfCancelled(cli.context.signal);
     hash.update(chunk);
     bytes += chunk.length;
-    await written(cli.terminal.stdout, chunk);
+    await writeChunk(cli.terminal.stdout, chunk);
   }
-  checkStored({ name: backup.manifest.file, backup }, hash.digest('hex'), bytes);
+  assertMatchesManifest({ name: backup.manifest.file, backup }, hash.digest('hex'), bytes);
 }
 
 /** Node does not report a full disk behind standard output unless the write has a callback. */
-function written(out: Writable, chunk: Uint8Array): Promise<void> {
+function writeChunk(out: Writable, chunk: Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => {
     out.write(chunk, (error) => {
       if (error) reject(vaultError(error, 'Writing the backup', 'standard output', 'write'));
@@ -83,7 +83,7 @@ function written(out: Writable, chunk: Uint8Array): Promise<void> {
   });
 }
 
-async function exportThings(
+async function exportObjects(
   cli: Cli,
   text: string,
   into: string,
@@ -91,15 +91,15 @@ async function exportThings(
 ): Promise<void> {
   const { source, operations, session } = await openContents(cli, text, options);
   const request = { session, path: options.only, into };
-  const { saved, left } = await operations.contentsSave(request, cli.context);
+  const { saved, left: skipped } = await operations.contentsSave(request, cli.context);
   cli.out.document({
     source: sourceDocument(source),
     path: options.only,
     exported: into,
     saved,
-    left,
+    left: skipped,
   });
-  for (const { path, reason } of left) cli.out.warn(`${path} was left out: ${reason}.`);
+  for (const { path, reason } of skipped) cli.out.warn(`${path} was left out: ${reason}.`);
   cli.out.text(`${counted(saved, 'file')} written to ${into}\n`);
-  if (left.length > 0) cli.outcome.exit = EXIT.incomplete;
+  if (skipped.length > 0) cli.outcome.exit = EXIT.incomplete;
 }

@@ -4,31 +4,31 @@ import { defined } from '../../core/defined';
 import { coreErrors } from '../../core/errors';
 import { labelProblem } from '../../core/model';
 import type { HostedBackup, HostedState } from '../../core/model';
-import { pairs, texts } from '../choiceOptions';
+import { collectPairs, collectValues } from '../choiceOptions';
 import type { Cli, WithCli } from '../cli';
-import { needConfirmation, ask } from '../prompt';
-import { hostedCluster, hostedBackup } from '../hosted';
-import type { FoundHosted, WhichOptions } from '../hosted';
+import { assertCanConfirm, promptLine } from '../prompt';
+import { resolveHostedCluster, findHostedInCluster } from '../hosted';
+import type { FoundHosted, GroupOptions } from '../hosted';
 import { HOSTED_STATES, hostedProblems, hostedSheet, hostedTable } from '../../sheets/hosted';
-import { fromVariable } from '../secrets';
-import { tellBackup } from '../backupText';
-import { deleteFound } from './delete';
-import { restoreHosted } from './restore';
+import { readSecretVariable } from '../secrets';
+import { printNewBackup } from '../backupText';
+import { confirmAndDeleteBackup } from './delete';
+import { restoreHostedBackup } from './restore';
 import type { RestoreOptions } from './restore';
 
-interface ListOptions extends WhichOptions {
+interface ListOptions extends GroupOptions {
   label?: string;
   state?: HostedState;
   wide?: boolean;
 }
 
-interface DownloadOptions extends WhichOptions {
+interface DownloadOptions extends GroupOptions {
   label?: string;
   passphraseEnv?: string;
 }
 
-const GROUP = 'only backups of this group, if the platform has groups, e.g. an environment';
-const ID = 'ID, at least 6 characters of its start, or name of the backup; or GROUP/ID';
+const GROUP_HELP = 'only backups of this group, if the platform has groups, e.g. an environment';
+const ID_HELP = 'ID, at least 6 characters of its start, or name of the backup; or GROUP/ID';
 
 /**
  * Adds `hosted`, for the backups on the platform of a named cluster. `list`, `show`, `restore` and `delete` also find
@@ -43,10 +43,10 @@ export function hostedCommand(program: Command, withCli: WithCli): void {
       .command(name, { hidden: name === 'fetch' })
       .description(description)
       .argument('<cluster>', 'name of a cluster of the configuration')
-      .option('--group <name>', GROUP);
-  const planned = (name: string, description: string) =>
+      .option('--group <name>', GROUP_HELP);
+  const commandWithPlan = (name: string, description: string) =>
     command(name, description)
-      .argument('<id>', ID)
+      .argument('<id>', ID_HELP)
       .option('--dry-run', 'show the plan, then exit')
       .option('--yes', 'do not ask for confirmation');
   const states = Object.keys(HOSTED_STATES);
@@ -55,47 +55,59 @@ export function hostedCommand(program: Command, withCli: WithCli): void {
     .option('--label <prefix>', 'only backups whose label or name starts with this text')
     .addOption(new Option('--state <state>', 'only backups in this state').choices(states))
     .option('--wide', 'show all columns')
-    .action(withCli(list));
+    .action(withCli(printHostedBackups));
   command('show', 'show the details of a backup')
-    .argument('<id>', ID)
+    .argument('<id>', ID_HELP)
     .action(
-      withCli<WhichOptions>(async (cli, [name = '', text = ''], options) => {
-        showHosted(cli, await hostedBackup(cli, name, text, undefined, options));
+      withCli<GroupOptions>(async (cli, [name = '', text = ''], options) => {
+        printHostedBackup(cli, await findHostedInCluster(cli, name, text, undefined, options));
       }),
     );
-  planned('restore', 'restore a backup on the platform')
+  commandWithPlan('restore', 'restore a backup on the platform')
     .option('--no-safety-backup', 'do not make a safety backup first')
-    .option('--answer <key=value>', 'answer to a question in the plan; repeatable', pairs)
-    .option('--accept <code>', 'continue despite this blocker; repeatable', texts)
+    .option('--answer <key=value>', 'answer to a question in the plan; repeatable', collectPairs)
+    .option('--accept <code>', 'continue despite this blocker; repeatable', collectValues)
     .action(
-      withCli<WhichOptions & RestoreOptions>(async (cli, [name = '', text = ''], options) => {
-        if (!options.dryRun) needConfirmation(cli, options.yes, 'A restore');
-        await restoreHosted(cli, await hostedBackup(cli, name, text, 'restore', options), options);
+      withCli<GroupOptions & RestoreOptions>(async (cli, [name = '', text = ''], options) => {
+        if (!options.dryRun) assertCanConfirm(cli, options.yes, 'A restore');
+        await restoreHostedBackup(
+          cli,
+          await findHostedInCluster(cli, name, text, 'restore', options),
+          options,
+        );
       }),
     );
-  planned('delete', 'permanently delete a backup from the platform').action(
-    withCli<WhichOptions & RestoreOptions>(async (cli, [name = '', text = ''], options) => {
-      if (!options.dryRun) needConfirmation(cli, options.yes, 'Deleting a backup');
-      await deleteFound(cli, await hostedBackup(cli, name, text, 'remove', options), options);
+  commandWithPlan('delete', 'permanently delete a backup from the platform').action(
+    withCli<GroupOptions & RestoreOptions>(async (cli, [name = '', text = ''], options) => {
+      if (!options.dryRun) assertCanConfirm(cli, options.yes, 'Deleting a backup');
+      await confirmAndDeleteBackup(
+        cli,
+        await findHostedInCluster(cli, name, text, 'remove', options),
+        options,
+      );
     }),
   );
   // "fetch" is the released name, which scripts use.
   for (const name of ['download', 'fetch']) {
     command(name, 'download a backup to the vault, if the platform allows it')
-      .argument('<id>', ID)
+      .argument('<id>', ID_HELP)
       .option('--label <label>', '3 to 25 characters of A-Za-z0-9_.-')
       .option(
         '--passphrase-env <name>',
         'environment variable with the passphrase of the backup, if it differs from the one in the configuration',
       )
-      .action(withCli(download));
+      .action(withCli(downloadHostedBackup));
   }
 }
 
-async function list(cli: Cli, [name = '']: readonly (string | undefined)[], options: ListOptions) {
+async function printHostedBackups(
+  cli: Cli,
+  [name = '']: readonly (string | undefined)[],
+  options: ListOptions,
+) {
   const { out } = cli;
   const { label = '', group, state, wide } = options;
-  const { cluster, abilities } = await hostedCluster(cli, name, options);
+  const { cluster, capabilities } = await resolveHostedCluster(cli, name, options);
   const operations = await cli.operations();
   const { backups: all, warnings } = await operations.listHosted({ cluster }, cli.context);
   const backups = all
@@ -105,14 +117,16 @@ async function list(cli: Cli, [name = '']: readonly (string | undefined)[], opti
   out.document({ cluster: name, hosted: backups, warnings });
   if (out.options.quiet) out.text(backups.map(({ id }) => `${id}\n`).join(''));
   else if (backups.length > 0) {
-    out.sheet({ tables: [hostedTable(backups, { ...abilities, wide }, cli.services.clock.now())] });
+    out.sheet({
+      tables: [hostedTable(backups, { ...capabilities, wide }, cli.services.clock.now())],
+    });
   } else out.note(all.length > 0 ? `None of the ${all.length} backups matches.` : 'No backups.');
   for (const warning of warnings) out.warn(warning);
-  for (const note of backups.flatMap(notesOf)) out.note(note);
+  for (const note of backups.flatMap(unusableReasons)) out.note(note);
 }
 
 /** Returns the reasons why a backup can't be used, which the table has no column for. */
-function notesOf(backup: HostedBackup): string[] {
+function unusableReasons(backup: HostedBackup): string[] {
   const { name, state, error, fetch, restore } = backup;
   const problems = hostedProblems(backup);
   if (error !== undefined || state !== 'ready') return problems;
@@ -124,34 +138,39 @@ function notesOf(backup: HostedBackup): string[] {
 }
 
 /** Prints everything that a platform reports about a backup. */
-export function showHosted(cli: Cli, { config, system, hosted }: FoundHosted): void {
-  const { title, unrehearsed } = system;
+export function printHostedBackup(cli: Cli, { config, system, hosted }: FoundHosted): void {
+  const { title, noRehearsalAdvice } = system;
   const now = cli.services.clock.now();
   cli.out.document({ cluster: config.name, hosted });
   const sheet = hostedSheet({ entry: { definition: system, config }, hosted }, now);
   cli.out.sheet({ ...sheet, title: hosted.name }, now);
-  if (unrehearsed !== undefined && system.capabilities.storage === 'hosted') {
-    cli.out.note(`A restore of ${title} can't be rehearsed. ${unrehearsed}`);
+  if (noRehearsalAdvice !== undefined && system.capabilities.storage === 'hosted') {
+    cli.out.note(`A restore of ${title} can't be rehearsed. ${noRehearsalAdvice}`);
   }
 }
 
-async function download(cli: Cli, args: readonly (string | undefined)[], options: DownloadOptions) {
+async function downloadHostedBackup(
+  cli: Cli,
+  args: readonly (string | undefined)[],
+  options: DownloadOptions,
+) {
   const [name = '', text = ''] = args;
   const { label, passphraseEnv: variable } = options;
   const problem = labelProblem(label ?? '');
   if (problem !== undefined) {
     throw coreErrors.badLabel({ message: `The label "${label ?? ''}" can't be used: ${problem}` });
   }
-  const given =
-    variable === undefined ? undefined : fromVariable(cli, variable, '--passphrase-env');
-  const { config, cluster, hosted } = await hostedBackup(cli, name, text, 'fetch', options);
-  const isMissing = hosted.encrypted && (given ?? cluster.decryption.passphrase) === undefined;
-  const passphrase = isMissing ? await askPassphrase(cli, hosted.name) : given;
+  const givenPassphrase =
+    variable === undefined ? undefined : readSecretVariable(cli, variable, '--passphrase-env');
+  const { config, cluster, hosted } = await findHostedInCluster(cli, name, text, 'fetch', options);
+  const isMissing =
+    hosted.encrypted && (givenPassphrase ?? cluster.decryption.passphrase) === undefined;
+  const passphrase = isMissing ? await askPassphrase(cli, hosted.name) : givenPassphrase;
   const decryption = passphrase === undefined ? undefined : { passphrase };
   const params = { cluster, id: hosted.id, ...defined({ label, decryption }) };
   const backup = await (await cli.operations()).fetchHosted(params, cli.context);
-  tellBackup(cli, `Downloaded "${hosted.name}" to the vault`, backup, config.vault);
-  if (given !== undefined && hosted.encrypted) {
+  printNewBackup(cli, `Downloaded "${hosted.name}" to the vault`, backup, config.vault);
+  if (givenPassphrase !== undefined && hosted.encrypted) {
     cli.out.note(
       'Keep the passphrase of this backup: it differs from the one in the configuration.',
     );
@@ -159,15 +178,16 @@ async function download(cli: Cli, args: readonly (string | undefined)[], options
 }
 
 async function askPassphrase(cli: Cli, name: string): Promise<string> {
-  cli.out.clear();
+  cli.out.clearProgress();
   const options = { hidden: true, signal: cli.context.signal };
-  const typed = cli.interactive && (await ask(cli.terminal, `Passphrase of ${name}: `, options));
+  const typed =
+    cli.interactive && (await promptLine(cli.terminal, `Passphrase of ${name}: `, options));
   if (!typed) {
     throw coreErrors.needsPassphrase({
       message: `${name} is encrypted, and no passphrase was given.`,
       next: 'Put the passphrase into an environment variable and name it with --passphrase-env.',
     });
   }
-  cli.out.hide(typed);
+  cli.out.maskSecret(typed);
   return typed;
 }

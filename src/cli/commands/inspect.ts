@@ -7,8 +7,8 @@ import { fileSheet } from '../../sheets/backup';
 import { cliErrors } from '../cliErrors';
 import type { WithCli } from '../cli';
 import {
-  chooseSource,
-  decryptionOf,
+  resolveSource,
+  resolveSourceDecryption,
   SOURCE_HELP,
   sourceDocument,
   withDecryptionOptions,
@@ -40,28 +40,32 @@ export function inspectCommand(program: Command, withCli: WithCli): void {
         ).choices(['pretty', 'json']),
       )
       .option('--kvdetails', 'show the size of the keys by prefix')
-      .option('--kvdepth <n>', `number of key parts in a prefix (default: ${DEFAULT_DEPTH})`, depth)
+      .option(
+        '--kvdepth <n>',
+        `number of key parts in a prefix (default: ${DEFAULT_DEPTH})`,
+        parseDepth,
+      )
       .option('--kvfilter <prefix>', 'only keys that start with this text'),
   ).action(
     withCli<Options>(async (cli, [text = ''], options) => {
       const { out, context } = cli;
       const keys = keysQuery(options);
-      const source = await chooseSource(cli, text);
-      const decryption = await decryptionOf(cli, source, options);
+      const source = await resolveSource(cli, text);
+      const decryption = await resolveSourceDecryption(cli, source, options);
       const operations = await cli.operations();
       const inspected = await operations
         .inspect({ source: source.ref, decryption, keys }, context)
         .catch((error: unknown) => {
-          throw keys === undefined ? error : withoutKeys(error);
+          throw keys === undefined ? error : toKvDetailsError(error);
         });
       const { document, vendor, error } = inspected;
-      const whole = { source: sourceDocument(source), ...document };
+      const fullDocument = { source: sourceDocument(source), ...document };
       if (options.format !== 'json') {
-        out.document(whole);
+        out.document(fullDocument);
         if (vendor?.text) out.text(`${vendor.text}\n\n`);
         if (!out.options.json) out.sheet(terminalSheet(inspected), cli.services.clock.now());
       } else if (vendor === undefined) {
-        out.raw(`${JSON.stringify(whole, null, 2)}\n`);
+        out.raw(`${JSON.stringify(fullDocument, null, 2)}\n`);
       } else if (error === undefined) {
         // A script that reads the vendor's JSON expects a complete object or nothing.
         out.raw(`${vendor.json ?? ''}\n`);
@@ -80,7 +84,7 @@ function terminalSheet(file: InspectedFile): Sheet {
 }
 
 /** Reports --kvdetails for a format without keys as a usage error. */
-function withoutKeys(error: unknown): unknown {
+function toKvDetailsError(error: unknown): unknown {
   const { code, message } = toErrorInfo(error);
   if (code !== 'core.unsupported') return error;
   return cliErrors.usage({ message, next: 'Remove --kvdetails.' });
@@ -96,7 +100,7 @@ function keysQuery(options: Options): KeysQuery | undefined {
   });
 }
 
-function depth(text: string): number {
+function parseDepth(text: string): number {
   if (!/^\d{1,6}$/.test(text)) throw new InvalidArgumentError('Use a whole number.');
   return Number(text);
 }

@@ -4,15 +4,15 @@ import { backupsTable } from '../../sheets/backup';
 import { listBackups } from '../backups';
 import type { FoundBackup } from '../backups';
 import { backupDocument, unreadableDocument } from '../backupText';
-import { clusterNamed, refuseLeftOut } from '../configuration';
-import { listHosted } from '../hosted';
+import { requireCluster, assertAllClustersValid } from '../configuration';
+import { listAllHostedBackups } from '../hosted';
 import type { HostedList } from '../hosted';
 import type { VaultProblem } from '../../core/ports';
 import { hostedTable } from '../../sheets/hosted';
-import { policyFacts } from '../policyFacts';
+import { loadPolicyFacts } from '../policyFacts';
 import type { WithCli, Cli } from '../cli';
-import { wholeNumber } from './activities';
-import { addressOf } from './copy';
+import { parsePositiveInteger } from './activities';
+import { parseLocationOption } from './copy';
 
 interface Options {
   limit?: number;
@@ -22,19 +22,19 @@ interface Options {
 }
 
 /** The units of `--since`. */
-const UNITS = { m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 } as const;
+const UNIT_MS = { m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 } as const;
 
 /**
  * Parses a date (`2026-05-03`) or an age (`12h`, `7d`).
  *
  * @throws `InvalidArgumentError`
  */
-function timeSince(text: string): Date {
+function parseSince(text: string): Date {
   const [, count, unit] = /^(\d+)([mhdw])$/.exec(text) ?? [];
   const time =
     count === undefined
       ? Date.parse(text)
-      : Date.now() - Number(count) * UNITS[unit as keyof typeof UNITS];
+      : Date.now() - Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS];
   if (Number.isNaN(time)) {
     throw new InvalidArgumentError('Use a date like 2026-05-03, or an age like 12h, 7d or 2w.');
   }
@@ -46,29 +46,33 @@ export function listCommand(program: Command, withCli: WithCli): void {
     .command('list')
     .description('list the backups, newest first')
     .argument('[cluster]', 'only backups of this cluster')
-    .option('--limit <count>', 'show only this many backups, the newest first', wholeNumber)
+    .option(
+      '--limit <count>',
+      'show only this many backups, the newest first',
+      parsePositiveInteger,
+    )
     .option(
       '--since <time>',
       'only backups made since this date or within this time: 2026-05-03, 12h, 7d',
-      timeSince,
+      parseSince,
     )
     .option('--label <text>', 'only backups whose label starts with this text')
     .option('--at <address>', 'list the copies at this address; needs no configuration')
     .action(
       withCli<Options>(async (cli, [cluster], { limit, since, label = '', at }) => {
-        const isWanted = (created: string | undefined, its: string | undefined) =>
+        const matchesFilters = (created: string | undefined, backupLabel: string | undefined) =>
           (since === undefined ||
             (created !== undefined && Date.parse(created) >= since.getTime())) &&
-          (its ?? '').startsWith(label);
+          (backupLabel ?? '').startsWith(label);
         const { out } = cli;
         if (at !== undefined) {
-          const address = addressOf(cli, at);
+          const address = parseLocationOption(cli, at);
           const vault = await cli.services.openVault(address, cli.context.log);
           const copies = (await vault.list(cluster))
-            .filter(({ manifest }) => isWanted(manifest.created, manifest.label))
+            .filter(({ manifest }) => matchesFilters(manifest.created, manifest.label))
             .slice(0, limit)
             .map((backup) => ({ vault: address, backup }));
-          tellCopies(cli, copies, vault.problems());
+          printCopies(cli, copies, vault.problems());
           return;
         }
         const configuration = await cli.configuration();
@@ -76,11 +80,13 @@ export function listCommand(program: Command, withCli: WithCli): void {
         // only the vaults' backups.
         const platforms = out.options.quiet
           ? Promise.resolve([])
-          : listHosted(cli, cluster).then((lists) =>
+          : listAllHostedBackups(cli, cluster).then((lists) =>
               lists.map(({ backups, ...list }): HostedList => ({
                 ...list,
                 ...(backups && {
-                  backups: backups.filter((one) => isWanted(one.created, one.name)).slice(0, limit),
+                  backups: backups
+                    .filter((one) => matchesFilters(one.created, one.name))
+                    .slice(0, limit),
                 }),
               })),
             );
@@ -93,12 +99,12 @@ export function listCommand(program: Command, withCli: WithCli): void {
         } = await listBackups(cli, { cluster, adopt: true });
         // Backups outlive their cluster's configuration, so an unknown name is only an error if it has no backups.
         if (cluster !== undefined && all.length === 0 && failures.length === 0) {
-          clusterNamed(configuration, cluster);
+          requireCluster(configuration, cluster);
         }
         // The policy's decision about a backup depends on all other backups, so this comes before filtering.
-        const facts = await policyFacts(cli, all);
+        const facts = await loadPolicyFacts(cli, all);
         const found = all
-          .filter(({ backup: { manifest } }) => isWanted(manifest.created, manifest.label))
+          .filter(({ backup: { manifest } }) => matchesFilters(manifest.created, manifest.label))
           .slice(0, limit);
         const backups = found.map((one) => backupDocument(one, facts.get(one.backup.manifest.id)));
         if (out.options.json) {
@@ -112,29 +118,29 @@ export function listCommand(program: Command, withCli: WithCli): void {
           out.text(found.map(({ backup }) => `${backup.manifest.id}\n`).join(''));
         } else if (found.length === 0) {
           // A vault or platform that could not be read may contain backups.
-          const kept = (await platforms).some(
+          const mayHaveHosted = (await platforms).some(
             ({ backups = [], error }) => backups.length > 0 || error,
           );
           const isKnown = failures.length === 0 && configuration.problems.length === 0;
-          if (isKnown && !kept && !copiesUnknown) out.note('No backups.');
+          if (isKnown && !mayHaveHosted && !copiesUnknown) out.note('No backups.');
         } else {
           const shown = found.map(({ backup }) => backup);
           out.sheet({ tables: [backupsTable(shown, cli.services.clock.now(), facts)] });
         }
-        for (const list of await platforms) tellHosted(cli, list);
-        if (cluster === undefined) refuseLeftOut(out, configuration);
+        for (const list of await platforms) printHostedList(cli, list);
+        if (cluster === undefined) assertAllClustersValid(out, configuration);
         if (failures.length > 0) throw failures[0];
       }),
     );
 }
 
 /** Prints the copies with their addresses, which are used to restore, verify and open them. */
-function tellCopies(
+function printCopies(
   { out, services }: Cli,
   copies: readonly FoundBackup[],
   problems: readonly VaultProblem[],
 ): void {
-  const pathsOf = (paths: readonly string[]) => paths.map((path) => `  ${path}\n`).join('');
+  const pathLines = (paths: readonly string[]) => paths.map((path) => `  ${path}\n`).join('');
   out.document({
     backups: copies.map((one) => backupDocument(one)),
     ...unreadableDocument(problems),
@@ -146,25 +152,33 @@ function tellCopies(
   if (copies.length > 0) {
     const backups = copies.map(({ backup }) => backup);
     out.sheet({ tables: [backupsTable(backups, services.clock.now())] });
-    out.text(`\nTo use a copy, write its address:\n${pathsOf(backups.map(({ path }) => path))}`);
+    out.text(`\nTo use a copy, write its address:\n${pathLines(backups.map(({ path }) => path))}`);
   } else if (problems.length === 0) out.note('No copies.');
   if (problems.length > 0)
-    out.text(`Copies that can't be read:\n${pathsOf(problems.map(({ path }) => path))}`);
+    out.text(`Copies that can't be read:\n${pathLines(problems.map(({ path }) => path))}`);
 }
 
 /** Prints a platform's backups, below those of the vaults. */
-function tellHosted(cli: Cli, { config, system, backups = [], warnings = [], error }: HostedList) {
+function printHostedList(
+  cli: Cli,
+  { config, system, backups = [], warnings = [], error }: HostedList,
+) {
   const { out } = cli;
   const { title = '', group } = system.capabilities.hosted ?? {};
-  const where = `"${config.name}", ${title.toLowerCase()}`;
-  if (error !== undefined) out.warn(`Not listed: backups of ${where}. ${error.message}`);
+  const heading = `"${config.name}", ${title.toLowerCase()}`;
+  if (error !== undefined) out.warn(`Not listed: backups of ${heading}. ${error.message}`);
   for (const warning of warnings) out.warn(warning);
   if (backups.length === 0) return;
   const table = hostedTable(backups, { group, wide: false }, cli.services.clock.now());
-  out.text(`\nBackups of ${where}:\n${out.sheetText({ tables: [table] })}`);
+  out.text(`\nBackups of ${heading}:\n${out.sheetText({ tables: [table] })}`);
 }
 
 function hostedDocument({ config, backups = [], warnings = [], error }: HostedList) {
-  const { detail: _, ...told } = error ?? { detail: undefined };
-  return { cluster: config.name, backups, warnings, ...('code' in told && { error: told }) };
+  const { detail: _, ...errorInfo } = error ?? { detail: undefined };
+  return {
+    cluster: config.name,
+    backups,
+    warnings,
+    ...('code' in errorInfo && { error: errorInfo }),
+  };
 }

@@ -1,12 +1,12 @@
 import type { Command } from 'commander';
-import { notThere } from '../../core/contents/errors';
+import { pathNotFoundError } from '../../core/contents/errors';
 import type { ContentsEntry } from '../../core/ports';
 import { bytesText, counted } from '../../text/figures';
-import { allPages, openContents } from '../openContents';
+import { readAllPages, openContents } from '../openContents';
 import type { WithCli } from '../cli';
 import { sourceDocument, SOURCE_HELP, withDecryptionOptions } from '../source';
 import type { DecryptionOptions } from '../source';
-import { table } from '../../text/terminal';
+import { formatTable } from '../../text/terminal';
 
 export function lsCommand(program: Command, withCli: WithCli): void {
   withDecryptionOptions(
@@ -18,21 +18,28 @@ export function lsCommand(program: Command, withCli: WithCli): void {
   ).action(
     withCli<DecryptionOptions>(async (cli, [text = '', path = ''], options) => {
       const { source, operations, session } = await openContents(cli, text, options);
-      const entries = await allPages(async (query) => {
+      const entries = await readAllPages(async (query) => {
         const page = await operations.contentsList({ session, path, ...query }, cli.context);
         return { ...page, items: page.entries };
       });
-      if (entries.length === 0 && path !== '') throw notThere(path);
+      if (entries.length === 0 && path !== '') throw pathNotFoundError(path);
       cli.out.document({ source: sourceDocument(source), path, entries });
       cli.out.text(
         entries.length === 0
           ? `${source.name} is empty.\n`
-          : table([{ title: 'PATH' }, { title: 'KIND' }, { title: 'HOLDS' }], entries.map(row)),
+          : formatTable(
+              [{ title: 'PATH' }, { title: 'KIND' }, { title: 'HOLDS' }],
+              entries.map(entryRow),
+            ),
       );
     }),
   );
 }
 
-function row({ path, kind, size = 0, things }: ContentsEntry): string[] {
-  return [path, kind, things === undefined ? bytesText(size) : counted(things, 'entry', 'entries')];
+function entryRow({ path, kind, size = 0, things: objectCount }: ContentsEntry): string[] {
+  return [
+    path,
+    kind,
+    objectCount === undefined ? bytesText(size) : counted(objectCount, 'entry', 'entries'),
+  ];
 }

@@ -1,15 +1,15 @@
 import type { Command } from 'commander';
-import type { EncryptedAgain, TriedBackup } from '../../app/passphraseOperations';
+import type { ReencryptResult, PassphraseTestResult } from '../../app/passphraseOperations';
 import type { ResolvedCluster } from '../../app/resolvedCluster';
 import { configErrors } from '../../core/config/configErrors';
-import { formerVariable, secretVariable } from '../../core/config/secrets';
+import { previousValuesVariable, secretVariable } from '../../core/config/secrets';
 import type { ClusterConfig } from '../../core/config/parse';
 import { coreErrors, fromErrorInfo } from '../../core/errors';
 import type { Cli, WithCli } from '../cli';
-import { clusterNamed } from '../configuration';
-import { confirmByTyping, needConfirmation, ask } from '../prompt';
-import { resolved } from '../secrets';
-import { table } from '../../text/terminal';
+import { requireCluster } from '../configuration';
+import { confirmByTyping, assertCanConfirm, promptLine } from '../prompt';
+import { resolveClusterSecrets } from '../secrets';
+import { formatTable } from '../../text/terminal';
 import { ageText, counted } from '../../text/figures';
 import { editConfig } from '../../core/config/edit';
 import { encodeText } from '../../core/config/textFile';
@@ -38,41 +38,46 @@ export function passphraseCommand(program: Command, withCli: WithCli): void {
     .option('--yes', 'with --encrypt-again: do not ask for confirmation')
     .action(
       withCli<Options>(async (cli, [name = ''], { encryptAgain, turnOn, yes }) => {
-        if (encryptAgain) needConfirmation(cli, yes, 'Re-encrypting backups');
-        const config = clusterNamed(await cli.configuration(), name);
+        if (encryptAgain) assertCanConfirm(cli, yes, 'Re-encrypting backups');
+        const config = requireCluster(await cli.configuration(), name);
         if (turnOn) {
           await turnOnEncryption(cli, config);
           cli.out.document({ cluster: name, backups: [], encryptedAgain: [] });
           return;
         }
-        const variable = variableOf(config);
-        const cluster = await resolved(cli, { ...config, connection: withoutSecrets(config) });
-        let tried = await tryAll(cli, cluster);
-        if (encryptAgain) tried = await askFormer(cli, cluster, tried);
-        const old = tried.filter(({ opens }) => opens === 'former');
-        if (tried.length > 0) cli.out.text(triedTable(tried, cli.services.clock.now()));
+        const variable = passphraseVariable(config);
+        const cluster = await resolveClusterSecrets(cli, {
+          ...config,
+          connection: connectionWithoutSecrets(config),
+        });
+        let tried = await tryPassphrasesOnBackups(cli, cluster);
+        if (encryptAgain) tried = await askPreviousPassphrases(cli, cluster, tried);
+        const needPrevious = tried.filter(({ opens }) => opens === 'former');
+        if (tried.length > 0) cli.out.text(passphraseTable(tried, cli.services.clock.now()));
         else cli.out.note(`No backup of "${name}" is encrypted with a passphrase.`);
-        let again: EncryptedAgain = { done: [], left: [] };
-        if (encryptAgain && old.length > 0) {
-          const question = `Re-encrypt ${counted(old.length, 'backup')}? Each gets a new ID. Type yes to confirm: `;
+        let reencrypted: ReencryptResult = { done: [], left: [] };
+        if (encryptAgain && needPrevious.length > 0) {
+          const question = `Re-encrypt ${counted(needPrevious.length, 'backup')}? Each gets a new ID. Type yes to confirm: `;
           await confirmByTyping(cli, yes, question, 'yes');
-          again = await (await cli.operations()).encryptAgain({ cluster }, cli.context);
-          cli.out.text(`Re-encrypted: ${counted(again.done.length, 'backup')}.\n`);
+          reencrypted = await (await cli.operations()).encryptAgain({ cluster }, cli.context);
+          cli.out.text(`Re-encrypted: ${counted(reencrypted.done.length, 'backup')}.\n`);
         }
-        cli.out.document({ cluster: name, backups: tried, encryptedAgain: again.done });
-        const [left] = again.left.filter(({ file }) => old.some((backup) => backup.file === file));
-        if (left !== undefined) throw fromErrorInfo(left.error);
-        const closed = tried.filter(({ opens }) => opens === 'neither');
-        if (closed.length === 0) return;
+        cli.out.document({ cluster: name, backups: tried, encryptedAgain: reencrypted.done });
+        const [failure] = reencrypted.left.filter(({ file }) =>
+          needPrevious.some((backup) => backup.file === file),
+        );
+        if (failure !== undefined) throw fromErrorInfo(failure.error);
+        const unopened = tried.filter(({ opens }) => opens === 'neither');
+        if (unopened.length === 0) return;
         throw configErrors.otherPassphrase({
-          message: `${counted(closed.length, 'backup')} of "${name}" can't be opened with the current or a previous passphrase.`,
-          next: `Put the previous passphrases into ${formerVariable(variable)}, one per line. Or put them into a file, and its path into ${formerVariable(variable)}_FILE.`,
+          message: `${counted(unopened.length, 'backup')} of "${name}" can't be opened with the current or a previous passphrase.`,
+          next: `Put the previous passphrases into ${previousValuesVariable(variable)}, one per line. Or put them into a file, and its path into ${previousValuesVariable(variable)}_FILE.`,
         });
       }),
     );
 }
 
-function variableOf({ name, encryption }: ClusterConfig): string {
+function passphraseVariable({ name, encryption }: ClusterConfig): string {
   if (typeof encryption === 'object' && 'passphrase' in encryption) {
     const { passphrase } = encryption;
     return 'env' in passphrase ? passphrase.env : secretVariable(passphrase.secret);
@@ -84,44 +89,58 @@ function variableOf({ name, encryption }: ClusterConfig): string {
 }
 
 /** This command does not connect to the cluster, so it needs no connection secrets. */
-function withoutSecrets({ connection }: ClusterConfig): Record<string, unknown> {
+function connectionWithoutSecrets({ connection }: ClusterConfig): Record<string, unknown> {
   return Object.fromEntries(
     Object.entries(connection).filter(([, value]) => typeof value !== 'object'),
   );
 }
 
-async function tryAll(cli: Cli, { vault, connected, decryption }: ResolvedCluster) {
+async function tryPassphrasesOnBackups(
+  cli: Cli,
+  { vault, connected, decryption }: ResolvedCluster,
+) {
   const operations = await cli.operations();
   return operations.tryPassphrases({ vault, cluster: connected.name, decryption }, cli.context);
 }
 
 /** In a terminal, prompts for previous passphrases until all backups can be opened. */
-async function askFormer(cli: Cli, cluster: ResolvedCluster, first: TriedBackup[]) {
+async function askPreviousPassphrases(
+  cli: Cli,
+  cluster: ResolvedCluster,
+  first: PassphraseTestResult[],
+) {
   let tried = first;
   for (;;) {
-    const closed = tried.filter(({ opens }) => opens === 'neither').length;
-    if (closed === 0 || !cli.interactive) return tried;
-    cli.out.clear();
-    const question = `Previous passphrase for ${counted(closed, 'backup')} (press Enter to skip): `;
-    const former = await ask(cli.terminal, question, { hidden: true, signal: cli.context.signal });
-    if (!former) return tried;
-    cli.out.hide(former);
+    const unopened = tried.filter(({ opens }) => opens === 'neither').length;
+    if (unopened === 0 || !cli.interactive) return tried;
+    cli.out.clearProgress();
+    const question = `Previous passphrase for ${counted(unopened, 'backup')} (press Enter to skip): `;
+    const previous = await promptLine(cli.terminal, question, {
+      hidden: true,
+      signal: cli.context.signal,
+    });
+    if (!previous) return tried;
+    cli.out.maskSecret(previous);
     const { decryption } = cluster;
-    decryption.formerPassphrases = [...(decryption.formerPassphrases ?? []), former];
-    tried = await tryAll(cli, cluster);
+    decryption.previousPassphrases = [...(decryption.previousPassphrases ?? []), previous];
+    tried = await tryPassphrasesOnBackups(cli, cluster);
   }
 }
 
-const OPENS = {
+const OPENS_WITH_LABELS = {
   present: 'current passphrase',
   former: 'previous passphrase',
   neither: 'NEITHER',
 } as const;
 
-function triedTable(tried: readonly TriedBackup[], now: Date): string {
-  return table(
+function passphraseTable(tried: readonly PassphraseTestResult[], now: Date): string {
+  return formatTable(
     [{ title: 'BACKUP' }, { title: 'MADE' }, { title: 'OPENS WITH' }],
-    tried.map(({ file, created, opens }) => [file, ageText(created, now), OPENS[opens]]),
+    tried.map(({ file, created, opens }) => [
+      file,
+      ageText(created, now),
+      OPENS_WITH_LABELS[opens],
+    ]),
   );
 }
 
@@ -145,9 +164,9 @@ async function turnOnEncryption(
   // The same name as in the editor, which limits the names of secrets to 64 characters.
   const secret = `${name}.passphrase`.slice(-64);
   const reference = { passphrase: { secret } };
-  const after = editConfig(text, ['clusters', name, 'encryption'], reference);
+  const editedText = editConfig(text, ['clusters', name, 'encryption'], reference);
   try {
-    await writeFileAtomic(file, encodeText({ text: after, encoding }));
+    await writeFileAtomic(file, encodeText({ text: editedText, encoding }));
   } catch (cause) {
     throw configErrors.notWritten({ message: `${file} could not be written.`, cause });
   }

@@ -5,25 +5,25 @@ import { backupDocument } from '../backupText';
 import type { BackupDocument } from '../backupText';
 import type { WithCli } from '../cli';
 
-const BACKUPS = 'IDs, at least 6 characters of their start or end, or file names';
+const BACKUPS_HELP = 'IDs, at least 6 characters of their start or end, or file names';
 
 export function pinCommand(program: Command, withCli: WithCli): void {
   program
     .command('pin')
     .description('pin backups, so that no policy deletes them')
-    .argument('<backup...>', BACKUPS)
-    .action(pinning(withCli, true));
+    .argument('<backup...>', BACKUPS_HELP)
+    .action(pinAction(withCli, true));
 }
 
 export function unpinCommand(program: Command, withCli: WithCli): void {
   program
     .command('unpin')
     .description('unpin backups, so that the policy can delete them')
-    .argument('<backup...>', BACKUPS)
-    .action(pinning(withCli, false));
+    .argument('<backup...>', BACKUPS_HELP)
+    .action(pinAction(withCli, false));
 }
 
-function pinning(withCli: WithCli, pin: boolean): ReturnType<WithCli> {
+function pinAction(withCli: WithCli, pin: boolean): ReturnType<WithCli> {
   return withCli<object>(async (cli, [texts]) => {
     // Finds all backups before changing any.
     const found: FoundBackup[] = [];

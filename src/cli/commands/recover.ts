@@ -1,13 +1,13 @@
 import type { Command } from 'commander';
 import { coreErrors } from '../../core/errors';
 import type { Recovery, RecoveryQuestion, RecoveryStep } from '../../core/recovery';
-import { pairs } from '../choiceOptions';
+import { collectPairs } from '../choiceOptions';
 import type { Cli, WithCli } from '../cli';
 import { cliErrors } from '../cliErrors';
-import { clusterNamed } from '../configuration';
-import { ask, confirmByTyping, needConfirmation } from '../prompt';
-import { fromVariable, resolved } from '../secrets';
-import { RECOVERY_VERDICTS, answerFlag, recoverySteps } from '../../sheets/recovery';
+import { requireCluster } from '../configuration';
+import { promptLine, confirmByTyping, assertCanConfirm } from '../prompt';
+import { readSecretVariable, resolveClusterSecrets } from '../secrets';
+import { RECOVERY_VERDICTS, answerFlag, recoveryStepNotices } from '../../sheets/recovery';
 
 interface Options {
   step?: string;
@@ -22,22 +22,25 @@ export function recoverCommand(program: Command, withCli: WithCli): void {
     .description('recover a cluster that has lost its quorum, step by step')
     .argument('<cluster>', 'name of a cluster of the configuration')
     .option('--step <id>', 'run this step')
-    .option('--answer <field=value>', 'answer to a question of the step; repeatable', pairs)
+    .option('--answer <field=value>', 'answer to a question of the step; repeatable', collectPairs)
     .option(
       '--answer-env <field=variable>',
       'answer from an environment variable, e.g. for a secret; repeatable',
-      pairs,
+      collectPairs,
     )
     .option('--yes', 'do not ask for confirmation')
     .action(
-      withCli<Options>(async (cli, [name = ''], { step: id, yes, ...given }) => {
+      withCli<Options>(async (cli, [name = ''], { step: id, yes, ...answerOptions }) => {
         const { out, context } = cli;
-        const { answer = [], answerEnv = [] } = given;
+        const { answer = [], answerEnv = [] } = answerOptions;
         if (id === undefined && answer.length + answerEnv.length > 0) {
           throw cliErrors.usage({ message: '--answer needs --step.', next: 'Add --step ID.' });
         }
-        if (id !== undefined) needConfirmation(cli, yes, 'A step of a recovery');
-        const cluster = await resolved(cli, clusterNamed(await cli.configuration(), name));
+        if (id !== undefined) assertCanConfirm(cli, yes, 'A step of a recovery');
+        const cluster = await resolveClusterSecrets(
+          cli,
+          requireCluster(await cli.configuration(), name),
+        );
         const operations = await cli.operations();
         const before = await operations.recovery({ cluster }, context);
         if (id === undefined) {
@@ -45,8 +48,8 @@ export function recoverCommand(program: Command, withCli: WithCli): void {
           printRecovery(cli, before);
           return;
         }
-        const step = stepNamed(before, id);
-        const answers = await answersOf(cli, step, given, yes ?? false);
+        const step = findRunnableStep(before, id);
+        const answers = await collectAnswers(cli, step, answerOptions, yes ?? false);
         if (!yes) out.note(`${step.title}: ${step.consequence ?? step.detail}`);
         const warning = step.destructive ? 'This cannot be undone. ' : '';
         await confirmByTyping(cli, yes, `${warning}Type ${name} to confirm: `, name);
@@ -57,12 +60,12 @@ export function recoverCommand(program: Command, withCli: WithCli): void {
     );
 }
 
-function stepNamed({ steps }: Recovery, id: string): RecoveryStep {
-  const step = steps.find((known) => known.id === id);
+function findRunnableStep({ steps }: Recovery, id: string): RecoveryStep {
+  const step = steps.find((candidate) => candidate.id === id);
   if (step === undefined) {
     throw cliErrors.usage({
       message: `There is no step "${id}".`,
-      next: `Use one of: ${steps.map((known) => known.id).join(', ')}.`,
+      next: `Use one of: ${steps.map((candidate) => candidate.id).join(', ')}.`,
     });
   }
   const { state, reason, title, automatic, commands } = step;
@@ -85,18 +88,18 @@ function stepNamed({ steps }: Recovery, id: string): RecoveryStep {
  * Collects the answers for a step: from the options, else the step's proposals, else a prompt. A secret comes from a
  * variable or a hidden prompt, never from the command line.
  */
-async function answersOf(
+async function collectAnswers(
   cli: Cli,
   { id, questions = [] }: RecoveryStep,
   { answer = [], answerEnv = [] }: Pick<Options, 'answer' | 'answerEnv'>,
   yes: boolean,
 ): Promise<Record<string, string>> {
-  const stranger = [...answer, ...answerEnv].find(
+  const unknownAnswer = [...answer, ...answerEnv].find(
     ([field]) => !questions.some((q) => q.field === field),
   );
-  if (stranger !== undefined) {
+  if (unknownAnswer !== undefined) {
     throw cliErrors.usage({
-      message: `Step "${id}" does not ask for "${stranger[0]}".`,
+      message: `Step "${id}" does not ask for "${unknownAnswer[0]}".`,
       next:
         questions.length === 0
           ? 'Remove it.'
@@ -114,9 +117,9 @@ async function answersOf(
       });
     }
     const variable = answerEnv.find(([name]) => name === field)?.[1];
-    const known =
-      variable === undefined ? (typed ?? value) : fromVariable(cli, variable, '--answer-env');
-    const text = known ?? (yes ? undefined : await askFor(cli, question));
+    const preset =
+      variable === undefined ? (typed ?? value) : readSecretVariable(cli, variable, '--answer-env');
+    const text = preset ?? (yes ? undefined : await askQuestion(cli, question));
     if (text === undefined || text === '') {
       if (optional === true) continue;
       throw cliErrors.usage({
@@ -135,21 +138,21 @@ async function answersOf(
   return Object.fromEntries(answers);
 }
 
-async function askFor(cli: Cli, question: RecoveryQuestion): Promise<string | undefined> {
+async function askQuestion(cli: Cli, question: RecoveryQuestion): Promise<string | undefined> {
   const { title, secret, options } = question;
-  const known = options === undefined ? '' : ` (${options.map((o) => o.value).join(', ')})`;
-  cli.out.clear();
-  const answer = await ask(cli.terminal, `${title}${known}: `, {
+  const optionsText = options === undefined ? '' : ` (${options.map((o) => o.value).join(', ')})`;
+  cli.out.clearProgress();
+  const answer = await promptLine(cli.terminal, `${title}${optionsText}: `, {
     hidden: secret === true,
     signal: cli.context.signal,
   });
-  if (secret === true && answer) cli.out.hide(answer);
+  if (secret === true && answer) cli.out.maskSecret(answer);
   return answer;
 }
 
 function printRecovery({ out }: Cli, recovery: Recovery): void {
   const state = { ...RECOVERY_VERDICTS[recovery.state], title: recovery.summary };
-  const notices = [state, ...recoverySteps(recovery)];
+  const notices = [state, ...recoveryStepNotices(recovery)];
   out.text(notices.map((verdict) => out.sheetText({ verdict })).join('\n'));
 }
 
@@ -160,7 +163,10 @@ export function resumeCommand(program: Command, withCli: WithCli): void {
     .argument('<cluster>', 'name of a cluster of the configuration')
     .action(
       withCli<object>(async (cli, [name = '']) => {
-        const cluster = await resolved(cli, clusterNamed(await cli.configuration(), name));
+        const cluster = await resolveClusterSecrets(
+          cli,
+          requireCluster(await cli.configuration(), name),
+        );
         const done = await (await cli.operations()).resume({ cluster }, cli.context);
         cli.out.document({ cluster: name, done });
         if (done.length === 0)

@@ -5,18 +5,18 @@ import type { HostedRef } from '../../core/model';
 import type { Cli, WithCli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { listBackups } from '../backups';
-import { findHosted, hostedCluster, refOf } from '../hosted';
+import { findHostedBackup, resolveHostedCluster, hostedRefOf } from '../hosted';
 import { restoreSheet } from '../../sheets/restore';
-import { ask, confirmByTyping, needConfirmation } from '../prompt';
+import { promptLine, confirmByTyping, assertCanConfirm } from '../prompt';
 import {
   backupSource,
-  chooseSource,
-  clusterOf,
-  decryptionOf,
+  resolveSource,
+  findClusterOfSource,
+  resolveSourceDecryption,
   withDecryptionOptions,
 } from '../source';
-import type { ChosenSource, DecryptionOptions } from '../source';
-import { refuseBlocked } from './restore';
+import type { ResolvedSource, DecryptionOptions } from '../source';
+import { assertRestorePossible } from './restore';
 
 interface RehearseOptions extends DecryptionOptions {
   dryRun?: boolean;
@@ -40,24 +40,24 @@ export function rehearseCommand(program: Command, withCli: WithCli): void {
     );
   withDecryptionOptions(command).action(
     withCli<RehearseOptions>(async (cli, [text = ''], options) => {
-      const source = await sourceOf(cli, text);
+      const source = await findRehearsalSource(cli, text);
       if ('cluster' in source) {
-        await rehearseHosted(cli, source, options);
+        await rehearseOnPlatform(cli, source, options);
         return;
       }
-      const decryption = await decryptionOf(cli, source, options);
+      const decryption = await resolveSourceDecryption(cli, source, options);
       const operations = await cli.operations();
-      const cluster = await clusterOf(cli, source);
-      const found = await operations.rehearse(
+      const cluster = await findClusterOfSource(cli, source);
+      const rehearsal = await operations.rehearse(
         { source: source.ref, decryption, cluster },
         cli.context,
       );
-      const { result, seconds = 0, message = '', restored = {} } = found;
-      cli.out.document({ backup: source.backup?.backup.manifest.id, rehearsal: found });
+      const { result, seconds = 0, message = '', restored = {} } = rehearsal;
+      cli.out.document({ backup: source.backup?.backup.manifest.id, rehearsal });
       if (result === 'ok') {
         const objects = Object.entries(restored).map(([kind, count]) => `${kind} ${count}`);
-        const what = objects.length === 0 ? '' : `: ${objects.join(', ')}`;
-        cli.out.text(`OK  ${source.name}: restored and compared in ${seconds} s${what}.\n`);
+        const objectsText = objects.length === 0 ? '' : `: ${objects.join(', ')}`;
+        cli.out.text(`OK  ${source.name}: restored and compared in ${seconds} s${objectsText}.\n`);
         if (message !== '') cli.out.alert(message);
         return;
       }
@@ -78,30 +78,35 @@ interface HostedSource {
 }
 
 /** Returns the named backup, or the newest backup of the named cluster, from a vault or a platform. */
-async function sourceOf(cli: Cli, text: string): Promise<ChosenSource | HostedSource> {
+async function findRehearsalSource(cli: Cli, text: string): Promise<ResolvedSource | HostedSource> {
   const { clusters } = await cli.configuration();
   const config = clusters.find(({ name }) => name === text);
   if (config !== undefined) {
     const systems = await cli.services.systems();
     const system = systems.find(({ id }) => id === config.system);
-    if (system?.capabilities.storage !== 'hosted') return newestOf(cli, text);
-    return { name: text, cluster: (await hostedCluster(cli, text, {})).cluster };
+    if (system?.capabilities.storage !== 'hosted') return findNewestBackup(cli, text);
+    return { name: text, cluster: (await resolveHostedCluster(cli, text, {})).cluster };
   }
   try {
-    return await chooseSource(cli, text);
+    return await resolveSource(cli, text);
   } catch (error) {
     const found =
-      toErrorInfo(error).code === 'config.unreadable' ? await findHosted(cli, text) : undefined;
+      toErrorInfo(error).code === 'config.unreadable'
+        ? await findHostedBackup(cli, text)
+        : undefined;
     if (found === undefined) throw error;
-    return { name: found.config.name, cluster: found.cluster, ref: refOf(found.hosted) };
+    return { name: found.config.name, cluster: found.cluster, ref: hostedRefOf(found.hosted) };
   }
 }
 
-async function newestOf(cli: Cli, name: string): Promise<ChosenSource> {
+async function findNewestBackup(cli: Cli, name: string): Promise<ResolvedSource> {
   const { found, failures } = await listBackups(cli, { cluster: name, adopt: true });
-  const good = found.filter(({ backup }) => backup.manifest.verification?.result !== 'damaged');
+  const undamaged = found.filter(
+    ({ backup }) => backup.manifest.verification?.result !== 'damaged',
+  );
   // A safety backup may be of a cluster that was still empty.
-  const newest = good.find(({ backup }) => backup.manifest.origin.kind !== 'safety') ?? good[0];
+  const newest =
+    undamaged.find(({ backup }) => backup.manifest.origin.kind !== 'safety') ?? undamaged[0];
   if (newest !== undefined) return backupSource(newest);
   if (failures.length > 0) throw failures[0];
   throw cliErrors.usage({
@@ -114,7 +119,7 @@ async function newestOf(cli: Cli, name: string): Promise<ChosenSource> {
  * Rehearses on a platform, which is only done by hand: plans, confirms, restores into a new environment, and offers to
  * remove it.
  */
-async function rehearseHosted(
+async function rehearseOnPlatform(
   cli: Cli,
   { name, cluster, ref }: HostedSource,
   { dryRun, yes, remove }: RehearseOptions,
@@ -127,45 +132,47 @@ async function rehearseHosted(
     out.text(`Removed ${remove}.\n`);
     return;
   }
-  if (!dryRun) needConfirmation(cli, yes, 'A rehearsal on a platform');
+  if (!dryRun) assertCanConfirm(cli, yes, 'A rehearsal on a platform');
   const plan = await operations.planHostedRehearsal({ cluster, ref }, context);
-  const { rehearsedIn: place, source: backup } = plan;
+  const { rehearsedIn: environment, source: backup } = plan;
   out.sheet(restoreSheet(plan), cli.services.clock.now());
   if (dryRun || !plan.possible) {
-    out.document({ plan, place, rehearsed: false });
-    refuseBlocked(plan);
+    out.document({ plan, place: environment, rehearsed: false });
+    assertRestorePossible(plan);
     return;
   }
-  const question = `${backup} will be restored into the new environment ${place}, which may cost money. Type the cluster's name to confirm: `;
+  const question = `${backup} will be restored into the new environment ${environment}, which may cost money. Type the cluster's name to confirm: `;
   await confirmByTyping(cli, yes, question, name);
-  const later = `It may cost money until you remove it: cluster-backup rehearse ${name} --remove ${place}`;
+  const costWarning = `It may cost money until you remove it: cluster-backup rehearse ${name} --remove ${environment}`;
   /** Also offered after a failed restore, because the user may want to inspect the environment first. */
-  const end = async (): Promise<boolean> => {
-    const remains = `You can inspect ${place} now. Remove it? [y/N] `;
+  const offerRemoval = async (): Promise<boolean> => {
+    const removalQuestion = `You can inspect ${environment} now. Remove it? [y/N] `;
     const answer = yes
       ? 'y'
-      : await ask(cli.terminal, remains, { hidden: false, signal: context.signal });
-    const isWanted = /^y(es)?$/i.test(answer?.trim() ?? '');
-    if (isWanted) await operations.removeRehearsal({ cluster, place }, context);
-    else out.alert(`${place} was not removed. ${later}`);
-    return isWanted;
+      : await promptLine(cli.terminal, removalQuestion, { hidden: false, signal: context.signal });
+    const shouldRemove = /^y(es)?$/i.test(answer?.trim() ?? '');
+    if (shouldRemove) await operations.removeRehearsal({ cluster, place: environment }, context);
+    else out.alert(`${environment} was not removed. ${costWarning}`);
+    return shouldRemove;
   };
   const source = { kind: 'hosted' as const, id: plan.backup.id };
   const start = performance.now();
   try {
     await operations.restore({ source, cluster, plan }, context);
   } catch (error) {
-    if (isCancellation(error)) out.alert(`${place} may still exist. ${later}`);
+    if (isCancellation(error)) out.alert(`${environment} may still exist. ${costWarning}`);
     else {
       out.text(`FAILED  ${backup}\n`);
-      await end().catch((left: unknown) => {
-        out.alert(`${place} was not removed: ${toErrorInfo(left).message} ${later}`);
+      await offerRemoval().catch((removalError: unknown) => {
+        out.alert(
+          `${environment} was not removed: ${toErrorInfo(removalError).message} ${costWarning}`,
+        );
       });
     }
     throw error;
   }
   const seconds = Math.round((performance.now() - start) / 100) / 10;
-  out.text(`OK  ${backup}: restored into ${place} in ${seconds} s.\n`);
-  const removed = await end();
-  out.document({ plan, place, rehearsed: true, seconds, removed });
+  out.text(`OK  ${backup}: restored into ${environment} in ${seconds} s.\n`);
+  const removed = await offerRemoval();
+  out.document({ plan, place: environment, rehearsed: true, seconds, removed });
 }

@@ -3,36 +3,36 @@ import type { SourceRef } from '../../app/parts';
 import type { ResolvedCluster } from '../../app/resolvedCluster';
 import { STDIN } from '../../app/stdin';
 import { coreErrors, toErrorInfo } from '../../core/errors';
-import { NO_ROOM } from '../../core/operations/planRestore';
+import { NO_SAFETY_BACKUP_CODE } from '../../core/operations/planRestore';
 import type { RestoreResult } from '../../core/operations/itemisedRestore';
 import { defined } from '../../core/defined';
 import type { AnyPlan } from '../../core/plan';
 import type { DecryptionSecrets } from '../../core/ports';
 import { countActions } from '../../core/restoreChoices';
-import { countsText } from '../../sheets/changes';
+import { statusCountsText } from '../../sheets/changes';
 import {
-  nothingToDo,
+  isAlreadyRestored,
   restoreConfirmation,
   restoredNotice,
   restoreSheet,
-  resultSheet,
+  restoreResultSheet,
 } from '../../sheets/restore';
-import { answerPlan } from '../answerPlan';
-import { choicesOf, refuseUnknown, withChoiceOptions } from '../choiceOptions';
+import { askPlanQuestions } from '../answerPlan';
+import { toRestoreChoices, assertChoicesMatchPlan, withChoiceOptions } from '../choiceOptions';
 import type { ChoiceOptions } from '../choiceOptions';
 import type { Cli, WithCli } from '../cli';
 import { cliErrors } from '../cliErrors';
-import { clusterNamed } from '../configuration';
-import { confirmByTyping, needConfirmation, ask } from '../prompt';
-import { hostedBackup, refOf } from '../hosted';
+import { requireCluster } from '../configuration';
+import { confirmByTyping, assertCanConfirm, promptLine } from '../prompt';
+import { findHostedInCluster, hostedRefOf } from '../hosted';
 import type { FoundHosted } from '../hosted';
 import { hostedProblems } from '../../sheets/hosted';
-import { readPayloads, withPayloadOptions } from '../payloads';
-import type { PayloadOptions } from '../payloads';
-import { fromVariable, resolved } from '../secrets';
+import { readSecretValues, withSecretValueOptions } from '../payloads';
+import type { SecretValueOptions } from '../payloads';
+import { readSecretVariable, resolveClusterSecrets } from '../secrets';
 import {
-  chooseSource,
-  decryptionOf,
+  resolveSource,
+  resolveSourceDecryption,
   SOURCE_HELP,
   sourceDocument,
   withDecryptionOptions,
@@ -47,13 +47,13 @@ export interface RestoreOptions extends ChoiceOptions {
   safetyBackup: boolean;
 }
 
-interface Options extends RestoreOptions, DecryptionOptions, PayloadOptions {
+interface Options extends RestoreOptions, DecryptionOptions, SecretValueOptions {
   to: string;
   checkTokenEnv?: string;
 }
 
 /** What to restore into which cluster, and how the source appears in the `--json` output. */
-interface Target {
+interface RestoreRequest {
   source: SourceRef;
   cluster: ResolvedCluster;
   decryption?: DecryptionSecrets;
@@ -76,23 +76,27 @@ export function restoreCommand(program: Command, withCli: WithCli): void {
       '--check-token-env <name>',
       'environment variable with the token to check the restore with, if the restore replaces the tokens',
     );
-  withDecryptionOptions(withPayloadOptions(withChoiceOptions(command))).action(
+  withDecryptionOptions(withSecretValueOptions(withChoiceOptions(command))).action(
     withCli<Options>(async (cli, [text = ''], options) => {
-      if (!options.dryRun) needConfirmation(cli, options.yes, 'A restore');
+      if (!options.dryRun) assertCanConfirm(cli, options.yes, 'A restore');
       const checkToken =
         options.checkTokenEnv === undefined
           ? undefined
-          : fromVariable(cli, options.checkTokenEnv, '--check-token-env');
-      const config = clusterNamed(
+          : readSecretVariable(cli, options.checkTokenEnv, '--check-token-env');
+      const config = requireCluster(
         await cli.configuration().catch((error: unknown) => {
-          throw withExample(error, options.to);
+          throw withConfigExample(error, options.to);
         }),
         options.to,
       );
       const system = (await cli.services.systems()).find(({ id }) => id === config.system);
       if (system?.capabilities.storage === 'hosted') {
-        refuseForeign(system.title, options);
-        await restoreHosted(cli, await hostedBackup(cli, options.to, text, 'restore'), options);
+        assertNoVaultOptions(system.title, options);
+        await restoreHostedBackup(
+          cli,
+          await findHostedInCluster(cli, options.to, text, 'restore'),
+          options,
+        );
         return;
       }
       if (text === STDIN && options.secret?.some(([, file]) => file === STDIN) === true) {
@@ -102,24 +106,24 @@ export function restoreCommand(program: Command, withCli: WithCli): void {
         });
       }
       const canAsk = !options.dryRun && !options.yes;
-      const payloads = await readPayloads(cli, options, { canAsk });
-      const source = await chooseSource(cli, text);
-      const decryption = await decryptionOf(cli, source, options);
+      const secretValues = await readSecretValues(cli, options, { canAsk });
+      const source = await resolveSource(cli, text);
+      const decryption = await resolveSourceDecryption(cli, source, options);
       const target = {
         source: source.ref,
-        cluster: await resolved(cli, config),
+        cluster: await resolveClusterSecrets(cli, config),
         decryption,
-        ...(Object.keys(payloads).length > 0 && { payloads }),
+        ...(Object.keys(secretValues).length > 0 && { payloads: secretValues }),
         document: { source: sourceDocument(source) },
         checkToken,
       };
-      await restoreFrom(cli, target, options);
+      await confirmAndRestore(cli, target, options);
     }),
   );
 }
 
 /** Adds an example to the error for a missing configuration. A new machine needs only that one line. */
-function withExample(error: unknown, name: string): unknown {
+function withConfigExample(error: unknown, name: string): unknown {
   const { code, message, next } = toErrorInfo(error);
   if (code !== 'cli.noConfiguration') return error;
   const example = `{"clusters":{${JSON.stringify(name)}:{"system":"TYPE", …}}}`;
@@ -130,44 +134,50 @@ function withExample(error: unknown, name: string): unknown {
 }
 
 /** Restores a backup on its platform. */
-export function restoreHosted(
+export function restoreHostedBackup(
   cli: Cli,
   { cluster, hosted }: FoundHosted,
   options: RestoreOptions,
 ): Promise<void> {
-  return restoreFrom(cli, { source: { kind: 'hosted', ...refOf(hosted) }, cluster }, options);
+  return confirmAndRestore(
+    cli,
+    { source: { kind: 'hosted', ...hostedRefOf(hosted) }, cluster },
+    options,
+  );
 }
 
 /** Plans a restore, asks for confirmation, and runs it. */
-async function restoreFrom(
+async function confirmAndRestore(
   cli: Cli,
-  { document, checkToken, ...target }: Target,
+  { document, checkToken, ...target }: RestoreRequest,
   options: RestoreOptions,
 ): Promise<void> {
   const { out, context, services } = cli;
   const { dryRun, yes, safetyBackup } = options;
   const operations = await cli.operations();
-  const choices = choicesOf(options);
+  const choices = toRestoreChoices(options);
   const { answers = {} } = choices;
   const planWith = (given: Readonly<Record<string, string>>) => {
     const all = Object.keys(given).length === 0 ? choices : { ...choices, answers: given };
-    const wish = Object.keys(all).length === 0 ? {} : { choices: all };
-    return operations.planRestore({ ...target, ...wish, safetyBackup }, context);
+    const choiceParams = Object.keys(all).length === 0 ? {} : { choices: all };
+    return operations.planRestore({ ...target, ...choiceParams, safetyBackup }, context);
   };
-  const first = await planWith(answers);
-  refuseUnknown(choices, Object.keys(target.payloads ?? {}), first);
+  const initialPlan = await planWith(answers);
+  assertChoicesMatchPlan(choices, Object.keys(target.payloads ?? {}), initialPlan);
   const canAsk = !dryRun && !yes;
-  const { plan } = canAsk ? await answerPlan(cli, first, answers, planWith) : { plan: first };
+  const { plan } = canAsk
+    ? await askPlanQuestions(cli, initialPlan, answers, planWith)
+    : { plan: initialPlan };
   out.sheet(restoreSheet(plan), services.clock.now());
-  const told = { ...document, plan };
+  const baseDocument = { ...document, plan };
   if (dryRun || !plan.possible) {
-    out.document({ ...told, restored: false });
-    if (!nothingToDo(plan)) refuseBlocked(plan);
-    refusePartial(plan);
+    out.document({ ...baseDocument, restored: false });
+    if (!isAlreadyRestored(plan)) assertRestorePossible(plan);
+    assertChosenRestorable(plan);
     return;
   }
-  if (yes) refuseUnsaved(plan);
-  const checkSecrets = await askToCheckWith(cli, plan, checkToken, yes);
+  if (yes) assertRoomForSafetyBackup(plan);
+  const checkSecrets = await askCheckSecrets(cli, plan, checkToken, yes);
   const { question, losses } = restoreConfirmation(plan);
   const prompt = `${losses.join(' ')} ${question} Type the cluster's name to confirm: `;
   await confirmByTyping(cli, yes, prompt, plan.cluster);
@@ -177,22 +187,22 @@ async function restoreFrom(
   } catch (error) {
     const { changes } = toErrorInfo(error);
     if (changes !== undefined) {
-      out.document({ ...told, restored: false, changes });
+      out.document({ ...baseDocument, restored: false, changes });
       out.text('\n');
-      out.sheet(resultSheet(plan, changes));
+      out.sheet(restoreResultSheet(plan, changes));
     }
     throw error;
   }
-  out.document({ ...told, restored: true, ...result });
+  out.document({ ...baseDocument, restored: true, ...result });
   out.text('\n');
   const verdict = restoredNotice(plan, result);
-  out.sheet({ ...resultSheet(plan, result.changes, result.checks), verdict });
-  noteLeft(cli, plan);
+  out.sheet({ ...restoreResultSheet(plan, result.changes, result.checks), verdict });
+  warnOfSkippedObjects(cli, plan);
   for (const problem of result.hosted ? hostedProblems(result.hosted) : []) out.warn(problem);
 }
 
 /** The options that have no effect if a platform restores its own backups. */
-const OF_THE_VAULT = {
+const VAULT_ONLY_OPTIONS = {
   only: '--only',
   except: '--except',
   conflict: '--conflict',
@@ -207,12 +217,12 @@ const OF_THE_VAULT = {
 } as const satisfies Partial<Record<keyof Options, string>>;
 
 /** @throws `cli.usage` */
-function refuseForeign(system: string, options: Options): void {
-  const names = Object.keys(OF_THE_VAULT) as (keyof typeof OF_THE_VAULT)[];
+function assertNoVaultOptions(system: string, options: Options): void {
+  const names = Object.keys(VAULT_ONLY_OPTIONS) as (keyof typeof VAULT_ONLY_OPTIONS)[];
   const given = names.find((name) => options[name] !== undefined);
   if (given === undefined) return;
   throw cliErrors.usage({
-    message: `${system} restores its backups itself: ${OF_THE_VAULT[given]} has no effect on it.`,
+    message: `${system} restores its backups itself: ${VAULT_ONLY_OPTIONS[given]} has no effect on it.`,
     next: 'Remove this option.',
   });
 }
@@ -221,17 +231,17 @@ function refuseForeign(system: string, options: Options): void {
  * With --yes, refuses a restore whose safety backup does not fit. Only --no-safety-backup agrees to losing the current
  * state.
  */
-function refuseUnsaved({ cluster, items }: AnyPlan): void {
-  const full = items.find(({ code }) => code === NO_ROOM);
-  if (full === undefined) return;
+function assertRoomForSafetyBackup({ cluster, items }: AnyPlan): void {
+  const noRoom = items.find(({ code }) => code === NO_SAFETY_BACKUP_CODE);
+  if (noRoom === undefined) return;
   throw coreErrors.notRestorable({
-    message: `${full.title}: ${full.detail ?? ''} Nothing was changed in "${cluster}".`,
+    message: `${noRoom.title}: ${noRoom.detail ?? ''} Nothing was changed in "${cluster}".`,
     next: 'Free up space for the vault. To restore without a safety backup, add --no-safety-backup.',
   });
 }
 
 /** Warns about chosen objects that were not restored. */
-function noteLeft(cli: Cli, { changes = [] }: AnyPlan): void {
+function warnOfSkippedObjects(cli: Cli, { changes = [] }: AnyPlan): void {
   const { conflict, cannot } = countActions(changes);
   if (conflict > 0) {
     cli.out.warn(
@@ -246,7 +256,7 @@ function noteLeft(cli: Cli, { changes = [] }: AnyPlan): void {
 }
 
 /** Gets the token for the check after a restore that replaces the tokens. Without one, the current token is tried. */
-async function askToCheckWith(
+async function askCheckSecrets(
   cli: Cli,
   plan: AnyPlan,
   given: string | undefined,
@@ -257,13 +267,13 @@ async function askToCheckWith(
   const { field, reason } = asksForSecret;
   let value = given;
   if (value === undefined && !yes) {
-    cli.out.clear();
-    value = await ask(
+    cli.out.clearProgress();
+    value = await promptLine(
       cli.terminal,
       `${reason}. Enter the ${field} to check the restore with (empty: the current ${field}): `,
       { hidden: true, signal: cli.context.signal },
     );
-    if (value) cli.out.hide(value);
+    if (value) cli.out.maskSecret(value);
   } else if (value === undefined) {
     cli.out.warn(
       `${reason}. The check after the restore uses the current ${field}. To use another one, add --check-token-env.`,
@@ -277,7 +287,7 @@ async function askToCheckWith(
  *
  * @throws `core.notRestorable`
  */
-function refusePartial({ cluster, source, changes = [] }: AnyPlan): void {
+function assertChosenRestorable({ cluster, source, changes = [] }: AnyPlan): void {
   const missing = changes.filter(({ chosen, action }) => chosen && action === 'cannot');
   if (missing.length === 0) return;
   const names = missing.map(({ id }) => id);
@@ -287,12 +297,12 @@ function refusePartial({ cluster, source, changes = [] }: AnyPlan): void {
   });
 }
 
-export function refuseBlocked(plan: AnyPlan): void {
+export function assertRestorePossible(plan: AnyPlan): void {
   if (plan.possible) return;
   const [first, ...more] = plan.items.filter((i) => i.severity === 'blocker');
   const reason =
     first?.title ??
-    `none of the chosen objects can be restored (${countsText(plan.changes ?? [])})`;
+    `none of the chosen objects can be restored (${statusCountsText(plan.changes ?? [])})`;
   const next = first
     ? first.detail
     : 'For the reason and your options for each object, see the plan.';

@@ -1,29 +1,29 @@
 import { InvalidArgumentError } from 'commander';
 import type { Command } from 'commander';
-import { refuseBlockedRetention } from '../../core/operations/retention';
+import { assertValidRetention } from '../../core/operations/retention';
 import { destructiveLines } from '../../core/restoreChoices';
-import { byGroup, forecast, present } from '../../core/retention/forecast';
+import { byGroup, forecastBackups, presentAt } from '../../core/retention/forecast';
 import { policyProblems } from '../../core/retention/settings';
 import type { RetainedBackup } from '../../core/retention/settings';
 import { cliErrors } from '../cliErrors';
 import type { WithCli } from '../cli';
-import { confirmByTyping, needConfirmation } from '../prompt';
+import { confirmByTyping, assertCanConfirm } from '../prompt';
 import { planNotices } from '../../sheets/planLines';
 import {
-  backupsTable,
-  datesTable,
+  backupsOnDateTable,
+  forecastDatesTable,
   dayText,
-  policyText,
-  settingsTable,
+  retentionPolicyText,
+  retentionSettingsTable,
 } from '../../sheets/retention';
 import { counted } from '../../text/figures';
-import { indented } from '../../text/terminal';
+import { indentLines } from '../../text/terminal';
 import {
   CLUSTER_HELP,
-  kindNamed,
-  policyWith,
-  retentionCluster,
-  saysPolicy,
+  findRetentionKind,
+  applyPolicyOptions,
+  resolveRetentionCluster,
+  hasPolicyOptions,
   withPolicyOptions,
 } from './retention/policyOptions';
 import type { PolicyOptions } from './retention/policyOptions';
@@ -46,10 +46,10 @@ export function showRetentionCommand(retention: Command, withCli: WithCli): void
     .action(
       withCli<object>(async (cli, [name = '']) => {
         const { out, context } = cli;
-        const cluster = await retentionCluster(cli, name);
+        const cluster = await resolveRetentionCluster(cli, name);
         const settings = await (await cli.operations()).retention({ cluster }, context);
         out.document({ cluster: name, ...settings });
-        out.sheet({ tables: [settingsTable(settings)] });
+        out.sheet({ tables: [retentionSettingsTable(settings)] });
         if (settings.editable !== true)
           out.note(`These settings can't be changed: ${settings.editable}.`);
       }),
@@ -74,17 +74,20 @@ export function setRetentionCommand(retention: Command, withCli: WithCli): void 
     withCli<SetOptions>(async (cli, [name = ''], options) => {
       const { out, context } = cli;
       const { dryRun, yes } = options;
-      if (!saysPolicy(options)) {
+      if (!hasPolicyOptions(options)) {
         throw cliErrors.usage({
           message: 'No setting was given.',
           next: 'Add --schedule, --without-schedules, --manual-count or --max-backups.',
         });
       }
-      if (!dryRun) needConfirmation(cli, yes, 'Changing how long backups are kept');
-      const cluster = await retentionCluster(cli, name);
+      if (!dryRun) assertCanConfirm(cli, yes, 'Changing how long backups are kept');
+      const cluster = await resolveRetentionCluster(cli, name);
       const operations = await cli.operations();
-      const kind = kindNamed(await operations.retention({ cluster }, context), options.kind);
-      const change = { kind: kind.id, policy: policyWith(kind.policy, options) };
+      const kind = findRetentionKind(
+        await operations.retention({ cluster }, context),
+        options.kind,
+      );
+      const change = { kind: kind.id, policy: applyPolicyOptions(kind.policy, options) };
       const plan = await operations.planRetention({ cluster, change }, context);
       const { unifiedDiff } = await import('../unifiedDiff');
       out.text(`Plan: how long "${name}" keeps backups of ${kind.id}\n`);
@@ -95,24 +98,24 @@ export function setRetentionCommand(retention: Command, withCli: WithCli): void 
           { name: 'after', text: plan.after, state: '' },
         )}`,
       );
-      out.text(`\nWill be sent:\n${indented(plan.request, 2)}\n`);
+      out.text(`\nWill be sent:\n${indentLines(plan.request, 2)}\n`);
       const isBlocked = plan.items.some(({ severity }) => severity === 'blocker');
       if (dryRun || isBlocked) {
         out.document({ cluster: name, plan, written: false });
-        refuseBlockedRetention(plan);
+        assertValidRetention(plan);
         return;
       }
-      const first = destructiveLines(plan.items).map(({ title }) => `${title}. `);
+      const losses = destructiveLines(plan.items).map(({ title }) => `${title}. `);
       await confirmByTyping(
         cli,
         yes,
-        `${first.join('')}The settings of "${name}" will be changed. Type its name to confirm: `,
+        `${losses.join('')}The settings of "${name}" will be changed. Type its name to confirm: `,
         name,
       );
       const settings = await operations.writeRetention({ cluster, plan }, context);
       out.document({ cluster: name, plan, written: true, settings });
       out.text('\nThe settings were changed. They are now:\n');
-      out.sheet({ tables: [settingsTable(settings)] });
+      out.sheet({ tables: [retentionSettingsTable(settings)] });
     }),
   );
 }
@@ -123,9 +126,9 @@ interface PreviewOptions extends PolicyOptions {
   at?: Date[];
 }
 
-const MONTHS = 12;
+const PREVIEW_MONTHS = 12;
 /** Limited because forecasting an hourly schedule over more years would be slow. */
-const FARTHEST_YEARS = 10;
+const MAX_PREVIEW_YEARS = 10;
 
 export function previewRetentionCommand(retention: Command, withCli: WithCli): void {
   const command = retention
@@ -137,29 +140,29 @@ export function previewRetentionCommand(retention: Command, withCli: WithCli): v
     .option(
       '--at <date>',
       'list the backups that exist at the end of this day, YYYY-MM-DD; repeatable (default: their number at the end of each month for a year)',
-      dates,
+      collectDates,
     );
   withPolicyOptions(command).action(
     withCli<PreviewOptions>(async (cli, [name = ''], options) => {
       const { out, context } = cli;
       const now = cli.services.clock.now();
       const moments = options.at ?? monthEnds(now);
-      refuseDates(moments, now);
-      const cluster = await retentionCluster(cli, name);
+      assertDatesInRange(moments, now);
+      const cluster = await resolveRetentionCluster(cli, name);
       const settings = await (await cli.operations()).retention({ cluster }, context);
-      const kind = kindNamed(settings, options.kind);
-      if (kind.isDefault && !saysPolicy(options)) {
+      const kind = findRetentionKind(settings, options.kind);
+      if (kind.isDefault && !hasPolicyOptions(options)) {
         throw cliErrors.usage({
           message: `How long the platform keeps backups of ${kind.id} is unknown: no policy was set, and the platform does not report its default.`,
           next: 'Add a policy to preview, e.g. --schedule 1d=7.',
         });
       }
-      const policy = policyWith(kind.policy, options);
-      refuseNonsense(policy);
+      const policy = applyPolicyOptions(kind.policy, options);
+      assertValidPolicy(policy);
       const until = new Date(Math.max(...moments.map((moment) => moment.getTime())));
-      const previews = groupsOf(kind.existing, options.group).map(([group, existing]) => {
-        const backups = forecast(policy, existing, now, until);
-        const at = moments.map((moment) => ({ at: moment, backups: present(backups, moment) }));
+      const previews = previewGroups(kind.existing, options.group).map(([group, existing]) => {
+        const backups = forecastBackups(policy, existing, now, until);
+        const at = moments.map((moment) => ({ at: moment, backups: presentAt(backups, moment) }));
         return { group, at, backups };
       });
       out.document({
@@ -168,7 +171,7 @@ export function previewRetentionCommand(retention: Command, withCli: WithCli): v
         policy,
         previews: previews.map(({ group, at }) => ({ ...(group !== '' && { group }), at })),
       });
-      out.text(`${kind.title}: ${policyText(policy)}\n`);
+      out.text(`${kind.title}: ${retentionPolicyText(policy)}\n`);
       if (kind.existing === undefined) {
         out.warn('The preview does not include existing backups: they could not be listed.');
       }
@@ -179,14 +182,14 @@ export function previewRetentionCommand(retention: Command, withCli: WithCli): v
         if (group !== '') out.text(`\n${group}\n`);
         if (options.at === undefined) {
           const title = 'At the end of each month:';
-          out.sheet({ tables: [datesTable(title, backups, moments, { compact: true })] });
+          out.sheet({ tables: [forecastDatesTable(title, backups, moments, { compact: true })] });
           continue;
         }
         for (const one of at) {
           out.text(
             `\nAt the end of ${dayText(one.at)}: ${counted(one.backups.length, 'backup')}\n`,
           );
-          out.sheet({ tables: [backupsTable('', one.backups, one.at)] });
+          out.sheet({ tables: [backupsOnDateTable('', one.backups, one.at)] });
         }
       }
       out.note(
@@ -197,7 +200,7 @@ export function previewRetentionCommand(retention: Command, withCli: WithCli): v
 }
 
 /** Splits the backups by group, because limits apply to each group. Without backups, returns one empty group. */
-function groupsOf(
+function previewGroups(
   existing: readonly RetainedBackup[] = [],
   only: string | undefined,
 ): [string, RetainedBackup[]][] {
@@ -206,35 +209,35 @@ function groupsOf(
   return groups.length === 0 ? [['', []]] : groups;
 }
 
-function refuseNonsense(policy: Parameters<typeof policyProblems>[0]): void {
+function assertValidPolicy(policy: Parameters<typeof policyProblems>[0]): void {
   const found = policyProblems(policy).find(({ severity }) => severity === 'blocker');
   if (found === undefined) return;
   throw cliErrors.usage({ message: found.text, next: 'Correct the policy options.' });
 }
 
-function refuseDates(moments: readonly Date[], now: Date): void {
+function assertDatesInRange(moments: readonly Date[], now: Date): void {
   const farthest = new Date(now);
-  farthest.setUTCFullYear(farthest.getUTCFullYear() + FARTHEST_YEARS);
-  const wrong = moments.find((moment) => moment < now || moment > farthest);
-  if (wrong === undefined) return;
+  farthest.setUTCFullYear(farthest.getUTCFullYear() + MAX_PREVIEW_YEARS);
+  const outOfRange = moments.find((moment) => moment < now || moment > farthest);
+  if (outOfRange === undefined) return;
   throw cliErrors.usage({
-    message: `${dayText(wrong)} is outside the preview.`,
-    next: `Use a date from today up to ${FARTHEST_YEARS} years ahead.`,
+    message: `${dayText(outOfRange)} is outside the preview.`,
+    next: `Use a date from today up to ${MAX_PREVIEW_YEARS} years ahead.`,
   });
 }
 
 /** Returns the last moment of this month and of the next eleven. */
 function monthEnds(now: Date): Date[] {
   return Array.from(
-    { length: MONTHS },
+    { length: PREVIEW_MONTHS },
     (_, index) => new Date(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() + index + 1, 1) - 1),
   );
 }
 
-function dates(text: string, before: Date[] = []): Date[] {
+function collectDates(text: string, previous: Date[] = []): Date[] {
   const date = new Date(`${text}T23:59:59.999Z`);
   // A date that does not exist, such as 30 February, would roll over.
   const isDay = !Number.isNaN(date.getTime()) && date.toISOString().startsWith(`${text}T`);
   if (!isDay) throw new InvalidArgumentError('Write a date as YYYY-MM-DD.');
-  return [...before, date];
+  return [...previous, date];
 }

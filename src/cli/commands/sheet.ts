@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
 import { recoverySheet } from '../../core/recoverySheet';
-import type { SheetCluster } from '../../core/recoverySheet';
-import { clusterNamed, refuseLeftOut } from '../configuration';
+import type { RecoverySheetCluster } from '../../core/recoverySheet';
+import { requireCluster, assertAllClustersValid } from '../configuration';
 import type { WithCli } from '../cli';
-import { sheetOf } from '../sheetOf';
+import { loadRecoverySheetCluster } from '../sheetOf';
 
 interface Options {
   withPassphrases?: boolean;
@@ -21,12 +21,13 @@ export function sheetCommand(program: Command, withCli: WithCli): void {
     .action(
       withCli<Options>(async (cli, [name], { withPassphrases = false }) => {
         const configuration = await cli.configuration();
-        const named =
-          name === undefined ? configuration.clusters : [clusterNamed(configuration, name)];
-        const clusters: SheetCluster[] = [];
-        for (const config of named) clusters.push(await sheetOf(cli, config, withPassphrases));
-        const leftOut = name === undefined ? configuration.problems : [];
-        const missing = leftOut.flatMap(({ cluster }) => cluster ?? []);
+        const configs =
+          name === undefined ? configuration.clusters : [requireCluster(configuration, name)];
+        const clusters: RecoverySheetCluster[] = [];
+        for (const config of configs)
+          clusters.push(await loadRecoverySheetCluster(cli, config, withPassphrases));
+        const invalidClusters = name === undefined ? configuration.problems : [];
+        const missing = invalidClusters.flatMap(({ cluster }) => cluster ?? []);
         const sheet = recoverySheet(clusters, cli.services.clock.now(), missing);
         cli.out.document({ sheet });
         // Printed raw, so that requested passphrases are not masked.
@@ -34,7 +35,7 @@ export function sheetCommand(program: Command, withCli: WithCli): void {
         const { rememberSheet } = await import('../../app/state/printedSheets');
         const { state } = await cli.services.folders();
         await rememberSheet(state, clusters, cli.services.clock.now());
-        refuseLeftOut(cli.out, { file: configuration.file, problems: leftOut });
+        assertAllClustersValid(cli.out, { file: configuration.file, problems: invalidClusters });
       }),
     );
 }

@@ -2,9 +2,9 @@ import type { Command } from 'commander';
 import { backupSheet } from '../../sheets/backup';
 import { findAnyBackup } from '../backups';
 import { backupDocument } from '../backupText';
-import { policyFacts } from '../policyFacts';
+import { loadPolicyFacts } from '../policyFacts';
 import type { WithCli } from '../cli';
-import { showHosted } from './hosted';
+import { printHostedBackup } from './hosted';
 
 export function showCommand(program: Command, withCli: WithCli): void {
   program
@@ -15,7 +15,7 @@ export function showCommand(program: Command, withCli: WithCli): void {
       withCli<object>(async (cli, [text = '']) => {
         const found = await findAnyBackup(cli, text);
         if ('hosted' in found) {
-          showHosted(cli, found);
+          printHostedBackup(cli, found);
           return;
         }
         const { vault, backup } = found;
@@ -25,7 +25,7 @@ export function showCommand(program: Command, withCli: WithCli): void {
           vault,
           backup: one,
         }));
-        const policy = (await policyFacts(cli, all)).get(backup.manifest.id);
+        const policy = (await loadPolicyFacts(cli, all)).get(backup.manifest.id);
         cli.out.document({ backup: backupDocument(found, policy) });
         const { kind } = backup.manifest.system;
         const system = (await cli.services.systems()).find(({ id }) => id === kind);

@@ -7,25 +7,25 @@ import {
 } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import type { ClusterConfig } from '../../core/config/parse';
-import { policyBackup } from '../../core/policy/policyBackup';
+import { toPolicyBackup } from '../../core/policy/policyBackup';
 import { isUnwritable } from '../../core/operations/whereWritable';
-import { nextCheck } from '../../core/schedule/checks';
-import type { CheckRhythm } from '../../core/schedule/checks';
+import { nextToVerify } from '../../core/schedule/checks';
+import type { VerifySchedule } from '../../core/schedule/checks';
 import type { Verification } from '../../core/model';
 import type { Cli, WithCli } from '../cli';
 import { cliErrors } from '../cliErrors';
-import { clustersWithPolicy } from '../clustersWithPolicy';
-import { resolvedDecryption } from '../secrets';
+import { selectClustersWithPolicy } from '../clustersWithPolicy';
+import { resolveDecryptionSecrets } from '../secrets';
 import { counted } from '../../text/figures';
 import {
-  chooseSource,
-  decryptionOf,
+  resolveSource,
+  resolveSourceDecryption,
   SOURCE_HELP,
   sourceDocument,
   withDecryptionOptions,
 } from '../source';
 import type { DecryptionOptions } from '../source';
-import { verificationSheet, verifiedSheet } from '../../sheets/result';
+import { verificationSheet, verifyResultSheet } from '../../sheets/result';
 import { warningsOf } from '../../sheets/row';
 
 interface Options extends DecryptionOptions {
@@ -44,15 +44,15 @@ export function verifyCommand(program: Command, withCli: WithCli): void {
   ).action(
     withCli<Options>(async (cli, [text], options) => {
       const { due, all } = options;
-      if (due) return verifyDue(cli, text, all === true);
+      if (due) return verifyDueBackups(cli, text, all === true);
       if (text === undefined || all) {
         throw cliErrors.usage({
           message: all ? '--all can only be used with --due.' : 'No backup was named.',
           next: 'Name a backup or a file, or add --due and a cluster.',
         });
       }
-      const source = await chooseSource(cli, text);
-      const decryption = await decryptionOf(cli, source, options);
+      const source = await resolveSource(cli, text);
+      const decryption = await resolveSourceDecryption(cli, source, options);
       const operations = await cli.operations();
       const result = await operations.verify({ source: source.ref, decryption }, cli.context);
       const { verification, report, encryption, storedSha256, storedBytes, error } = result;
@@ -65,7 +65,11 @@ export function verifyCommand(program: Command, withCli: WithCli): void {
         ...(error === undefined && { storedSha256 }),
         report,
       });
-      const sheet = verifiedSheet(source.name, result, source.backup?.backup.manifest.incomplete);
+      const sheet = verifyResultSheet(
+        source.name,
+        result,
+        source.backup?.backup.manifest.incomplete,
+      );
       for (const warning of warningsOf(sheet)) cli.out.warn(warning);
       cli.out.result(sheet);
       if (error !== undefined) throw fromErrorInfo(error);
@@ -73,7 +77,7 @@ export function verifyCommand(program: Command, withCli: WithCli): void {
   );
 }
 
-interface Checked {
+interface VerifiedBackup {
   cluster: string;
   id: string;
   file: string;
@@ -81,15 +85,15 @@ interface Checked {
 }
 
 /** The read rate if the policy sets none. */
-const RATE = 50;
+const DEFAULT_MB_PER_SECOND = 50;
 
 /**
  * Verifies what the agent would: all backups that are due according to the policy, least recently verified first.
  *
  * @throws the first damage found, after all backups have been read
  */
-async function verifyDue(cli: Cli, name: string | undefined, all: boolean): Promise<void> {
-  const clusters = (await clustersWithPolicy(cli, name, { all })).filter(
+async function verifyDueBackups(cli: Cli, name: string | undefined, all: boolean): Promise<void> {
+  const clusters = (await selectClustersWithPolicy(cli, name, { all })).filter(
     ({ policy }) => policy?.verify !== undefined,
   );
   if (clusters.length === 0) {
@@ -98,15 +102,15 @@ async function verifyDue(cli: Cli, name: string | undefined, all: boolean): Prom
       next: 'Add "verify" to the policy, e.g. { "every": "30d" }.',
     });
   }
-  const checked: Checked[] = [];
+  const checked: VerifiedBackup[] = [];
   let damage: ErrorInfo | undefined;
   for (const cluster of clusters) {
     const { verify } = cluster.policy ?? {};
     if (verify === undefined) continue;
-    for await (const one of checksOf(cli, cluster, verify)) {
+    for await (const one of verifyDueOfCluster(cli, cluster, verify)) {
       checked.push(one);
       cli.out.result(verificationSheet(one.file, one.verification));
-      if (one.verification.result !== 'ok') damage ??= damageOf(one);
+      if (one.verification.result !== 'ok') damage ??= toDamageError(one);
     }
   }
   cli.out.document({ checked });
@@ -115,11 +119,11 @@ async function verifyDue(cli: Cli, name: string | undefined, all: boolean): Prom
   if (damage !== undefined) throw fromErrorInfo(damage);
 }
 
-async function* checksOf(
+async function* verifyDueOfCluster(
   cli: Cli,
   { name, vault: folder, ...config }: ClusterConfig,
-  rhythm: CheckRhythm,
-): AsyncGenerator<Checked> {
+  schedule: VerifySchedule,
+): AsyncGenerator<VerifiedBackup> {
   const operations = await cli.operations();
   const vault = await cli.services.openVault(folder, cli.context.log);
   const decryption = await availableDecryption(cli, { name, vault: folder, ...config });
@@ -128,15 +132,15 @@ async function* checksOf(
   for (;;) {
     throwIfCancelled(cli.context.signal);
     const backups = (await vault.list(name)).filter(({ manifest }) => !tried.has(manifest.id));
-    const next = nextCheck(rhythm, backups.map(policyBackup), cli.services.clock.now());
+    const next = nextToVerify(schedule, backups.map(toPolicyBackup), cli.services.clock.now());
     const manifest = backups.find((one) => one.manifest.id === next?.id)?.manifest;
     if (manifest === undefined) return;
     const { id, file } = manifest;
     tried.add(id);
-    const rate = (rhythm.rate ?? RATE) * 1_000_000;
-    const place = { vault: folder, cluster: name };
+    const rate = (schedule.rate ?? DEFAULT_MB_PER_SECOND) * 1_000_000;
+    const target = { vault: folder, cluster: name };
     const verification = await operations
-      .scheduledCheck({ ...place, id, decryption, rate, rhythm }, cli.context)
+      .scheduledCheck({ ...target, id, decryption, rate, schedule }, cli.context)
       .catch(async (error: unknown) => {
         if (!isUnwritable(error)) throw error;
         // A read-only vault can still be verified. The result is shown, but not recorded.
@@ -152,7 +156,7 @@ async function* checksOf(
 /** If the decryption secrets are missing, the stored bytes are still verified. */
 async function availableDecryption(cli: Cli, cluster: ClusterConfig) {
   try {
-    return await resolvedDecryption(cli, cluster);
+    return await resolveDecryptionSecrets(cli, cluster);
   } catch (error) {
     if (!isClusterBackupError(error) || error.code !== 'config.secretMissing') throw error;
     cli.out.warn(`${error.message} Only the checksum of the stored file is verified.`);
@@ -160,7 +164,7 @@ async function availableDecryption(cli: Cli, cluster: ClusterConfig) {
   }
 }
 
-function damageOf({ file, verification }: Checked): ErrorInfo {
+function toDamageError({ file, verification }: VerifiedBackup): ErrorInfo {
   const { code, message } = verification;
   const info = coreErrors.notRestorable({
     message: `${file}: ${message ?? 'the backup is damaged.'}`,

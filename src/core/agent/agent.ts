@@ -3,31 +3,31 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { defined } from '../defined';
 import { toErrorInfo } from '../errors';
 import { BackgroundQueue } from './backgroundQueue';
-import { CheckLane } from './checkLane';
-import { ClusterRun } from './clusterRun';
-import type { Stops } from './clusterRun';
+import { VerificationQueue } from './checkLane';
+import { ClusterRunner } from './clusterRun';
+import type { StopSignals } from './clusterRun';
 import { CopyQueues } from './copyQueues';
 import type { Failure } from './noticeBook';
-import { Places } from './places';
+import { RunSlots } from './places';
 import type { Agent, AgentCluster, AgentEvent, AgentParts, AgentState } from './ports';
 import { failureOf } from './runs';
 
 const MINUTE = 60_000;
 const DAY = 24 * 60 * MINUTE;
 /** `runOnce` also waits for work that is due within this time. */
-const REST = 1_000;
+const DUE_SOON_MS = 1_000;
 /** How long the start waits for the cleanup after a crash. */
-const TIDY_FIRST_MS = 5_000;
+const CLEANUP_WAIT_MS = 5_000;
 
 export interface AgentOptions {
   /** How many clusters are backed up or pruned at the same time. Default: 4. */
   slots?: number;
   /** How long a backup may make no progress before its slot goes to the next cluster. Default: a second. */
-  patience?: number;
+  slotIdleMs?: number;
   /** How long running work may take to end when the agent is stopped. Default: a minute. */
-  stopLimit?: number;
+  stopTimeoutMs?: number;
   /** How long a backup or a prune may make no progress before it is cancelled. Default: 15 minutes. */
-  silenceLimit?: number;
+  stallTimeoutMs?: number;
 }
 
 /**
@@ -35,46 +35,51 @@ export interface AgentOptions {
  * it wakes, so that neither a suspended machine nor a changed clock can stop it.
  */
 export function createAgent(parts: AgentParts, options: AgentOptions = {}): Agent {
-  return new Loop(parts, options);
+  return new AgentLoop(parts, options);
 }
 
-class Loop implements Agent {
+class AgentLoop implements Agent {
   private readonly started: number;
-  private readonly places: Places;
-  private readonly stopLimit: number;
-  private readonly silenceLimit: number;
-  private readonly checks: CheckLane;
+  private readonly slots: RunSlots;
+  private readonly stopTimeoutMs: number;
+  private readonly stallTimeoutMs: number;
+  private readonly verifications: VerificationQueue;
   private readonly copies: CopyQueues;
   private readonly rehearsals: BackgroundQueue;
   private isOnce = false;
-  private readonly runs = new Map<string, ClusterRun>();
+  private readonly runs = new Map<string, ClusterRunner>();
   /** Running work that is awaited before the agent exits. */
   private readonly active = new Set<Promise<void>>();
   private readonly notices = new Set<Promise<void>>();
   private lastTurn: number | undefined;
   private error: Failure | undefined;
-  private nap: AbortController | undefined;
+  private sleepController: AbortController | undefined;
   /** Set when work ends or the agent is woken, so that the loop does not go to sleep. */
-  private isPoked = false;
-  private isAsked = true;
+  private shouldSkipSleep = false;
+  private shouldCheckAll = true;
 
   constructor(
     private readonly parts: AgentParts,
-    { slots = 4, patience = 1_000, stopLimit = MINUTE, silenceLimit = 15 * MINUTE }: AgentOptions,
+    {
+      slots = 4,
+      slotIdleMs = 1_000,
+      stopTimeoutMs = MINUTE,
+      stallTimeoutMs = 15 * MINUTE,
+    }: AgentOptions,
   ) {
     this.started = this.now();
-    this.places = new Places(parts.clock, slots, patience);
-    this.stopLimit = stopLimit;
-    this.silenceLimit = silenceLimit;
-    this.checks = new CheckLane(parts);
-    this.copies = new CopyQueues(parts, silenceLimit);
+    this.slots = new RunSlots(parts.clock, slots, slotIdleMs);
+    this.stopTimeoutMs = stopTimeoutMs;
+    this.stallTimeoutMs = stallTimeoutMs;
+    this.verifications = new VerificationQueue(parts);
+    this.copies = new CopyQueues(parts, stallTimeoutMs);
     this.rehearsals = new BackgroundQueue(
       parts,
       {
-        what: (cluster) => `The restore rehearsal of "${cluster}"`,
-        isDue: (run) => run.toRehearse !== undefined,
+        describe: (cluster) => `The restore rehearsal of "${cluster}"`,
+        isDue: (run) => run.backupToRehearse !== undefined,
         work: (cluster, signal, heard) => {
-          const id = this.runs.get(cluster.key)?.toRehearse?.id;
+          const id = this.runs.get(cluster.key)?.backupToRehearse?.id;
           return id === undefined
             ? Promise.resolve(true)
             : parts.work.rehearse(cluster, id, signal, heard);
@@ -82,7 +87,7 @@ class Loop implements Agent {
         failed: (run, error) => run.notices.rehearsalFailed(error),
         done: (run) => run.notices.rehearsed(),
       },
-      silenceLimit,
+      stallTimeoutMs,
     );
   }
 
@@ -92,25 +97,28 @@ class Loop implements Agent {
 
   runOnce(signal: AbortSignal): Promise<void> {
     this.isOnce = true;
-    this.checks.isOnce = true;
+    this.verifications.isOnce = true;
     this.copies.isOnce = true;
     this.rehearsals.isOnce = true;
-    return this.loop(signal, () => this.active.size === 0 && this.wakeAt() > this.now() + REST);
+    return this.loop(
+      signal,
+      () => this.active.size === 0 && this.wakeAt() > this.now() + DUE_SOON_MS,
+    );
   }
 
   private async loop(signal: AbortSignal, isDone: () => boolean): Promise<void> {
     const hard = new AbortController();
     // Each run adds a listener to these signals.
     setMaxListeners(0, signal, hard.signal);
-    const onStop = () => this.poke();
+    const onStop = () => this.interruptSleep();
     signal.addEventListener('abort', onStop);
-    const forget = this.parts.work.watch?.(() => this.wake());
+    const stopWatching = this.parts.work.watch?.(() => this.wake());
     try {
-      const tidied = this.tidy(signal);
-      this.follow(tidied);
+      const cleanup = this.cleanUp(signal);
+      this.track(cleanup);
       // Clean up first, so that the counts include what it repairs. Don't wait long: the agent must be able to report a
       // vault that hangs.
-      await Promise.race([tidied, delay(TIDY_FIRST_MS, undefined, { ref: false })]);
+      await Promise.race([cleanup, delay(CLEANUP_WAIT_MS, undefined, { ref: false })]);
       while (!signal.aborted) {
         await this.turn({ soft: signal, hard: hard.signal });
         if (isDone()) break;
@@ -118,18 +126,18 @@ class Loop implements Agent {
       }
       await this.drain(hard);
     } finally {
-      forget?.();
+      stopWatching?.();
       signal.removeEventListener('abort', onStop);
     }
   }
 
   /** The queues that run in parallel with the backups. */
-  private get lanes() {
-    return [this.checks, ...this.copies.all, this.rehearsals];
+  private get queues() {
+    return [this.verifications, ...this.copies.all, this.rehearsals];
   }
 
   state(): AgentState {
-    const { current } = this.checks;
+    const { current } = this.verifications;
     return {
       started: this.started,
       ...defined({ lastTurn: this.lastTurn }),
@@ -142,32 +150,32 @@ class Loop implements Agent {
   }
 
   wake(): void {
-    this.isAsked = true;
-    this.poke();
+    this.shouldCheckAll = true;
+    this.interruptSleep();
   }
 
-  private async tidy(signal: AbortSignal): Promise<void> {
+  private async cleanUp(signal: AbortSignal): Promise<void> {
     try {
-      await this.parts.work.tidy(signal);
+      await this.parts.work.cleanUp(signal);
     } catch (error) {
       if (!signal.aborted) this.parts.log.warn(`Cleaning up: ${toErrorInfo(error).message}`);
     }
   }
 
-  private async turn(stops: Stops): Promise<void> {
+  private async turn(stops: StopSignals): Promise<void> {
     // Finished work affects only its own cluster. Any other wake-up affects all clusters.
-    const all = this.isAsked;
-    this.isAsked = false;
-    this.isPoked = false;
-    if (all) await this.readClusters();
+    const checkAll = this.shouldCheckAll;
+    this.shouldCheckAll = false;
+    this.shouldSkipSleep = false;
+    if (checkAll) await this.readClusters();
     this.lastTurn = this.now();
     for (const run of this.runs.values()) {
       if (run.isBusy) run.watch();
-      else if (all || run.wakeAt <= this.lastTurn) this.follow(run.turn(stops));
+      else if (checkAll || run.wakeAt <= this.lastTurn) this.track(run.turn(stops));
     }
-    for (const lane of this.lanes) {
-      const begun = lane.start([...this.runs.values()], stops.soft);
-      if (begun !== undefined) this.follow(begun);
+    for (const queue of this.queues) {
+      const started = queue.start([...this.runs.values()], stops.soft);
+      if (started !== undefined) this.track(started);
     }
   }
 
@@ -190,57 +198,57 @@ class Loop implements Agent {
     const keys = new Set(clusters.map(({ key }) => key));
     for (const [key, run] of this.runs) {
       // The running work of a removed cluster finishes first.
-      const isBusy = run.isBusy || this.lanes.some(({ current }) => current?.key === key);
+      const isBusy = run.isBusy || this.queues.some(({ current }) => current?.key === key);
       if (!keys.has(key) && !isBusy) this.runs.delete(key);
     }
     for (const cluster of clusters) {
       const known = this.runs.get(cluster.key);
       if (known !== undefined) known.cluster = cluster;
-      else this.runs.set(cluster.key, this.runOf(cluster));
+      else this.runs.set(cluster.key, this.createRunner(cluster));
     }
     this.copies.update([...this.runs.values()].map((run) => run.cluster));
   }
 
-  private runOf(cluster: AgentCluster): ClusterRun {
-    return new ClusterRun(cluster, this.parts, {
-      places: this.places,
-      tell: (to, event) => this.tell(to, event),
+  private createRunner(cluster: AgentCluster): ClusterRunner {
+    return new ClusterRunner(cluster, this.parts, {
+      slots: this.slots,
+      notify: (to, event) => this.notify(to, event),
       isOnce: this.isOnce,
-      silenceLimit: this.silenceLimit,
+      stallTimeoutMs: this.stallTimeoutMs,
     });
   }
 
   /** Sends a notification in the background. Only the shutdown waits for it. */
-  private tell(cluster: AgentCluster, event: AgentEvent): void {
-    const { tells, log } = this.parts;
+  private notify(cluster: AgentCluster, event: AgentEvent): void {
+    const { hooks, log } = this.parts;
     log[event.kind === 'recovered' ? 'info' : 'warn'](event.text);
-    const told = tells
+    const sending = hooks
       .notice(cluster, event)
       .catch((error: unknown) => log.warn(`A notification failed: ${toErrorInfo(error).message}`))
-      .finally(() => this.notices.delete(told));
-    this.notices.add(told);
+      .finally(() => this.notices.delete(sending));
+    this.notices.add(sending);
   }
 
-  private follow(work: Promise<void>): void {
+  private track(work: Promise<void>): void {
     const followed = work.finally(() => {
       this.active.delete(followed);
-      this.poke();
+      this.interruptSleep();
     });
     this.active.add(followed);
   }
 
-  private poke(): void {
-    this.isPoked = true;
-    this.nap?.abort();
+  private interruptSleep(): void {
+    this.shouldSkipSleep = true;
+    this.sleepController?.abort();
   }
 
   private async sleep(signal: AbortSignal): Promise<void> {
-    if (this.isPoked || signal.aborted) return;
+    if (this.shouldSkipSleep || signal.aborted) return;
     const nap = new AbortController();
-    this.nap = nap;
+    this.sleepController = nap;
     await this.parts.clock.sleepUntil(new Date(this.wakeAt()), nap.signal);
-    this.nap = undefined;
-    if (!nap.signal.aborted) this.isAsked = true;
+    this.sleepController = undefined;
+    if (!nap.signal.aborted) this.shouldCheckAll = true;
   }
 
   private wakeAt(): number {
@@ -251,7 +259,7 @@ class Loop implements Agent {
       now + (this.error === undefined ? DAY : MINUTE),
       ...idle.map((run) => run.wakeAt),
       ...runs.filter(({ isBusy }) => isBusy).map((run) => run.watchAt()),
-      ...this.lanes.map((lane) => lane.wakeAt(idle)),
+      ...this.queues.map((queue) => queue.wakeAt(idle)),
     );
   }
 
@@ -263,7 +271,7 @@ class Loop implements Agent {
       Promise.allSettled([...this.notices]),
     );
     const whenEnded = rest.then(() => ended.abort());
-    const until = this.now() + this.stopLimit;
+    const until = this.now() + this.stopTimeoutMs;
     // The sleep may end early. The number of sleeps is limited, because the clock may be set back.
     for (let times = 0; times < 100 && !ended.signal.aborted && this.now() < until; times += 1) {
       await Promise.race([whenEnded, clock.sleepUntil(new Date(until), ended.signal)]);

@@ -9,18 +9,18 @@ const HOUR = 60 * MINUTE;
  * @param interval milliseconds between scheduled times; Infinity if there is no schedule
  * @param random at least 0, less than 1
  */
-export function pauseAfter(failures: number, interval: number, random: number): number {
-  const whole = Math.min(firstPause(interval) * 2 ** (failures - 1), HOUR);
-  return whole * (1 - random / 2);
+export function retryDelay(failures: number, interval: number, random: number): number {
+  const fullDelay = Math.min(firstRetryDelay(interval) * 2 ** (failures - 1), HOUR);
+  return fullDelay * (1 - random / 2);
 }
 
 /** Returns the shortest delay in milliseconds, which is also used while another process has the lock. */
-export function firstPause(interval: number): number {
+export function firstRetryDelay(interval: number): number {
   return Math.min(MINUTE, interval / 10);
 }
 
 /** The time until the next attempt. */
-export class Pause {
+export class RetryTimer {
   private at = -Infinity;
   private length = 0;
 
@@ -50,15 +50,15 @@ export class Pause {
  * Counts the attempts at the backup for one scheduled time, and sets the next retry. Each scheduled time starts from
  * zero.
  */
-export class Attempts {
+export class BackupAttempts {
   private since = NaN;
   private failures = 0;
   private givenUp = false;
   /**
    * The last scheduled time that got its backup. A clock that is set back can reach it again, even after other times.
    */
-  private servedLast = NaN;
-  private readonly pause = new Pause();
+  private lastCompleted = NaN;
+  private readonly pause = new RetryTimer();
 
   /** @param isOnce allows only one attempt in total */
   constructor(private readonly isOnce = false) {}
@@ -69,14 +69,14 @@ export class Attempts {
   }
 
   /** Whether the backup for a scheduled time may be attempted now. */
-  mayTry(since: number, now: number): boolean {
-    if (this.isUsedUp || this.servedLast === since) return false;
+  mayAttempt(since: number, now: number): boolean {
+    if (this.isUsedUp || this.lastCompleted === since) return false;
     return this.since !== since || (!this.givenUp && this.pause.isOver(now));
   }
 
   /** Returns the time of the next attempt, or Infinity if there is none before the next scheduled time. */
-  triesAt(since: number): number {
-    if (this.servedLast === since) return Infinity;
+  nextAttemptAt(since: number): number {
+    if (this.lastCompleted === since) return Infinity;
     if (this.since !== since) return -Infinity;
     return this.givenUp ? Infinity : this.pause.until;
   }
@@ -95,14 +95,14 @@ export class Attempts {
     this.startFor(since);
     this.failures += 1;
     this.givenUp = this.failures > retries;
-    this.pause.begin(now, pauseAfter(this.failures, next - since, random));
+    this.pause.begin(now, retryDelay(this.failures, next - since, random));
     return this.givenUp;
   }
 
   /** Retries soon because another process has the lock. This does not count as a failure. */
   locked({ since, next }: { since: number; next: number }, now: number): void {
     this.startFor(since);
-    this.pause.begin(now, firstPause(next - since));
+    this.pause.begin(now, firstRetryDelay(next - since));
   }
 
   /**
@@ -111,7 +111,7 @@ export class Attempts {
    */
   done(since: number): void {
     this.startFor(since);
-    this.servedLast = since;
+    this.lastCompleted = since;
   }
 
   private startFor(since: number): void {

@@ -1,13 +1,13 @@
 import { defined } from '../defined';
 import type { PolicyBackup } from '../policy/policyBackup';
-import { standingOf } from '../policy/standing';
-import type { Standing } from '../policy/standing';
-import { isCheckOverdue } from '../schedule/checks';
+import { policyStatusOf } from '../policy/standing';
+import type { PolicyStatus } from '../policy/standing';
+import { isVerificationOverdue } from '../schedule/checks';
 import type { Failure } from './noticeBook';
 import type { AgentCluster, AgentClusterState } from './ports';
 
 /** The part of a cluster's state that is computed from its backups. */
-type OfBackups = Pick<
+type BackupMetrics = Pick<
   AgentClusterState,
   | 'standing'
   | 'backups'
@@ -20,21 +20,21 @@ type OfBackups = Pick<
 >;
 
 /** Computes the counts and the status of a cluster's backups. */
-export function figuresOf(
+export function backupMetricsOf(
   { key, policy, unread }: AgentCluster,
   backups: readonly PolicyBackup[],
   now: Date,
   run: { failure?: Failure; problem?: Failure; running: boolean },
-): OfBackups {
-  const standing = withProblem(standingOf(policy, key, backups, now, run), run.problem, unread);
-  const newest = newestOf(backups);
+): BackupMetrics {
+  const standing = withProblem(policyStatusOf(policy, key, backups, now, run), run.problem, unread);
+  const newest = newestBackupOf(backups);
   const { verify } = policy;
   let [bytes, damaged, checksOverdue, oldestCheck] = [0, 0, 0, Infinity];
   for (const backup of backups) {
     if (backup.missing) continue;
     bytes += backup.bytes;
     if (backup.check === 'damaged') damaged += 1;
-    if (verify !== undefined && isCheckOverdue(verify, backup, now)) checksOverdue += 1;
+    if (verify !== undefined && isVerificationOverdue(verify, backup, now)) checksOverdue += 1;
     oldestCheck = Math.min(oldestCheck, backup.checked ?? backup.created);
   }
   return {
@@ -51,10 +51,10 @@ export function figuresOf(
 
 /** Puts the problem that blocks the agent first, because the other lines may be outdated. */
 function withProblem(
-  standing: Standing,
+  standing: PolicyStatus,
   problem: Failure | undefined,
   unread: true | undefined,
-): Standing {
+): PolicyStatus {
   if (problem === undefined) return standing;
   const { message: text, next } = problem;
   // A cluster whose entry was never read is not backed up.
@@ -63,9 +63,9 @@ function withProblem(
   return { ...standing, state: 'bad', lines: [line, ...standing.lines] };
 }
 
-function newestOf(backups: readonly PolicyBackup[]): PolicyBackup | undefined {
-  const there = backups.filter(({ missing, failed }) => !missing && failed !== true);
-  return there.reduce<PolicyBackup | undefined>(
+function newestBackupOf(backups: readonly PolicyBackup[]): PolicyBackup | undefined {
+  const present = backups.filter(({ missing, failed }) => !missing && failed !== true);
+  return present.reduce<PolicyBackup | undefined>(
     (newest, backup) => (newest && newest.created >= backup.created ? newest : backup),
     undefined,
   );

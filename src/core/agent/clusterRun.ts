@@ -1,86 +1,86 @@
 import { defined } from '../defined';
 import { toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
-import { lacksText } from '../model';
+import { missingObjectsText } from '../model';
 import type { Verification } from '../model';
-import { placesWithoutNewest } from '../policy/copyDue';
+import { locationsWithoutNewest } from '../policy/copyDue';
 import type { PolicyBackup } from '../policy/policyBackup';
 import { rehearsalState } from '../policy/rehearsalDue';
-import type { CheckRhythm } from '../schedule/checks';
-import type { Due } from '../schedule/planned';
-import { runBackup, runHooksAfter, failureOf, PruneRun, RunRecord } from './runs';
-import { figuresOf } from './clusterFigures';
+import type { VerifySchedule } from '../schedule/checks';
+import type { BackupDue } from '../schedule/planned';
+import { runBackupWithHooks, runHooksAfter, failureOf, PruneScheduler, RunHistory } from './runs';
+import { backupMetricsOf } from './clusterFigures';
 import { NextBackup } from './nextBackup';
-import { NoticeBook } from './noticeBook';
-import type { Notice } from './noticeBook';
-import type { Place, Places } from './places';
+import { ClusterNotifier } from './noticeBook';
+import type { ClusterNotice } from './noticeBook';
+import type { RunSlot, RunSlots } from './places';
 import type { AgentCluster, AgentClusterState, AgentEvent, AgentParts } from './ports';
-import { Problem } from './problem';
-import { Silence } from './silence';
+import { ClusterProblem } from './problem';
+import { StallGuard } from './silence';
 
 /** The minimum time between two turns, which prevents a busy loop. */
-const REST = 100;
+const MIN_TURN_GAP_MS = 100;
 
 /** `soft` cancels the agent's work. `hard` also cancels what runs after that work, such as hooks. */
-export interface Stops {
+export interface StopSignals {
   soft: AbortSignal;
   hard: AbortSignal;
 }
 
 /** What the agent provides to each runner. */
-export interface RunParts {
-  places: Places;
-  tell: (cluster: AgentCluster, event: AgentEvent) => void;
+export interface RunnerParts {
+  slots: RunSlots;
+  notify: (cluster: AgentCluster, event: AgentEvent) => void;
   /** Only one backup is attempted, even if another becomes due. */
   isOnce: boolean;
   /** How long a run may make no progress. */
-  silenceLimit: number;
+  stallTimeoutMs: number;
 }
 
 /** Does the agent's work for one cluster in sequence: backups, a prune after each, and notifications. */
-export class ClusterRun {
+export class ClusterRunner {
   /** A turn is running, so no other may start. */
   isBusy = false;
   /** The backups are being listed, so `backups` may be outdated. */
-  isLooking = false;
+  isListing = false;
   /** A backup is running or waiting for a slot. */
-  private isAtBackup = false;
+  private isBackingUp = false;
   /** The latest time for the next turn, in milliseconds since 1970. */
   wakeAt = -Infinity;
   backups: readonly PolicyBackup[] = [];
-  readonly notices: NoticeBook;
+  readonly notices: ClusterNotifier;
   private readonly next: NextBackup;
-  private readonly prunes: PruneRun;
-  private readonly silence: Silence;
+  private readonly prunes: PruneScheduler;
+  private readonly stallGuard: StallGuard;
   /** Verifications have their own guard, so that a stalled one blocks nothing else. */
-  readonly checkSilence: Silence;
-  private readonly record = new RunRecord();
-  private readonly problem: Problem;
+  readonly verifyStallGuard: StallGuard;
+  private readonly record = new RunHistory();
+  private readonly problem: ClusterProblem;
 
   constructor(
     public cluster: AgentCluster,
     private readonly parts: AgentParts,
-    private readonly agent: RunParts,
+    private readonly agent: RunnerParts,
   ) {
     this.next = new NextBackup(agent.isOnce);
-    this.notices = new NoticeBook(cluster.name, (notice) =>
-      agent.tell(this.cluster, this.eventOf(notice)),
+    this.notices = new ClusterNotifier(cluster.name, (notice) =>
+      agent.notify(this.cluster, this.eventOf(notice)),
     );
-    this.problem = new Problem(this.notices, agent.isOnce);
-    this.silence = new Silence(parts.clock, agent.silenceLimit);
-    this.checkSilence = new Silence(parts.clock, agent.silenceLimit);
-    this.prunes = new PruneRun(parts, this.notices, this.silence);
+    this.problem = new ClusterProblem(this.notices, agent.isOnce);
+    this.stallGuard = new StallGuard(parts.clock, agent.stallTimeoutMs);
+    this.verifyStallGuard = new StallGuard(parts.clock, agent.stallTimeoutMs);
+    this.prunes = new PruneScheduler(parts, this.notices, this.stallGuard);
   }
 
   /** Lists the cluster's backups and does what is due. Never throws. */
-  async turn(stops: Stops): Promise<void> {
+  async turn(stops: StopSignals): Promise<void> {
     this.isBusy = true;
     try {
-      await this.look();
-      this.problem.tell(this.cluster, this.now());
-      this.isAtBackup = this.isDueNow();
-      if (this.isAtBackup || this.isPruneDue()) {
-        await this.agent.places.take((place) => this.work(stops, place));
+      await this.listBackups();
+      this.problem.report(this.cluster, this.now());
+      this.isBackingUp = this.isDueNow();
+      if (this.isBackingUp || this.isPruneDue()) {
+        await this.agent.slots.take((slot) => this.runDueWork(stops, slot));
       }
       const due = this.due();
       // Don't report a missed backup that is about to be made.
@@ -89,14 +89,14 @@ export class ClusterRun {
     } catch (error) {
       this.parts.log.error(`${this.cluster.name}: ${toErrorInfo(error).message}`);
     } finally {
-      this.isAtBackup = false;
+      this.isBackingUp = false;
       this.isBusy = false;
       this.wakeAt = this.nextTurn();
     }
   }
 
   /** How often the backups are verified; undefined means never. */
-  get checkRhythm(): CheckRhythm | undefined {
+  get verifySchedule(): VerifySchedule | undefined {
     return this.canWork ? this.cluster.policy.verify : undefined;
   }
 
@@ -104,19 +104,19 @@ export class ClusterRun {
   lacksCopyAt(to: string): boolean {
     const target = this.cluster.policy.copies?.filter((copy) => copy.to === to);
     const now = this.parts.clock.now();
-    return this.canWork && placesWithoutNewest(target, this.backups, now).length > 0;
+    return this.canWork && locationsWithoutNewest(target, this.backups, now).length > 0;
   }
 
   /** The backup whose restore is due for a rehearsal. */
-  get toRehearse(): PolicyBackup | undefined {
+  get backupToRehearse(): PolicyBackup | undefined {
     const state = rehearsalState(this.cluster.policy.drill, this.backups, this.parts.clock.now());
     return this.canWork && state?.isDue === true ? state.newest : undefined;
   }
 
   /** Called during a turn. Reports a backup as missed if it is still running at the next scheduled time. */
   watch(): void {
-    this.problem.tell(this.cluster, this.now());
-    if (!this.isAtBackup) return;
+    this.problem.report(this.cluster, this.now());
+    if (!this.isBackingUp) return;
     const due = this.due();
     if (due?.missedSince === undefined || due.since <= due.missedSince) return;
     this.notices.missed(due.schedule, due.missedSince);
@@ -128,14 +128,14 @@ export class ClusterRun {
   }
 
   /** Applies the result of a verification without listing the vault again. */
-  checked(id: string, { result, at }: Verification): void {
+  applyVerification(id: string, { result, at }: Verification): void {
     const checked = Date.parse(at);
     const before = this.backups.find((backup) => backup.id === id);
     this.backups = this.backups.map((b) => (b.id === id ? { ...b, check: result, checked } : b));
-    this.notices.looked(this.backups);
+    this.notices.backupsListed(this.backups);
     if (before?.check === result) return;
     // The new result may unblock pruning.
-    this.prunes.owe();
+    this.prunes.request();
     this.wakeAt = this.nextTurn();
   }
 
@@ -143,7 +143,7 @@ export class ClusterRun {
     const { key, name } = this.cluster;
     const check = checking && { running: { kind: 'check' as const, ...checking } };
     const next = this.nextBackup();
-    const { failure, isAtBackup: running } = this.record;
+    const { failure, isBackingUp: running } = this.record;
     const problem = this.problem.of(this.cluster);
     const { locked } = this.prunes;
     return {
@@ -154,41 +154,41 @@ export class ClusterRun {
       ...this.record.state(),
       ...defined({ next }),
       pruned: this.prunes.removed,
-      ...figuresOf(this.cluster, this.backups, this.parts.clock.now(), {
+      ...backupMetricsOf(this.cluster, this.backups, this.parts.clock.now(), {
         running,
         ...defined({ failure, problem }),
       }),
     };
   }
 
-  private async look(): Promise<void> {
-    const before = this.problem.unlisted;
-    this.isLooking = true;
+  private async listBackups(): Promise<void> {
+    const before = this.problem.listError;
+    this.isListing = true;
     try {
       this.backups = await this.parts.work.backups(this.cluster);
-      this.problem.unlisted = undefined;
+      this.problem.listError = undefined;
     } catch (thrown) {
       // Keep the previous list. If a backup is due, its run reports the problem.
       const error = failureOf(thrown);
-      this.problem.unlisted = error;
+      this.problem.listError = error;
       const { message, code } = error;
       if (message === before?.message) return;
       this.parts.log.warn(`${this.cluster.name}: its backups can't be read: ${message} [${code}]`);
       return;
     } finally {
-      this.isLooking = false;
+      this.isListing = false;
     }
     if (before !== undefined) {
       this.parts.log.info(`${this.cluster.name}: its backups can be read again.`);
     }
-    this.notices.looked(this.backups);
+    this.notices.backupsListed(this.backups);
     const { copies = [] } = this.cluster.policy;
-    this.notices.copiesLooked(copies.map(({ to }) => ({ to, isMissing: this.lacksCopyAt(to) })));
-    this.noteOthers();
+    this.notices.copiesListed(copies.map(({ to }) => ({ to, isMissing: this.lacksCopyAt(to) })));
+    this.detectOtherBackup();
   }
 
   /** Clears the failure if another process has made the backup in the meantime. */
-  private noteOthers(): void {
+  private detectOtherBackup(): void {
     const due = this.due();
     if (due === undefined) {
       this.record.forgetFailure();
@@ -196,64 +196,68 @@ export class ClusterRun {
     }
     const since = this.record.failedSince ?? (due.missedSince ?? due.since).getTime();
     const now = this.now();
-    const isBegun = ({ scheduled, created }: PolicyBackup) =>
+    const isStartedSince = ({ scheduled, created }: PolicyBackup) =>
       scheduled && created >= since && created <= now;
-    if (this.backups.some(isBegun)) this.backedUp(due.schedule);
+    if (this.backups.some(isStartedSince)) this.recordSuccess(due.schedule);
   }
 
-  private async work(stops: Stops, place: Place): Promise<void> {
+  private async runDueWork(stops: StopSignals, slot: RunSlot): Promise<void> {
     // Check again, because the run may have waited for its slot.
     const due = this.due();
     if (due !== undefined && this.isDueNow() && !stops.soft.aborted) {
-      await this.backUp(due, stops, place);
+      await this.backUp(due, stops, slot);
     }
     if (!this.isPruneDue() || stops.soft.aborted) return;
     this.record.pruneBegan(this.now());
-    const hasChanged = await place.during(this.prunes.run(this.cluster, stops.soft));
+    const hasChanged = await slot.keepDuring(this.prunes.run(this.cluster, stops.soft));
     this.record.pruneEnded();
-    if (hasChanged) await this.look();
+    if (hasChanged) await this.listBackups();
   }
 
-  private async backUp(due: Due, { soft, hard }: Stops, place: Place): Promise<void> {
+  private async backUp(due: BackupDue, { soft, hard }: StopSignals, slot: RunSlot): Promise<void> {
     const { cluster } = this;
     this.record.backupBegan(this.now());
-    const eventOf = (notice: Notice) => this.eventOf(notice);
-    const { id, error, after } = await runBackup(this.parts, cluster, due, eventOf, {
-      silence: this.silence,
-      place,
+    const eventOf = (notice: ClusterNotice) => this.eventOf(notice);
+    const { id, error, after } = await runBackupWithHooks(this.parts, cluster, due, eventOf, {
+      stallGuard: this.stallGuard,
+      slot,
       signal: soft,
     });
-    this.isAtBackup = false;
+    this.isBackingUp = false;
     this.record.backupEnded(this.now());
-    if (error !== undefined) this.failed(due, error);
+    if (error !== undefined) this.recordFailure(due, error);
     else if (!soft.aborted || id !== undefined) {
       this.next.done(due);
-      this.backedUp(due.schedule, id);
+      this.recordSuccess(due.schedule, id);
     }
-    if (error === undefined) await this.look();
-    const told = id === undefined ? after : this.made(due.schedule, id, after);
-    if (told !== undefined) {
-      const tell = (event: AgentEvent) => this.agent.tell(cluster, event);
-      await place.during(runHooksAfter(this.parts, cluster, eventOf(told), tell, hard));
+    if (error === undefined) await this.listBackups();
+    const afterEvent = id === undefined ? after : this.recordBackup(due.schedule, id, after);
+    if (afterEvent !== undefined) {
+      const notify = (event: AgentEvent) => this.agent.notify(cluster, event);
+      await slot.keepDuring(runHooksAfter(this.parts, cluster, eventOf(afterEvent), notify, hard));
     }
   }
 
   /** Records a new backup, and returns the event for the `after` hooks. */
-  private made(schedule: string, id: string, after: Notice | undefined): Notice | undefined {
+  private recordBackup(
+    schedule: string,
+    id: string,
+    after: ClusterNotice | undefined,
+  ): ClusterNotice | undefined {
     const incomplete = this.backups.find((backup) => backup.id === id)?.incomplete ?? [];
-    const isWhole = incomplete.length === 0;
-    this.record.made(isWhole);
-    this.prunes.owe();
-    if (isWhole) {
-      this.notices.whole(schedule, id);
+    const isComplete = incomplete.length === 0;
+    this.record.made(isComplete);
+    this.prunes.request();
+    if (isComplete) {
+      this.notices.complete(schedule, id);
       return after;
     }
     this.notices.incomplete(schedule, id, incomplete);
-    const text = `A backup of "${this.cluster.name}" was made (${schedule}), and is incomplete. ${lacksText(incomplete)}`;
+    const text = `A backup of "${this.cluster.name}" was made (${schedule}), and is incomplete. ${missingObjectsText(incomplete)}`;
     return { kind: 'incomplete', text, schedule, backupId: id, incomplete };
   }
 
-  private failed(due: Due, info: ErrorInfo): void {
+  private recordFailure(due: BackupDue, info: ErrorInfo): void {
     const { code, message, next, category } = info;
     const error = { code, message, next };
     const { log, random } = this.parts;
@@ -270,12 +274,12 @@ export class ClusterRun {
     this.notices.runFailed(due.schedule, error, isLast);
   }
 
-  private backedUp(schedule: string, id?: string): void {
+  private recordSuccess(schedule: string, id?: string): void {
     this.record.forgetFailure();
     this.notices.backedUp(schedule, id);
   }
 
-  private due(): Due | undefined {
+  private due(): BackupDue | undefined {
     return this.next.due(this.cluster, this.backups, this.parts.clock.now());
   }
 
@@ -306,14 +310,14 @@ export class ClusterRun {
       prune,
       this.problem.dueAt(now),
     );
-    return Math.max(next, now + REST);
+    return Math.max(next, now + MIN_TURN_GAP_MS);
   }
 
   private now(): number {
     return this.parts.clock.now().getTime();
   }
 
-  private eventOf(notice: Notice): AgentEvent {
+  private eventOf(notice: ClusterNotice): AgentEvent {
     return { ...notice, cluster: this.cluster.name, at: this.parts.clock.now().toISOString() };
   }
 }

@@ -1,7 +1,7 @@
 import { defined } from '../defined';
-import { placeText } from '../copyAddress';
+import { locationText } from '../copyAddress';
 import { BackgroundQueue } from './backgroundQueue';
-import type { ClusterRun } from './clusterRun';
+import type { ClusterRunner } from './clusterRun';
 import type { AgentCluster, AgentClusterState, AgentParts } from './ports';
 
 /** One queue for each copy location, so that an unreachable location delays no other. */
@@ -12,7 +12,7 @@ export class CopyQueues {
 
   constructor(
     private readonly parts: AgentParts,
-    private readonly silenceLimit: number,
+    private readonly stallTimeoutMs: number,
   ) {}
 
   get all(): BackgroundQueue[] {
@@ -21,17 +21,17 @@ export class CopyQueues {
 
   /** Adds and removes queues to match the configuration. */
   update(clusters: readonly AgentCluster[]): void {
-    const wanted = new Set(
+    const locations = new Set(
       clusters.flatMap(({ policy }) => policy.copies?.map(({ to }) => to) ?? []),
     );
     for (const [to, { current }] of this.queues) {
-      if (!wanted.has(to) && current === undefined) this.queues.delete(to);
+      if (!locations.has(to) && current === undefined) this.queues.delete(to);
     }
-    for (const to of wanted) if (!this.queues.has(to)) this.queues.set(to, this.queueOf(to));
+    for (const to of locations) if (!this.queues.has(to)) this.queues.set(to, this.createQueue(to));
   }
 
   /** Returns the state of each copy location of a cluster. */
-  stateOf(run: ClusterRun): Pick<AgentClusterState, 'copies'> {
+  stateOf(run: ClusterRunner): Pick<AgentClusterState, 'copies'> {
     const { copies = [] } = run.cluster.policy;
     if (copies.length === 0) return {};
     return {
@@ -42,17 +42,18 @@ export class CopyQueues {
     };
   }
 
-  private queueOf(to: string): BackgroundQueue {
+  private createQueue(to: string): BackgroundQueue {
     const queue = new BackgroundQueue(
       this.parts,
       {
-        what: (cluster) => `Copying the backups of "${cluster}" to ${placeText(to)}`,
+        describe: (cluster) => `Copying the backups of "${cluster}" to ${locationText(to)}`,
         isDue: (run) => run.lacksCopyAt(to),
-        work: (cluster, signal, heard) => this.parts.work.copy(cluster, to, signal, heard),
+        work: (cluster, signal, reportProgress) =>
+          this.parts.work.copy(cluster, to, signal, reportProgress),
         failed: (run, error) => run.notices.copyFailed(to, error),
         done: (run) => run.notices.copied(to),
       },
-      this.silenceLimit,
+      this.stallTimeoutMs,
     );
     queue.isOnce = this.isOnce;
     return queue;

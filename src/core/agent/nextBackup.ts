@@ -1,48 +1,48 @@
 import type { ErrorCategory } from '../errors';
 import type { PolicyBackup } from '../policy/policyBackup';
-import { dueOf } from '../schedule/planned';
-import type { Due } from '../schedule/planned';
-import { Attempts } from './backOff';
+import { backupDueOf } from '../schedule/planned';
+import type { BackupDue } from '../schedule/planned';
+import { BackupAttempts } from './backOff';
 import type { AgentCluster } from './ports';
 
-const RETRIES = 5;
+const DEFAULT_RETRIES = 5;
 
 /**
  * Decides when a cluster's next backup starts: at its scheduled time, and again after a failure. Times are in
  * milliseconds since 1970.
  */
 export class NextBackup {
-  private readonly attempts: Attempts;
+  private readonly attempts: BackupAttempts;
 
   /** @param isOnce attempts only one backup, even if another becomes due */
   constructor(isOnce: boolean) {
-    this.attempts = new Attempts(isOnce);
+    this.attempts = new BackupAttempts(isOnce);
   }
 
   /** Returns the current scheduled time, or undefined if the policy has no schedule. */
-  due(cluster: AgentCluster, backups: readonly PolicyBackup[], now: Date): Due | undefined {
-    return dueOf(cluster.policy, cluster.key, backups, now);
+  due(cluster: AgentCluster, backups: readonly PolicyBackup[], now: Date): BackupDue | undefined {
+    return backupDueOf(cluster.policy, cluster.key, backups, now);
   }
 
-  isDue(due: Due | undefined, now: number): boolean {
-    return due?.due === true && this.attempts.mayTry(due.since.getTime(), now);
+  isDue(due: BackupDue | undefined, now: number): boolean {
+    return due?.due === true && this.attempts.mayAttempt(due.since.getTime(), now);
   }
 
   /** Returns when the next attempt starts, or undefined if none will. */
-  at(due: Due | undefined, now: number): number | undefined {
+  at(due: BackupDue | undefined, now: number): number | undefined {
     if (due === undefined || this.attempts.isUsedUp) return undefined;
     const next = due.next.getTime();
     if (!due.due) return next;
-    return Math.min(next, Math.max(this.attempts.triesAt(due.since.getTime()), now));
+    return Math.min(next, Math.max(this.attempts.nextAttemptAt(due.since.getTime()), now));
   }
 
-  done(due: Due): void {
+  done(due: BackupDue): void {
     this.attempts.done(due.since.getTime());
   }
 
   /** Retries soon because another process has the lock. This does not count as a failure. */
-  locked(due: Due, now: number): void {
-    this.attempts.locked(momentOf(due), now);
+  locked(due: BackupDue, now: number): void {
+    this.attempts.locked(scheduledTimesOf(due), now);
   }
 
   /**
@@ -53,17 +53,17 @@ export class NextBackup {
    * @returns whether this was the last attempt for this scheduled time
    */
   failed(
-    due: Due,
+    due: BackupDue,
     now: number,
     run: { category: ErrorCategory; retries: number | undefined; random: number },
   ): boolean {
     // A retry does not fix a usage error, and a cancellation is deliberate.
-    const isHopeless = run.category === 'usage' || run.category === 'cancelled';
-    const retries = isHopeless ? 0 : (run.retries ?? RETRIES);
-    return this.attempts.failed(momentOf(due), now, { retries, random: run.random });
+    const isPermanent = run.category === 'usage' || run.category === 'cancelled';
+    const retries = isPermanent ? 0 : (run.retries ?? DEFAULT_RETRIES);
+    return this.attempts.failed(scheduledTimesOf(due), now, { retries, random: run.random });
   }
 }
 
-function momentOf({ since, next }: Due): { since: number; next: number } {
+function scheduledTimesOf({ since, next }: BackupDue): { since: number; next: number } {
   return { since: since.getTime(), next: next.getTime() };
 }

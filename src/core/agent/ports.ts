@@ -4,7 +4,7 @@ import type { Verification } from '../model';
 import type { PruneResult } from '../operations/prune';
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { RetentionStop } from '../retention/guards';
-import type { Standing } from '../policy/standing';
+import type { PolicyStatus } from '../policy/standing';
 import type { Clock, Log } from '../ports';
 
 /** A cluster that the agent manages. */
@@ -18,7 +18,7 @@ export interface AgentCluster {
   /** The entry was never read completely. The cluster is only listed and reported; nothing runs for it. */
   unread?: true;
   /** Set while the storage of the backups does not respond. No work is started then. */
-  silent?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
+  unreachable?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
 }
 
 /** The operations that the agent runs, provided by the caller. Each throws a `ClusterBackupError`. */
@@ -46,7 +46,7 @@ export interface AgentWork {
       schedule: string;
       since: Date;
       before: (signal?: AbortSignal) => Promise<void>;
-      heard?: () => void;
+      reportProgress?: () => void;
     },
     signal: AbortSignal,
   ): Promise<{ id: string } | undefined>;
@@ -58,15 +58,15 @@ export interface AgentWork {
   prune(
     cluster: AgentCluster,
     signal: AbortSignal,
-    known?: RetentionStop['code'],
-    heard?: () => void,
+    previousStop?: RetentionStop['code'],
+    reportProgress?: () => void,
   ): Promise<PruneResult>;
   /** Runs `scheduledVerification`. */
   check(
     cluster: AgentCluster,
     id: string,
     signal: AbortSignal,
-    heard?: () => void,
+    reportProgress?: () => void,
   ): Promise<Verification | undefined>;
   /**
    * Copies the backups that a location lacks according to the policy.
@@ -78,7 +78,7 @@ export interface AgentWork {
     cluster: AgentCluster,
     to: string,
     signal: AbortSignal,
-    heard?: () => void,
+    reportProgress?: () => void,
   ): Promise<boolean>;
   /**
    * Rehearses the restore of a backup.
@@ -90,10 +90,10 @@ export interface AgentWork {
     cluster: AgentCluster,
     id: string,
     signal: AbortSignal,
-    heard?: () => void,
+    reportProgress?: () => void,
   ): Promise<boolean>;
   /** Cleans up what crashed or interrupted runs left in the vaults and in the clusters. */
-  tidy(signal: AbortSignal): Promise<void>;
+  cleanUp(signal: AbortSignal): Promise<void>;
 }
 
 /** An event for hooks and notifications. It contains no secrets. */
@@ -125,7 +125,7 @@ export interface AgentEvent {
 }
 
 /** Runs hooks and sends notifications. */
-export interface AgentTells {
+export interface AgentHooks {
   /**
    * Runs the hooks before a backup.
    * @throws if a hook fails; no backup is made then
@@ -136,7 +136,7 @@ export interface AgentTells {
     cluster: AgentCluster,
     event: AgentEvent,
     signal: AbortSignal,
-    tell: (event: AgentEvent) => void,
+    notify: (event: AgentEvent) => void,
   ): Promise<void>;
   /** Sends a notification. Calls may overlap. Never throws. */
   notice(cluster: AgentCluster, event: AgentEvent): Promise<void>;
@@ -153,7 +153,7 @@ export interface AgentClock extends Clock {
 
 export interface AgentParts {
   work: AgentWork;
-  tells: AgentTells;
+  hooks: AgentHooks;
   clock: AgentClock;
   log: Log;
   /** Returns at least 0 and less than 1, for the back-off. */
@@ -181,7 +181,7 @@ export interface AgentClusterState {
   /** The runs since the agent started. An incomplete backup does not count as done. */
   runs: { done: number; incomplete: number; failed: number };
   failuresInARow: number;
-  standing: Standing;
+  standing: PolicyStatus;
   /** The number of backups, and their total size. */
   backups: number;
   bytes: number;

@@ -1,35 +1,36 @@
 import { errorTable } from '../errors';
-import type { Failure, NoticeBook } from './noticeBook';
+import type { Failure, ClusterNotifier } from './noticeBook';
 import type { AgentCluster } from './ports';
 
 /** An unreadable entry is reported only after this time, because someone may still be editing it. */
-const WRITING = 30_000;
+const EDIT_GRACE_MS = 30_000;
 
 /** Tracks what blocks the agent for a cluster: its entry can't be read, or its backups can't be listed. */
-export class Problem {
+export class ClusterProblem {
   /** Why the last listing of the backups failed. */
-  unlisted: Failure | undefined;
+  listError: Failure | undefined;
   /** Since when the entry has been unreadable, in milliseconds since 1970. */
   private unreadSince: number | undefined;
 
   /** @param isOnce reports immediately, because there is no later check */
   constructor(
-    private readonly notices: NoticeBook,
+    private readonly notices: ClusterNotifier,
     private readonly isOnce: boolean,
   ) {}
 
-  of({ problem, silent }: AgentCluster): Failure | undefined {
-    return problem ?? silent ?? this.unlisted;
+  of({ problem, unreachable }: AgentCluster): Failure | undefined {
+    return problem ?? unreachable ?? this.listError;
   }
 
-  tell(cluster: AgentCluster, now: number): void {
+  report(cluster: AgentCluster, now: number): void {
     if (cluster.problem === undefined) this.unreadSince = undefined;
     // The clock may have been set back.
     else this.unreadSince = Math.min(this.unreadSince ?? now, now);
     const problem = this.of(cluster);
-    const isKept = (cluster.silent ?? this.unlisted) !== undefined;
+    const isStorageDown = (cluster.unreachable ?? this.listError) !== undefined;
     if (problem === undefined) this.notices.unblocked();
-    else if (this.isOnce || isKept || this.dueAt(now) === Infinity) this.notices.blocked(problem);
+    else if (this.isOnce || isStorageDown || this.dueAt(now) === Infinity)
+      this.notices.blocked(problem);
   }
 
   /**
@@ -37,7 +38,7 @@ export class Problem {
    * passed.
    */
   dueAt(now: number): number {
-    const at = this.unreadSince === undefined ? -Infinity : this.unreadSince + WRITING;
+    const at = this.unreadSince === undefined ? -Infinity : this.unreadSince + EDIT_GRACE_MS;
     return at > now ? at : Infinity;
   }
 }

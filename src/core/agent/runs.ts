@@ -1,14 +1,14 @@
 import type { PolicyConfig } from '../config/policy';
 import { toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
-import { withOwnSignal } from '../ownSignal';
+import { withLinkedSignal } from '../ownSignal';
 import type { RetentionStop } from '../retention/guards';
-import type { Due } from '../schedule/planned';
-import { Pause, firstPause, pauseAfter } from './backOff';
-import type { Failure, Notice, NoticeBook } from './noticeBook';
-import type { Place } from './places';
+import type { BackupDue } from '../schedule/planned';
+import { RetryTimer, firstRetryDelay, retryDelay } from './backOff';
+import type { Failure, ClusterNotice, ClusterNotifier } from './noticeBook';
+import type { RunSlot } from './places';
 import type { AgentCluster, AgentClusterState, AgentEvent, AgentParts } from './ports';
-import type { Sign, Silence } from './silence';
+import type { RunProgress, StallGuard } from './silence';
 
 /** The result of one scheduled run. */
 export interface BackupRunResult {
@@ -17,56 +17,56 @@ export interface BackupRunResult {
   /** Not set if the run was only stopped together with the agent. */
   error?: ErrorInfo;
   /** The event for the `after` hooks. Not set if nothing was started. */
-  after?: Notice;
+  after?: ClusterNotice;
 }
 
 /** Runs the `before` hooks and one backup. Never throws. */
-export async function runBackup(
-  { work, tells }: AgentParts,
+export async function runBackupWithHooks(
+  { work, hooks }: AgentParts,
   cluster: AgentCluster,
-  { schedule, since }: Due,
-  eventOf: (notice: Notice) => AgentEvent,
-  { silence, place, signal }: { silence: Silence; place: Place; signal: AbortSignal },
+  { schedule, since }: BackupDue,
+  eventOf: (notice: ClusterNotice) => AgentEvent,
+  { stallGuard, slot, signal }: { stallGuard: StallGuard; slot: RunSlot; signal: AbortSignal },
 ): Promise<BackupRunResult> {
-  const hooks = { areBegun: false };
-  const run = ({ signal: own, heard, apart }: Sign) => {
+  const beforeHooks = { haveStarted: false };
+  const run = ({ signal: own, reportProgress, exempt }: RunProgress) => {
     const before = (stop = own) => {
-      hooks.areBegun = true;
+      beforeHooks.haveStarted = true;
       const text = `A backup of "${cluster.name}" is about to be made (${schedule}).`;
       const event = eventOf({ kind: 'before', text, schedule });
-      return apart(place.during(tells.before(cluster, event, stop)));
+      return exempt(slot.keepDuring(hooks.before(cluster, event, stop)));
     };
-    const goesOn = () => {
-      heard();
-      place.heard();
+    const onProgress = () => {
+      reportProgress();
+      slot.reportProgress();
     };
-    return work.backUp(cluster, { schedule, since, before, heard: goesOn }, own);
+    return work.backUp(cluster, { schedule, since, before, reportProgress: onProgress }, own);
   };
   try {
-    const made = await silence.within(`The backup of "${cluster.name}"`, signal, run);
+    const made = await stallGuard.run(`The backup of "${cluster.name}"`, signal, run);
     if (made === undefined) return {};
     const text = `A backup of "${cluster.name}" was made (${schedule}).`;
     return { id: made.id, after: { kind: 'done', text, schedule, backupId: made.id } };
   } catch (thrown) {
     const error = failureOf(thrown);
     const text = `The backup of "${cluster.name}" failed: ${error.message}`;
-    const after: Notice = { kind: 'failed', text, schedule, error };
-    if (signal.aborted) return hooks.areBegun ? { after } : {};
-    const isTold = hooks.areBegun || error.code !== 'vault.locked';
-    return { error: toErrorInfo(thrown), ...(isTold && { after }) };
+    const after: ClusterNotice = { kind: 'failed', text, schedule, error };
+    if (signal.aborted) return beforeHooks.haveStarted ? { after } : {};
+    const shouldRunHooks = beforeHooks.haveStarted || error.code !== 'vault.locked';
+    return { error: toErrorInfo(thrown), ...(shouldRunHooks && { after }) };
   }
 }
 
 /** Runs the `after` hooks. Errors are logged, and failed hooks are passed to `notify`. Never throws. */
 export async function runHooksAfter(
-  { tells, log }: AgentParts,
+  { hooks, log }: AgentParts,
   cluster: AgentCluster,
   after: AgentEvent,
-  tell: (event: AgentEvent) => void,
+  notify: (event: AgentEvent) => void,
   signal: AbortSignal,
 ): Promise<void> {
   try {
-    await withOwnSignal(signal, (own) => tells.after(cluster, after, own, tell));
+    await withLinkedSignal(signal, (own) => hooks.after(cluster, after, own, notify));
   } catch (error) {
     log.warn(`${cluster.name}: ${toErrorInfo(error).message}`);
   }
@@ -75,39 +75,39 @@ export async function runHooksAfter(
 const DAY = 86_400_000;
 
 /** Prunes a cluster after each successful backup, and at least once a day. */
-export class PruneRun {
+export class PruneScheduler {
   /** How many backups were deleted. */
   removed = 0;
   /** Set if the last prune did not start because another process had the lock. */
   locked: Failure | undefined;
-  private readonly pause = new Pause();
+  private readonly pause = new RetryTimer();
   private failures = 0;
   private last: number | undefined;
-  private isOwed = false;
+  private isRequested = false;
   /** The guard that stopped the last prune. */
-  private heldBy: RetentionStop['code'] | undefined;
+  private stoppedBy: RetentionStop['code'] | undefined;
 
   constructor(
     private readonly parts: AgentParts,
-    private readonly notices: NoticeBook,
-    private readonly silence: Silence,
+    private readonly notices: ClusterNotifier,
+    private readonly stallGuard: StallGuard,
   ) {}
 
   /** Makes a prune due, after a change that may affect it. */
-  owe(): void {
-    this.isOwed = true;
+  request(): void {
+    this.isRequested = true;
   }
 
   /** A clock that was set back does not delay the prune. */
   isDue(policy: PolicyConfig, now: number): boolean {
-    if (!letsGo(policy) || !this.pause.isOver(now)) return false;
-    return this.isOwed || this.last === undefined || Math.abs(now - this.last) >= DAY;
+    if (!hasRetentionLimits(policy) || !this.pause.isOver(now)) return false;
+    return this.isRequested || this.last === undefined || Math.abs(now - this.last) >= DAY;
   }
 
   /** Returns milliseconds since 1970, or Infinity if the policy never deletes anything. */
   dueAt(policy: PolicyConfig, now: number): number {
-    if (!letsGo(policy)) return Infinity;
-    const at = this.isOwed || this.last === undefined ? now : this.last + DAY;
+    if (!hasRetentionLimits(policy)) return Infinity;
+    const at = this.isRequested || this.last === undefined ? now : this.last + DAY;
     return Math.max(at, this.pause.until);
   }
 
@@ -115,19 +115,20 @@ export class PruneRun {
   async run(cluster: AgentCluster, signal: AbortSignal): Promise<boolean> {
     const { work, clock, log, random } = this.parts;
     try {
-      const { removed, stopped } = await this.silence.within(
+      const { removed, stopped } = await this.stallGuard.run(
         `Pruning the backups of "${cluster.name}"`,
         signal,
-        ({ signal: own, heard }) => work.prune(cluster, own, this.heldBy, heard),
+        ({ signal: own, reportProgress }) =>
+          work.prune(cluster, own, this.stoppedBy, reportProgress),
       );
       for (const { file, id, why } of removed) {
         log.info(`${cluster.name}: deleted ${file} (id ${id}): ${why}`);
       }
-      this.heldBy = stopped?.code;
+      this.stoppedBy = stopped?.code;
       this.locked = undefined;
       this.removed += removed.length;
       this.last = clock.now().getTime();
-      this.isOwed = false;
+      this.isRequested = false;
       this.failures = 0;
       this.pause.end();
       this.notices.pruned();
@@ -139,11 +140,11 @@ export class PruneRun {
       const now = clock.now().getTime();
       if (error.code === 'vault.locked') {
         this.locked = error;
-        this.pause.begin(now, firstPause(Infinity));
+        this.pause.begin(now, firstRetryDelay(Infinity));
         return false;
       }
       this.failures += 1;
-      this.pause.begin(now, pauseAfter(this.failures, Infinity, random()));
+      this.pause.begin(now, retryDelay(this.failures, Infinity, random()));
       this.notices.pruneFailed(error);
       // Some backups may have been deleted before the failure.
       return true;
@@ -156,61 +157,61 @@ export function failureOf(error: unknown): Failure {
   return { code, message, next };
 }
 
-function letsGo({ schedules = [], manualCount, maxBackups }: PolicyConfig): boolean {
+function hasRetentionLimits({ schedules = [], manualCount, maxBackups }: PolicyConfig): boolean {
   return schedules.length > 0 || manualCount !== undefined || maxBackups !== undefined;
 }
 
-type Told = Pick<
+type LastRunState = Pick<
   AgentClusterState,
   'running' | 'lastAttempt' | 'lastDuration' | 'lastError' | 'locked'
 >;
 
 /** The results of a cluster's runs since the agent started. Times are in milliseconds since 1970. */
-export class RunRecord {
+export class RunHistory {
   /** The scheduled time whose run failed, until a newer backup exists. */
   failedSince: number | undefined;
-  private readonly told: Told = {};
+  private readonly lastRun: LastRunState = {};
   private readonly runs = { done: 0, incomplete: 0, failed: 0 };
   private failuresInARow = 0;
 
   /** Why the last run failed, until a run succeeds. */
   get failure(): Failure | undefined {
-    return this.told.lastError;
+    return this.lastRun.lastError;
   }
 
-  get isAtBackup(): boolean {
-    return this.told.running?.kind === 'backup';
+  get isBackingUp(): boolean {
+    return this.lastRun.running?.kind === 'backup';
   }
 
   backupBegan(at: number): void {
-    this.told.running = { kind: 'backup', since: at };
-    this.told.lastAttempt = at;
-    delete this.told.lastDuration;
-    delete this.told.locked;
+    this.lastRun.running = { kind: 'backup', since: at };
+    this.lastRun.lastAttempt = at;
+    delete this.lastRun.lastDuration;
+    delete this.lastRun.locked;
   }
 
   /** Called for any outcome. */
   backupEnded(at: number): void {
     // The clock may have been set back meanwhile.
-    this.told.lastDuration = Math.max(0, at - (this.told.lastAttempt ?? at));
-    delete this.told.running;
+    this.lastRun.lastDuration = Math.max(0, at - (this.lastRun.lastAttempt ?? at));
+    delete this.lastRun.running;
   }
 
   pruneBegan(at: number): void {
-    this.told.running = { kind: 'prune', since: at };
+    this.lastRun.running = { kind: 'prune', since: at };
   }
 
   /** Records that another process had the lock when work was due. */
   lockedBy(error: Failure): void {
-    this.told.locked = error;
+    this.lastRun.locked = error;
   }
 
   pruneEnded(): void {
-    delete this.told.running;
+    delete this.lastRun.running;
   }
 
-  made(isWhole: boolean): void {
-    this.runs[isWhole ? 'done' : 'incomplete'] += 1;
+  made(isComplete: boolean): void {
+    this.runs[isComplete ? 'done' : 'incomplete'] += 1;
   }
 
   /** @param since the scheduled time of the run */
@@ -218,17 +219,17 @@ export class RunRecord {
     this.runs.failed += 1;
     this.failuresInARow += 1;
     this.failedSince ??= since;
-    this.told.lastError = error;
+    this.lastRun.lastError = error;
   }
 
   forgetFailure(): void {
     this.failedSince = undefined;
     this.failuresInARow = 0;
-    delete this.told.lastError;
-    delete this.told.locked;
+    delete this.lastRun.lastError;
+    delete this.lastRun.locked;
   }
 
-  state(): Told & Pick<AgentClusterState, 'runs' | 'failuresInARow'> {
-    return { ...this.told, runs: { ...this.runs }, failuresInARow: this.failuresInARow };
+  state(): LastRunState & Pick<AgentClusterState, 'runs' | 'failuresInARow'> {
+    return { ...this.lastRun, runs: { ...this.runs }, failuresInARow: this.failuresInARow };
   }
 }

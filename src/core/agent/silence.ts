@@ -1,33 +1,33 @@
-import { withOwnSignal } from '../ownSignal';
+import { withLinkedSignal } from '../ownSignal';
 import { agentErrors } from './problem';
 import type { AgentClock } from './ports';
 
 /** How many times the run is checked within the time limit. */
-const LOOKS = 15;
+const CHECKS_PER_LIMIT = 15;
 /** How many more checks a cancelled run has to end. */
-const LOOKS_TO_END = 2;
+const CHECKS_AFTER_CANCEL = 2;
 
 /** Given to a run so that it can report progress. */
-export interface Sign {
+export interface RunProgress {
   /** Aborted when the agent stops or the run stalls. */
   signal: AbortSignal;
   /** Called when bytes arrive or a phase starts. */
-  heard: () => void;
+  reportProgress: () => void;
   /** Suspends the time limit during work that has its own. */
-  apart: <T>(work: Promise<T>) => Promise<T>;
+  exempt: <T>(work: Promise<T>) => Promise<T>;
 }
 
 /**
  * Cancels the runs of a cluster that make no progress. A run on a dead share does not even react to that. It is then
  * abandoned, and no other run starts until it has ended.
  */
-export class Silence {
-  private isLeftBehind = false;
+export class StallGuard {
+  private isAbandoned = false;
 
   /** @param limitMs counted in checks, so that a suspended machine or a changed clock does not count */
   constructor(
     private readonly clock: AgentClock,
-    private readonly limit: number,
+    private readonly limitMs: number,
   ) {}
 
   /**
@@ -37,43 +37,52 @@ export class Silence {
    * @param outer the agent's signal
    * @throws `agent.runSilent`, or what the work throws
    */
-  within<T>(what: string, outer: AbortSignal, work: (sign: Sign) => Promise<T>): Promise<T> {
-    if (this.isLeftBehind) {
+  run<T>(subject: string, outer: AbortSignal, work: (sign: RunProgress) => Promise<T>): Promise<T> {
+    if (this.isAbandoned) {
       return Promise.reject(
         agentErrors.runSilent({
-          message: `${what} was not started: an earlier run does not respond.`,
+          message: `${subject} was not started: an earlier run does not respond.`,
         }),
       );
     }
-    return withOwnSignal(outer, (signal, own) => this.watch(what, { outer, signal, own }, work));
+    return withLinkedSignal(outer, (signal, own) =>
+      this.watch(subject, { outer, signal, controller: own }, work),
+    );
   }
 
   private async watch<T>(
-    what: string,
-    { outer, signal, own }: { outer: AbortSignal; signal: AbortSignal; own: AbortController },
-    work: (sign: Sign) => Promise<T>,
+    subject: string,
+    {
+      outer,
+      signal,
+      controller,
+    }: { outer: AbortSignal; signal: AbortSignal; controller: AbortController },
+    work: (sign: RunProgress) => Promise<T>,
   ): Promise<T> {
-    const told: Told = { silent: 0, apart: 0 };
+    const counters: StallCounters = { idleChecks: 0, exempt: 0 };
     const over = new AbortController();
     // Once the agent stops, its own time limit applies.
     const end = () => over.abort();
     outer.addEventListener('abort', end, { once: true });
-    const working = work({ signal, ...signsOf(told) });
-    const leaving = async () => {
-      if (!(await this.isSilent(told, LOOKS, over.signal))) return;
-      own.abort();
-      if (!(await this.isSilent({ silent: 0, apart: 0 }, LOOKS_TO_END, over.signal))) return;
-      this.isLeftBehind = true;
-      const free = () => (this.isLeftBehind = false);
+    const working = work({ signal, ...progressCallbacks(counters) });
+    const cancelIfStalled = async () => {
+      if (!(await this.waitForStall(counters, CHECKS_PER_LIMIT, over.signal))) return;
+      controller.abort();
+      if (
+        !(await this.waitForStall({ idleChecks: 0, exempt: 0 }, CHECKS_AFTER_CANCEL, over.signal))
+      )
+        return;
+      this.isAbandoned = true;
+      const free = () => (this.isAbandoned = false);
       working.then(free, free);
       throw new Error('It does not stop either.');
     };
-    const left = new Promise<never>((_, reject) => void leaving().catch(reject));
+    const abandoned = new Promise<never>((_, reject) => void cancelIfStalled().catch(reject));
     try {
-      return await Promise.race([working, left]);
+      return await Promise.race([working, abandoned]);
     } catch (cause) {
       if (!signal.aborted || outer.aborted) throw cause;
-      throw agentErrors.runSilent({ message: this.words(what), cause });
+      throw agentErrors.runSilent({ message: this.stallMessage(subject), cause });
     } finally {
       outer.removeEventListener('abort', end);
       over.abort();
@@ -81,38 +90,42 @@ export class Silence {
   }
 
   /** Waits for that many checks without progress. Returns false if the run ends first. */
-  private async isSilent(told: Told, looks: number, over: AbortSignal): Promise<boolean> {
-    while (told.silent < looks) {
-      const next = this.clock.now().getTime() + this.limit / LOOKS;
+  private async waitForStall(
+    counters: StallCounters,
+    checks: number,
+    over: AbortSignal,
+  ): Promise<boolean> {
+    while (counters.idleChecks < checks) {
+      const next = this.clock.now().getTime() + this.limitMs / CHECKS_PER_LIMIT;
       await this.clock.sleepUntil(new Date(next), over);
       if (over.aborted) return false;
-      told.silent = told.apart > 0 ? 0 : told.silent + 1;
+      counters.idleChecks = counters.exempt > 0 ? 0 : counters.idleChecks + 1;
     }
     return true;
   }
 
-  private words(what: string): string {
-    const minutes = Math.round(this.limit / 6_000) / 10;
-    return `${what} made no progress for ${minutes} minutes and was cancelled.`;
+  private stallMessage(subject: string): string {
+    const minutes = Math.round(this.limitMs / 6_000) / 10;
+    return `${subject} made no progress for ${minutes} minutes and was cancelled.`;
   }
 }
 
 /** The number of checks since the last progress, and of tasks that suspend the time limit. */
-interface Told {
-  silent: number;
-  apart: number;
+interface StallCounters {
+  idleChecks: number;
+  exempt: number;
 }
 
-function signsOf(told: Told): Omit<Sign, 'signal'> {
+function progressCallbacks(counters: StallCounters): Omit<RunProgress, 'signal'> {
   return {
-    heard: () => (told.silent = 0),
-    apart: async (work) => {
-      told.apart += 1;
+    reportProgress: () => (counters.idleChecks = 0),
+    exempt: async (work) => {
+      counters.exempt += 1;
       try {
         return await work;
       } finally {
-        told.apart -= 1;
-        told.silent = 0;
+        counters.exempt -= 1;
+        counters.idleChecks = 0;
       }
     },
   };

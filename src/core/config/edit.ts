@@ -3,7 +3,7 @@ import type { Edit, JSONPath } from 'jsonc-parser';
 import { configErrors } from './configErrors';
 import type { PolicyConfig } from './policy';
 
-const EMPTY = `{
+const EMPTY_CONFIG = `{
   // Clusters and where their backups are stored. Secrets are references, never values.
   "clusters": {}
 }
@@ -11,10 +11,10 @@ const EMPTY = `{
 
 /** Changes one value, and keeps all other comments and formatting. `undefined` removes the value. */
 export function editConfig(text: string, path: JSONPath, value: unknown): string {
-  const base = text.trim() === '' ? EMPTY : text;
+  const base = text.trim() === '' ? EMPTY_CONFIG : text;
   const [bare, ...more] = modify(base, path, value, {});
   if (bare !== undefined && more.length === 0) {
-    const after = value === undefined ? without(base, path) : insertedAfterComment(base, bare);
+    const after = value === undefined ? removeEntry(base, path) : insertAfterComment(base, bare);
     if (after !== undefined) return after;
   }
   const edits = modify(base, path, value, { formattingOptions: layoutOf(base) });
@@ -22,13 +22,13 @@ export function editConfig(text: string, path: JSONPath, value: unknown): string
 }
 
 /** A comment at the end of the line of the last field or row, possibly after a comma. */
-const REMARK = /^(,?)([ \t]*(?:\/\/[^\r\n]*|\/\*[^\r\n]*?\*\/))[ \t]*(?=[\r\n])/;
+const TRAILING_COMMENT = /^(,?)([ \t]*(?:\/\/[^\r\n]*|\/\*[^\r\n]*?\*\/))[ \t]*(?=[\r\n])/;
 
 /**
  * Removes one of several fields or rows, with the comment on its line. The library would reformat the neighbours and
  * mix up their comments.
  */
-function without(base: string, path: JSONPath): string | undefined {
+function removeEntry(base: string, path: JSONPath): string | undefined {
   const tree = parseTree(base, [], { allowTrailingComma: true });
   const value = tree && findNodeAtLocation(tree, path);
   const node = value?.parent?.type === 'property' ? value.parent : value;
@@ -41,20 +41,20 @@ function without(base: string, path: JSONPath): string | undefined {
   const previous = siblings.at(-2);
   const from = (previous?.offset ?? 0) + (previous?.length ?? 0);
   const between = base.slice(from, node.offset).replace(/^\s*,/, '').trimEnd();
-  const after = rest.replace(REMARK, '$1');
-  const isOpen = /\/\/[^\r\n]*$/.test(between) && !/^[ \t]*\r?\n/.test(after);
-  return base.slice(0, from) + between + (isOpen ? layoutOf(base).eol : '') + after;
+  const after = rest.replace(TRAILING_COMMENT, '$1');
+  const endsInComment = /\/\/[^\r\n]*$/.test(between) && !/^[ \t]*\r?\n/.test(after);
+  return base.slice(0, from) + between + (endsInComment ? layoutOf(base).eol : '') + after;
 }
 
 /** The comment after a removed entry, and the white space up to the next line's first word. */
 const REST_OF_LINE = /^[ \t]*(?:\/\/[^\r\n]*|\/\*[^\r\n]*?\*\/)?[ \t]*(?:\r?\n[ \t]*)?/;
 
 /** Inserts a field or row below the previous one's comment. The library would insert it before that comment. */
-function insertedAfterComment(base: string, { offset, length, content }: Edit): string | undefined {
-  const [whole, comma, remark] = REMARK.exec(base.slice(offset)) ?? [];
+function insertAfterComment(base: string, { offset, length, content }: Edit): string | undefined {
+  const [whole, comma, comment] = TRAILING_COMMENT.exec(base.slice(offset)) ?? [];
   if (whole === undefined || length > 0 || !content.startsWith(',')) return undefined;
   const layout = layoutOf(base);
-  const before = `${base.slice(0, offset)},${remark ?? ''}${layout.eol}`;
+  const before = `${base.slice(0, offset)},${comment ?? ''}${layout.eol}`;
   // The formatter takes the layout of the new text from this line's indent.
   const indent = /[ \t]*(?=[^\r\n]*$)/.exec(base.slice(0, offset))?.[0] ?? '';
   const added = indent + content.slice(1).trim() + (comma ?? '');

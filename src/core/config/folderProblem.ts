@@ -18,7 +18,7 @@ const LITERAL = /^(?:[a-z]:)?[/\\]?\.[/\\]/i;
  * @param separator this system's path separator
  */
 export function folderProblem(text: string, separator = sep): string | undefined {
-  if (LITERAL.test(text)) return control(text);
+  if (LITERAL.test(text)) return controlCharacterProblem(text);
   if (/^file:/i.test(text)) {
     const path = pathOfUrl(text, separator === '\\');
     return `A vault is a folder, not an address: write ${path === undefined ? 'its path' : quoted(path)}`;
@@ -38,7 +38,7 @@ export function folderProblem(text: string, separator = sep): string | undefined
   }
   if (/^\s+[/~]/.test(text))
     return `There is a space before the path: write ${quoted(text.trim())}`;
-  return pathProblem(text, separator) ?? control(text);
+  return pathProblem(text, separator) ?? controlCharacterProblem(text);
 }
 
 /**
@@ -66,17 +66,17 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '\t': 't',
 };
 
-function control(text: string): string | undefined {
+function controlCharacterProblem(text: string): string | undefined {
   if (text.includes('\ufffd')) {
     return 'The path contains an unreadable character: save the file as UTF-8';
   }
   // eslint-disable-next-line no-control-regex -- They are what is looked for.
   if (!/[\0-\x1f\x7f]/.test(text)) return undefined;
-  const meant = text.replace(/[\b\f\n\r\t]/g, (sign) => `/${ESCAPES[sign] ?? ''}`);
+  const corrected = text.replace(/[\b\f\n\r\t]/g, (character) => `/${ESCAPES[character] ?? ''}`);
   // eslint-disable-next-line no-control-regex -- As above.
-  const spelling = /[\0-\x1f\x7f]/.test(meant)
+  const spelling = /[\0-\x1f\x7f]/.test(corrected)
     ? ''
-    : `: write ${quoted(meant.replaceAll('\\', '/'))}`;
+    : `: write ${quoted(corrected.replaceAll('\\', '/'))}`;
   return `In JSON, a single backslash starts an escape sequence, so the path was read incorrectly${spelling}`;
 }
 

@@ -3,16 +3,16 @@ import type { JSONPath, Node } from 'jsonc-parser';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type * as z from 'zod';
 import { defined } from '../defined';
-import { readCopyAddress } from '../copyAddress';
+import { parseCopyAddress } from '../copyAddress';
 import { expandHome } from '../home';
 import { CLUSTER_NAME_PATTERN } from '../model';
 import type { CopyTarget, PolicyConfig } from './policy';
-import { oneSpelling, pathKey } from '../paths';
+import { canonicalPath, pathKey } from '../paths';
 import type { SystemDefinition } from '../ports';
-import { contradictions } from './contradictions';
-import { doubledMembers, lineCounter, nodeAt, readJson } from './textFile';
-import { nearest, schemaProblems } from './schemaProblems';
-import { policyDoubts, policyFaults } from './policy';
+import { duplicateFieldProblems } from './contradictions';
+import { findDuplicateFields, lineCounter, nodeAt, parseJsonc } from './textFile';
+import { closestName, schemaProblems } from './schemaProblems';
+import { policyWarnings, policyErrors } from './policy';
 import { clusterSchema, configFileSchema } from './schema';
 import type { copiesSchema, EncryptionConfig } from './schema';
 import type { SchemaProblem } from './schemaProblems';
@@ -76,28 +76,30 @@ export function parseConfig(source: string, file: string, options: ParseOptions)
   const text = source.replace(/^\ufeff/, ' ');
   const result = { file, clusters: [], problems: [], warnings: [] };
   const lineOf = lineCounter(text);
-  const into = (list: ConfigProblem[]) => (offset: number, message: string, cluster?: string) => {
-    const line = lineOf(offset);
-    list.push({ message, offset, line, ...defined({ cluster }) });
-  };
-  const { tree, problems } = readJson(text);
-  const report = into(result.problems);
+  const reporterFor =
+    (list: ConfigProblem[]) => (offset: number, message: string, cluster?: string) => {
+      const line = lineOf(offset);
+      list.push({ message, offset, line, ...defined({ cluster }) });
+    };
+  const { tree, problems } = parseJsonc(text);
+  const report = reporterFor(result.problems);
   for (const { offset, message } of problems) report(offset, message);
   if (tree === undefined) return result;
   if (tree.type !== 'object') {
     report(tree.offset, 'The file must contain an object: {…}.');
     return result;
   }
-  const warn = into(result.warnings);
-  const unread = text.indexOf('\ufffd');
-  if (unread >= 0) warn(unread, 'This character is not UTF-8: save the file as UTF-8.');
-  readFile({ tree, file, options, lineOf, report, warn }, result.clusters);
+  const warn = reporterFor(result.warnings);
+  const invalidOffset = text.indexOf('\ufffd');
+  if (invalidOffset >= 0)
+    warn(invalidOffset, 'This character is not UTF-8: save the file as UTF-8.');
+  parseClusters({ tree, file, options, lineOf, report, warn }, result.clusters);
   return result;
 }
 
 type Report = (offset: number, message: string, cluster?: string) => void;
 
-interface Reading {
+interface ParseContext {
   tree: Node;
   file: string;
   options: ParseOptions;
@@ -106,7 +108,7 @@ interface Reading {
   warn: Report;
 }
 
-function readFile(reading: Reading, clusters: ClusterConfig[]): void {
+function parseClusters(reading: ParseContext, clusters: ClusterConfig[]): void {
   const { tree, options, lineOf, report, warn } = reading;
   const { clusters: entries, ...head } = getNodeValue(tree) as Record<string, unknown>;
   const schema = configFileSchema(options.systems);
@@ -114,13 +116,13 @@ function readFile(reading: Reading, clusters: ClusterConfig[]): void {
   if (!headResult.success) {
     for (const { path, message } of schemaProblems(headResult.error, schema, head)) {
       const isCluster = path.length === 1 && hasSystem(head[String(path[0])]);
-      const words = isCluster ? 'Move clusters into "clusters": {…}.' : message;
-      report(offsetAt(tree, path), sentence({ path, message: words }));
+      const text = isCluster ? 'Move clusters into "clusters": {…}.' : message;
+      report(offsetAt(tree, path), problemSentence({ path, message: text }));
     }
     // Never fall back from an invalid default to a weaker one, such as no encryption or another vault.
     return;
   }
-  const { faults, doubts } = contradictions(doubledMembers(tree), lineOf);
+  const { faults, doubts } = duplicateFieldProblems(findDuplicateFields(tree), lineOf);
   for (const { offset, message, cluster } of doubts) warn(offset, message, cluster);
   for (const { offset, message, cluster } of faults) report(offset, message, cluster);
   if (faults.some(({ cluster }) => cluster === undefined)) return;
@@ -132,17 +134,20 @@ function readFile(reading: Reading, clusters: ClusterConfig[]): void {
   const unusable = new Set(faults.map(({ cluster }) => cluster));
   for (const [name, entry] of Object.entries(entries as Record<string, unknown>)) {
     if (unusable.has(name)) continue;
-    const cluster = readCluster(reading, headResult.data as Defaults, name, entry);
+    const cluster = parseCluster(reading, headResult.data as Defaults, name, entry);
     if (cluster !== undefined) clusters.push(cluster);
   }
-  warnOfTwins(reading, clusters);
+  warnOfSharedFolders(reading, clusters);
 }
 
 const hasSystem = (value: unknown): boolean =>
   typeof value === 'object' && value !== null && 'system' in value;
 
 /** Warns about two clusters that share a folder in the vault because the file system ignores letter case. */
-function warnOfTwins({ tree, warn }: Reading, clusters: readonly ClusterConfig[]): void {
+function warnOfSharedFolders(
+  { tree, warn }: ParseContext,
+  clusters: readonly ClusterConfig[],
+): void {
   const known = new Map<string, string>();
   for (const { name, vault } of clusters) {
     const folder = pathKey(join(vault, name));
@@ -163,8 +168,8 @@ interface Defaults {
   policy?: PolicyConfig | undefined;
 }
 
-function readCluster(
-  { tree, file, options, report, warn }: Reading,
+function parseCluster(
+  { tree, file, options, report, warn }: ParseContext,
   defaults: Defaults,
   name: string,
   entry: unknown,
@@ -183,16 +188,16 @@ function readCluster(
   const kind = (entry as { system?: unknown }).system;
   const system = options.systems.find((s) => s.id === kind);
   if (system === undefined) {
-    const mistyped = Object.keys(entry).find((key) => nearest(key, ['system']));
+    const mistyped = Object.keys(entry).find((key) => closestName(key, ['system']));
     if (kind === undefined && mistyped !== undefined) {
       const message = `Cluster "${name}": Write "system", not "${mistyped}".`;
       report(offsetAt(tree, ['clusters', name, mistyped]), message, name);
       return undefined;
     }
     const ids = options.systems.map(({ id }) => id);
-    const meant = typeof kind === 'string' ? nearest(kind, ids) : undefined;
+    const suggestion = typeof kind === 'string' ? closestName(kind, ids) : undefined;
     const known = ids.map((id) => `"${id}"`).join(', ');
-    const hint = meant === undefined ? '' : ` Did you mean "${meant}"?`;
+    const hint = suggestion === undefined ? '' : ` Did you mean "${suggestion}"?`;
     const message = `Cluster "${name}" needs a valid "system": ${known}.${hint}`;
     report(nodeAt(tree, ['clusters', name, 'system'])?.offset ?? at(), message, name);
     return undefined;
@@ -202,7 +207,7 @@ function readCluster(
   if (!parsed.success) {
     for (const problem of schemaProblems(parsed.error, schema, entry)) {
       const offset = offsetAt(tree, ['clusters', name, ...problem.path]);
-      report(offset, `Cluster "${name}": ${sentence(problem)}`, name);
+      report(offset, `Cluster "${name}": ${problemSentence(problem)}`, name);
     }
     return undefined;
   }
@@ -211,7 +216,7 @@ function readCluster(
     vault,
     encryption,
     copies = defaults.copies,
-    drill: ownDrill,
+    drill: clusterRehearsal,
     policy,
     ...connection
   } = parsed.data as Defaults & {
@@ -219,37 +224,38 @@ function readCluster(
   };
   const folder = vault ?? defaults.vault;
   // The file's default applies only to cluster types that can be rehearsed.
-  const asked = ownDrill && { ...defaults.drill, ...ownDrill };
-  const drill = system.scratch === undefined ? undefined : (asked ?? defaults.drill);
-  if (ownDrill !== undefined && drill === undefined) {
+  const mergedRehearsal = clusterRehearsal && { ...defaults.drill, ...clusterRehearsal };
+  const drill =
+    system.loadRehearsal === undefined ? undefined : (mergedRehearsal ?? defaults.drill);
+  if (clusterRehearsal !== undefined && drill === undefined) {
     const message = `Cluster "${name}": restores of ${system.title} can't be rehearsed here, so "drill" has no effect.`;
     warn(offsetAt(tree, ['clusters', name, 'drill']), message, name);
   }
-  const beside = {
-    ...(copies && { copies: copies.map((copy) => copyTarget(copy, absolute)) }),
+  const relatedSettings = {
+    ...(copies && { copies: copies.map((copy) => resolveCopyTarget(copy, absolute)) }),
     ...(drill && { drill }),
   };
-  const isAsked = policy ?? defaults.policy ?? copies ?? drill;
-  const wanted = isAsked && { ...defaults.policy, ...policy, ...beside };
-  const tell = (to: Report, problem: SchemaProblem) => {
+  const hasPolicy = policy ?? defaults.policy ?? copies ?? drill;
+  const mergedPolicy = hasPolicy && { ...defaults.policy, ...policy, ...relatedSettings };
+  const reportTo = (to: Report, problem: SchemaProblem) => {
     const path = ['policy', ...problem.path];
     const node = nodeAt(tree, ['clusters', name, ...path]) ?? nodeAt(tree, path);
-    const message = sentence({ path, message: problem.message });
+    const message = problemSentence({ path, message: problem.message });
     to(node?.offset ?? at(), `Cluster "${name}": ${message}`, name);
   };
-  const faults = wanted === undefined ? [] : policyFaults(wanted, system);
-  for (const fault of faults) tell(report, fault);
-  for (const doubt of policyDoubts(wanted)) tell(warn, doubt);
+  const faults = mergedPolicy === undefined ? [] : policyErrors(mergedPolicy, system);
+  for (const fault of faults) reportTo(report, fault);
+  for (const doubt of policyWarnings(mergedPolicy)) reportTo(warn, doubt);
   return {
     name,
     system: system.id,
     file,
     ...(folder === undefined
-      ? { vault: oneSpelling(options.defaultVault), isDefaultVault: true }
-      : { vault: oneSpelling(absolute(folder)) }),
+      ? { vault: canonicalPath(options.defaultVault), isDefaultVault: true }
+      : { vault: canonicalPath(absolute(folder)) }),
     encryption: resolveKeyPaths(absolute, encryption ?? defaults.encryption ?? 'none'),
     // An invalid policy is dropped, so that it runs and deletes nothing. The cluster stays usable.
-    ...(wanted !== undefined && faults.length === 0 && { policy: wanted }),
+    ...(mergedPolicy !== undefined && faults.length === 0 && { policy: mergedPolicy }),
     connection: resolvePaths(absolute, connection, system.pathFields),
   };
 }
@@ -264,21 +270,24 @@ function offsetAt(tree: Node, path: JSONPath): number {
   return tree.offset;
 }
 
-function sentence({ path, message }: SchemaProblem): string {
+function problemSentence({ path, message }: SchemaProblem): string {
   const text = /[.?!]$/.test(message) ? message : `${message}.`;
   return path.length === 0 ? text : `"${path.join('.')}": ${text}`;
 }
 
-type Absolute = (path: string) => string;
+type ResolvePath = (path: string) => string;
 
-function copyTarget(copy: z.infer<typeof copiesSchema>[number], absolute: Absolute): CopyTarget {
+function resolveCopyTarget(
+  copy: z.infer<typeof copiesSchema>[number],
+  absolute: ResolvePath,
+): CopyTarget {
   const target = typeof copy === 'string' ? { to: copy } : copy;
-  const read = readCopyAddress(target.to);
+  const read = parseCopyAddress(target.to);
   const isFolder = typeof read === 'object' && read.kind === 'folder';
-  return isFolder ? { ...target, to: oneSpelling(absolute(target.to)) } : target;
+  return isFolder ? { ...target, to: canonicalPath(absolute(target.to)) } : target;
 }
 
-function resolveKeyPaths(absolute: Absolute, encryption: EncryptionConfig): EncryptionConfig {
+function resolveKeyPaths(absolute: ResolvePath, encryption: EncryptionConfig): EncryptionConfig {
   if (typeof encryption === 'string' || !('publicKeys' in encryption)) return encryption;
   return {
     ...encryption,
@@ -291,7 +300,7 @@ function resolveKeyPaths(absolute: Absolute, encryption: EncryptionConfig): Encr
 
 /** A field is written as `caFile`, or as `engines[].caFile` for that field of each object in a list. */
 function resolvePaths(
-  absolute: Absolute,
+  absolute: ResolvePath,
   connection: Record<string, unknown>,
   fields: readonly string[],
 ): Record<string, unknown> {

@@ -156,7 +156,7 @@ export interface PolicyFault {
 /**
  * Returns the errors that the schema can't find: contradictions, and settings that the cluster type does not support.
  */
-export function policyFaults(policy: PolicyConfig, system: SystemDefinition): PolicyFault[] {
+export function policyErrors(policy: PolicyConfig, system: SystemDefinition): PolicyFault[] {
   const { schedules = [], manualCount, maxBackups, mode, parts = [] } = policy;
   const faults = policyProblems({ schedules, ...defined({ manualCount, maxBackups }) }, 'vault')
     .filter(({ severity }) => severity === 'blocker')
@@ -176,28 +176,28 @@ export function policyFaults(policy: PolicyConfig, system: SystemDefinition): Po
     });
   }
   const known = system.capabilities.parts?.map(({ id }) => id) ?? [];
-  const strange = parts.findIndex((id) => !known.includes(id));
-  if (strange >= 0) {
+  const unknownIndex = parts.findIndex((id) => !known.includes(id));
+  if (unknownIndex >= 0) {
     faults.push({
-      path: ['parts', strange],
+      path: ['parts', unknownIndex],
       message:
         known.length === 0
           ? `Backups of ${system.title} have no parts to choose.`
-          : `${system.title} has no part "${parts[strange] ?? ''}". Parts are ${known.map((id) => `"${id}"`).join(', ')}.`,
+          : `${system.title} has no part "${parts[unknownIndex] ?? ''}". Parts are ${known.map((id) => `"${id}"`).join(', ')}.`,
     });
   }
   return faults;
 }
 
 /** Minutes that were probably meant as months: monthly, quarterly, half-yearly, yearly. */
-const MONTHLY = /^(1|2|3|6|12)m$/;
+const LIKELY_MONTHS = /^(1|2|3|6|12)m$/;
 
 /** Returns warnings about settings that are valid and applied, but are probably mistakes. */
-export function policyDoubts({ schedules = [] }: PolicyConfig = {}): PolicyFault[] {
+export function policyWarnings({ schedules = [] }: PolicyConfig = {}): PolicyFault[] {
   const units = new Set(schedules.map(({ interval }) => interval.at(-1)));
   if (units.has('M') || !(units.has('d') || units.has('w') || units.has('y'))) return [];
   return schedules.flatMap(({ interval }, index) => {
-    if (!MONTHLY.test(interval)) return [];
+    if (!LIKELY_MONTHS.test(interval)) return [];
     const [one, months] = [interval === '1m', interval.replace('m', 'M')];
     const message = `${interval} is ${one ? 'a minute' : `${parseInt(interval)} minutes`}. ${one ? 'A month is' : 'Months are'} written with a capital M: ${months}.`;
     return [{ path: ['schedules', index, 'interval'], message }];

@@ -57,20 +57,20 @@ export function readPolicy(text: string, cluster: string): WrittenPolicy {
 export function editPolicy(text: string, cluster: string, edited: EditedPolicy): string {
   const path = ['clusters', cluster, 'policy'];
   const before = valueAt(text, path) as PolicyConfig | undefined;
-  const wanted = editedFields(edited);
+  const fields = editedFields(edited);
   if (before === undefined) {
-    return Object.keys(wanted).length === 0 ? text : editConfig(text, path, wanted);
+    return Object.keys(fields).length === 0 ? text : editConfig(text, path, fields);
   }
-  const result = EDITED_FIELDS.reduce((so, field) => {
-    if (isSame(before[field], edited[field])) return so;
-    const place = [...path, field];
+  const result = EDITED_FIELDS.reduce((current, field) => {
+    if (isSame(before[field], edited[field])) return current;
+    const fieldPath = [...path, field];
     if (field === 'schedules' && before.schedules !== undefined && edited.schedules !== undefined) {
-      return editSchedules(so, place, before.schedules, edited.schedules);
+      return editSchedules(current, fieldPath, before.schedules, edited.schedules);
     }
     if (field === 'verify' && before.verify !== undefined && edited.verify !== undefined) {
-      return editFields(so, place, before.verify, edited.verify);
+      return editFields(current, fieldPath, before.verify, edited.verify);
     }
-    return editConfig(so, place, edited[field]);
+    return editConfig(current, fieldPath, edited[field]);
   }, text);
   const isEmpty = Object.keys((valueAt(result, path) as object | undefined) ?? {}).length === 0;
   return isEmpty ? editConfig(text, path, undefined) : result;
@@ -88,16 +88,20 @@ function editSchedules(text: string, path: JSONPath, before: Schedules, after: S
   let result = text;
   const rows = [...before];
   while (rows.length > after.length) {
-    const gone = rows.findIndex(({ interval }) => !after.some((row) => row.interval === interval));
-    const index = gone < 0 ? rows.length - 1 : gone;
+    const removedIndex = rows.findIndex(
+      ({ interval }) => !after.some((row) => row.interval === interval),
+    );
+    const index = removedIndex < 0 ? rows.length - 1 : removedIndex;
     rows.splice(index, 1);
     result = editConfig(result, [...path, index], undefined);
   }
   after.forEach((row, index) => {
     const now = rows[index];
-    const place = [...path, index];
+    const fieldPath = [...path, index];
     result =
-      now === undefined ? editConfig(result, place, row) : editFields(result, place, now, row);
+      now === undefined
+        ? editConfig(result, fieldPath, row)
+        : editFields(result, fieldPath, now, row);
   });
   return result;
 }
@@ -106,14 +110,16 @@ function editFields(text: string, path: JSONPath, before: object, after: object)
   const values = (of: object) => new Map(Object.entries(of) as [string, unknown][]);
   const [was, is] = [values(before), values(after)];
   return [...new Set([...was.keys(), ...is.keys()])].reduce(
-    (so, name) =>
-      isSame(was.get(name), is.get(name)) ? so : editConfig(so, [...path, name], is.get(name)),
+    (current, name) =>
+      isSame(was.get(name), is.get(name))
+        ? current
+        : editConfig(current, [...path, name], is.get(name)),
     text,
   );
 }
 
 /** Returns the offset of the field that applies to a cluster, or that of the cluster if the field is not set. */
-export function offsetOf(text: string, cluster: string, field: string): number {
+export function fieldOffset(text: string, cluster: string, field: string): number {
   const tree = parseTree(text);
   const names = field.split('.');
   for (const path of [['clusters', cluster, ...names], names, ['clusters', cluster]]) {
@@ -124,12 +130,12 @@ export function offsetOf(text: string, cluster: string, field: string): number {
 }
 
 /** @throws `config.invalid` */
-export function parsePolicy(value: unknown, whose: string): PolicyConfig {
+export function parsePolicy(value: unknown, subject: string): PolicyConfig {
   const result = policySchema.safeParse(value);
   if (result.success) return result.data;
   const [issue] = result.error.issues;
   throw configErrors.invalid({
-    message: `${whose} can't be read: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}.`,
+    message: `${subject} can't be read: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}.`,
   });
 }
 

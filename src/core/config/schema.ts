@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { defined } from '../defined';
-import { readCopyAddress } from '../copyAddress';
+import { parseCopyAddress } from '../copyAddress';
 import { CLUSTER_NAME_PATTERN } from '../model';
 import type { SystemDefinition } from '../ports';
 import { folderProblem } from './folderProblem';
@@ -60,7 +60,7 @@ const address = z
   .string()
   .min(1)
   .superRefine((text, context) => {
-    const read = readCopyAddress(text);
+    const read = parseCopyAddress(text);
     const folder =
       typeof read === 'object' && read.kind === 'folder' ? folderProblem(text) : undefined;
     const message = typeof read === 'string' ? read : folder;
@@ -91,7 +91,7 @@ export const copiesSchema = z
 const copies = copiesSchema.optional();
 
 /** @param host the schema of `host`, if the cluster type can be rehearsed on another machine */
-function drillSchema(host: SystemDefinition['scratchHost']) {
+function rehearsalConfigSchema(host: SystemDefinition['rehearsalHostSchema']) {
   return z
     .strictObject({
       every: interval.describe(
@@ -126,7 +126,7 @@ function newClusterSchema(system: SystemDefinition) {
     system: z.literal(system.id).describe(system.title),
     ...system.schema.shape,
     ...commonFields,
-    drill: drillSchema(system.scratchHost),
+    drill: rehearsalConfigSchema(system.rehearsalHostSchema),
   });
 }
 
@@ -144,7 +144,9 @@ export function configFileSchema(systems: readonly SystemDefinition[]) {
     copies: copies.describe(
       'Locations to which backups are copied, unless a cluster has its own setting. Default: none.',
     ),
-    drill: drillSchema(systems.find(({ scratchHost }) => scratchHost)?.scratchHost),
+    drill: rehearsalConfigSchema(
+      systems.find(({ rehearsalHostSchema }) => rehearsalHostSchema)?.rehearsalHostSchema,
+    ),
     policy: policySchema
       .optional()
       .describe(

@@ -32,26 +32,27 @@ function problemsOf(
     typeof part === 'number' ? part : String(part),
   );
   if (issue.code === 'unrecognized_keys') {
-    const known = fieldsAt(schema, path);
-    const there = Object.keys(valueAt(value, path) as object);
+    const allowed = fieldsAt(schema, path);
+    const present = Object.keys(valueAt(value, path) as object);
     return issue.keys.map((key) => ({
       path: [...path, key],
-      message: unknownField(key, known, there),
+      message: unknownFieldMessage(key, allowed, present),
     }));
   }
-  const found = valueAt(value, path);
+  const actual = valueAt(value, path);
   if (issue.code === 'invalid_union') {
-    const meant = issue.errors.find((errors) => isMeant(errors, found));
-    if (meant !== undefined) return meant.flatMap((one) => problemsOf(one, path, schema, value));
+    const intended = issue.errors.find((errors) => isIntendedMember(errors, actual));
+    if (intended !== undefined)
+      return intended.flatMap((one) => problemsOf(one, path, schema, value));
   }
-  return [{ path, message: ended(inWords(issue, found)) }];
+  return [{ path, message: withFullStop(issueMessage(issue, actual)) }];
 }
 
-const ended = (text: string): string => (/[.?!]$/.test(text) ? text : `${text}.`);
+const withFullStop = (text: string): string => (/[.?!]$/.test(text) ? text : `${text}.`);
 
 /** Returns the schema's custom message, or our replacement for the library's default message. */
-function inWords(issue: Issue, found: unknown): string {
-  if (issue.code === 'invalid_type') return wrongKind(issue.expected, found);
+function issueMessage(issue: Issue, actual: unknown): string {
+  if (issue.code === 'invalid_type') return wrongTypeMessage(issue.expected, actual);
   if (!/^(Invalid|Too) /.test(issue.message)) return issue.message;
   switch (issue.code) {
     case 'too_small':
@@ -74,10 +75,10 @@ function inWords(issue: Issue, found: unknown): string {
 }
 
 /** Whether this union member is the intended one: its fields exist, but one of them is invalid. */
-function isMeant(errors: readonly Issue[], found: unknown): boolean {
+function isIntendedMember(errors: readonly Issue[], actual: unknown): boolean {
   return errors.every(
     ({ path, code }) =>
-      (path.length > 0 && valueAt(found, path) !== undefined) ||
+      (path.length > 0 && valueAt(actual, path) !== undefined) ||
       (code === 'unrecognized_keys' && errors.length === 1),
   );
 }
@@ -86,18 +87,22 @@ function isMeant(errors: readonly Issue[], found: unknown): boolean {
  * @param allowed the field names of all union members; a name that several members share appears several times
  * @param present the object's field names
  */
-function unknownField(key: string, known: readonly string[], there: readonly string[]): string {
-  if (known.includes(key)) {
-    const ofOneForm = (name: string) => known.filter((one) => one === name).length === 1;
-    const other = there.find((name) => name !== key && ofOneForm(name));
+function unknownFieldMessage(
+  key: string,
+  allowed: readonly string[],
+  present: readonly string[],
+): string {
+  if (allowed.includes(key)) {
+    const ofOneForm = (name: string) => allowed.filter((one) => one === name).length === 1;
+    const other = present.find((name) => name !== key && ofOneForm(name));
     return `This field can't be used together with "${other ?? 'the others'}": keep only one of them.`;
   }
-  const meant = nearest(key, known);
-  if (meant !== undefined) return `Unknown field. Did you mean "${meant}"?`;
+  const intended = closestName(key, allowed);
+  if (intended !== undefined) return `Unknown field. Did you mean "${intended}"?`;
   return `Unknown field.`;
 }
 
-const KINDS: Readonly<Record<string, string>> = {
+const TYPE_HINTS: Readonly<Record<string, string>> = {
   string: 'a text in "quotes"',
   number: 'a number without quotes',
   int: 'a whole number without quotes',
@@ -107,11 +112,11 @@ const KINDS: Readonly<Record<string, string>> = {
   record: 'an object: {…}',
 };
 
-function wrongKind(expected: string, found: unknown): string {
-  const wanted = KINDS[expected] ?? expected;
-  if (found === undefined) return `A value is missing: ${wanted}.`;
-  if (expected === 'array' && typeof found === 'object') return 'Write a list: [{…}].';
-  if (Array.isArray(found)) return `Write a single value, not a list: ${wanted}.`;
+function wrongTypeMessage(expected: string, actual: unknown): string {
+  const wanted = TYPE_HINTS[expected] ?? expected;
+  if (actual === undefined) return `A value is missing: ${wanted}.`;
+  if (expected === 'array' && typeof actual === 'object') return 'Write a list: [{…}].';
+  if (Array.isArray(actual)) return `Write a single value, not a list: ${wanted}.`;
   return `Write ${wanted}.`;
 }
 
@@ -127,7 +132,7 @@ function valueAt(value: unknown, path: readonly PropertyKey[]): unknown {
 
 /** Returns the field names that a schema allows at a path. */
 function fieldsAt(schema: Schema, path: readonly (string | number)[]): string[] {
-  const { def } = schema._zod as unknown as { def: Definition };
+  const { def } = schema._zod as unknown as { def: ZodDefinition };
   const inner = def.innerType ?? def.in;
   if (inner !== undefined) return fieldsAt(inner, path);
   if (def.options !== undefined) return def.options.flatMap((option) => fieldsAt(option, path));
@@ -138,7 +143,7 @@ function fieldsAt(schema: Schema, path: readonly (string | number)[]): string[] 
 }
 
 /** The members of a Zod definition that contain nested schemas. */
-interface Definition {
+interface ZodDefinition {
   innerType?: Schema;
   in?: Schema;
   options?: readonly Schema[];
@@ -148,18 +153,18 @@ interface Definition {
 }
 
 /** Returns the most similar name. Case is ignored, and up to a third of the letters may be mistyped. */
-export function nearest(written: string, known: readonly string[]): string | undefined {
+export function closestName(written: string, allowed: readonly string[]): string | undefined {
   const plain = (name: string) => name.toLowerCase().replace(/[^a-z0-9]/g, '');
-  const most = Math.max(1, Math.floor(written.length / 3));
-  const [best] = known
-    .map((name) => ({ name, distance: distance(plain(written), plain(name)) }))
-    .filter((candidate) => candidate.distance <= most)
+  const maxDistance = Math.max(1, Math.floor(written.length / 3));
+  const [best] = allowed
+    .map((name) => ({ name, distance: editDistance(plain(written), plain(name)) }))
+    .filter((candidate) => candidate.distance <= maxDistance)
     .sort((a, b) => a.distance - b.distance);
   return best?.name;
 }
 
 /** The Levenshtein distance. */
-function distance(a: string, b: string): number {
+function editDistance(a: string, b: string): number {
   if (Math.abs(a.length - b.length) > Math.min(a.length, b.length)) return Infinity;
   let row = Array.from({ length: b.length + 1 }, (_, index) => index);
   for (const [i, letter] of Array.from(a).entries()) {

@@ -19,16 +19,16 @@ export interface SecretNeed {
 export const HOOK_LISTS = ['before', 'after', 'notices'] as const;
 
 /** Returns the names of all environment variables that the entries refer to, at any depth. */
-export function namedVariables(entries: unknown): Set<string> {
+export function referencedVariables(entries: unknown): Set<string> {
   const found = new Set<string>();
-  const look = (value: unknown): void => {
+  const visit = (value: unknown): void => {
     if (typeof value !== 'object' || value === null) return;
     const reference = secretReferenceSchema.safeParse(value);
     if (reference.success && 'env' in reference.data) {
-      found.add(reference.data.env).add(formerVariable(reference.data.env));
-    } else Object.values(value).forEach(look);
+      found.add(reference.data.env).add(previousValuesVariable(reference.data.env));
+    } else Object.values(value).forEach(visit);
   };
-  look(entries);
+  visit(entries);
   return found;
 }
 
@@ -42,7 +42,7 @@ export interface SecretLookup {
   /** Returns undefined if the secret is not stored and the user did not enter it. */
   (need: SecretNeed): Promise<string | undefined>;
   /** Returns the previous passphrases, which still open old backups. Never prompts. */
-  former?(need: SecretNeed): Promise<string[]>;
+  previous?(need: SecretNeed): Promise<string[]>;
 }
 
 /** Where a secret comes from. The configuration file never contains the secret itself. */
@@ -83,7 +83,7 @@ export function secretVariable(name: string): string {
 }
 
 /** Returns the name of the environment variable that has a secret's previous values, one per line. */
-export function formerVariable(variable: string): string {
+export function previousValuesVariable(variable: string): string {
   return `${variable}_FORMER`;
 }
 

@@ -10,7 +10,7 @@ export interface DecodedText {
   encoding: TextEncoding;
 }
 
-const MARK = '\ufeff';
+const BYTE_ORDER_MARK = '\ufeff';
 
 /**
  * Decodes UTF-8 with or without a byte-order mark, and UTF-16, which Windows PowerShell writes by default (`>` and
@@ -23,17 +23,17 @@ export function decodeText(bytes: Uint8Array): DecodedText {
     utf8: () => buffer.toString('utf8'),
     utf8bom: () => buffer.toString('utf8'),
     utf16le: () => buffer.toString('utf16le'),
-    utf16be: () => swapped(buffer).toString('utf16le'),
+    utf16be: () => swapByteOrder(buffer).toString('utf16le'),
   }[encoding]();
-  return { text: text.startsWith(MARK) ? text.slice(1) : text, encoding };
+  return { text: text.startsWith(BYTE_ORDER_MARK) ? text.slice(1) : text, encoding };
 }
 
 /** Encodes a text in the original encoding of its file. */
 export function encodeText({ text, encoding }: DecodedText): Buffer {
   if (encoding === 'utf8') return Buffer.from(text);
-  if (encoding === 'utf8bom') return Buffer.from(MARK + text);
-  const bytes = Buffer.from(MARK + text, 'utf16le');
-  return encoding === 'utf16le' ? bytes : swapped(bytes);
+  if (encoding === 'utf8bom') return Buffer.from(BYTE_ORDER_MARK + text);
+  const bytes = Buffer.from(BYTE_ORDER_MARK + text, 'utf16le');
+  return encoding === 'utf16le' ? bytes : swapByteOrder(bytes);
 }
 
 function encodingOf([a, b, c]: Uint8Array): TextEncoding {
@@ -45,14 +45,14 @@ function encodingOf([a, b, c]: Uint8Array): TextEncoding {
   return 'utf8';
 }
 
-function swapped(bytes: Buffer): Buffer {
+function swapByteOrder(bytes: Buffer): Buffer {
   return Buffer.from(bytes.subarray(0, bytes.length & ~1)).swap16();
 }
 
 /** Enough for some ten thousand clusters. */
-export const MOST_BYTES = 8 * 1024 * 1024;
+export const MAX_CONFIG_BYTES = 8 * 1024 * 1024;
 /** The deepest valid value, a policy's hook, has seven levels. */
-const MOST_LEVELS = 50;
+const MAX_DEPTH = 50;
 
 /** A problem at a position in the text. */
 export interface TextProblem {
@@ -62,7 +62,7 @@ export interface TextProblem {
 }
 
 /** A field that appears more than once in an object. */
-export interface Doubled {
+export interface DuplicateField {
   path: JSONPath;
   /** In file order. The last one wins. */
   values: readonly Node[];
@@ -75,45 +75,45 @@ export interface JsonText {
 }
 
 /** Parses JSON with comments and trailing commas, and describes syntax errors for users. */
-export function readJson(text: string): JsonText {
-  const deep = tooDeep(text);
+export function parseJsonc(text: string): JsonText {
+  const deep = findExcessNesting(text);
   if (deep !== undefined) {
-    const message = `The text is nested more than ${MOST_LEVELS} levels deep, so it is not a configuration.`;
+    const message = `The text is nested more than ${MAX_DEPTH} levels deep, so it is not a configuration.`;
     return { tree: undefined, problems: [{ offset: deep, message }] };
   }
   const errors: ParseError[] = [];
   const tree = parseTree(text, errors, { allowTrailingComma: true, allowEmptyContent: true });
   // Report only the first error of a line, because the others usually follow from it.
   const lineOf = lineCounter(text);
-  const told = new Set<number>();
+  const reportedLines = new Set<number>();
   const problems: TextProblem[] = [];
   for (const { error, offset } of errors) {
     const line = lineOf(offset);
-    if (told.has(line)) continue;
-    if (told.add(line).size > 20) break;
-    const words = wordsOf(printParseErrorCode(error), text.charAt(offset));
-    problems.push({ offset, message: `The text is not valid JSON: ${words}.` });
+    if (reportedLines.has(line)) continue;
+    if (reportedLines.add(line).size > 20) break;
+    const reason = syntaxErrorText(printParseErrorCode(error), text.charAt(offset));
+    problems.push({ offset, message: `The text is not valid JSON: ${reason}.` });
   }
   return { tree, problems };
 }
 
 /** @param character the character at the position of the error */
-function wordsOf(code: string, sign: string): string {
+function syntaxErrorText(code: string, character: string): string {
   if (code === 'InvalidSymbol') {
-    if (/[“”„‟«»]/.test(sign)) return 'typographic quotes; write "straight" ones';
-    if (sign === '`') return 'a Markdown character (`); remove it';
-    if (/['‘’‚´]/.test(sign)) return 'text needs "double" quotes';
-    if (sign === '#') return 'comments start with //';
-    if (/[\s\u200b\u2060\ufeff]/.test(sign)) {
-      const number = sign.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
+    if (/[“”„‟«»]/.test(character)) return 'typographic quotes; write "straight" ones';
+    if (character === '`') return 'a Markdown character (`); remove it';
+    if (/['‘’‚´]/.test(character)) return 'text needs "double" quotes';
+    if (character === '#') return 'comments start with //';
+    if (/[\s\u200b\u2060\ufeff]/.test(character)) {
+      const number = character.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
       return `an invalid space character (U+${number}); delete it and type a normal space`;
     }
   }
-  return WORDS[code] ?? code;
+  return SYNTAX_ERROR_TEXTS[code] ?? code;
 }
 
 /** Messages by the error names of jsonc-parser. */
-const WORDS: Readonly<Record<string, string>> = {
+const SYNTAX_ERROR_TEXTS: Readonly<Record<string, string>> = {
   InvalidSymbol: 'unexpected word or character; text needs "quotes"',
   PropertyNameExpected: 'the name of a field is missing here, in "quotes"',
   ValueExpected: 'a value is missing here',
@@ -130,20 +130,20 @@ const WORDS: Readonly<Record<string, string>> = {
 };
 
 /** Returns the offset at which the nesting gets too deep for a recursive parser. */
-function tooDeep(text: string): number | undefined {
+function findExcessNesting(text: string): number | undefined {
   const scanner = createScanner(text, true);
   let level = 0;
   for (;;) {
     const kind = scanner.scan() as number;
-    if (kind === Kind.openBrace || kind === Kind.openBracket) {
-      if (++level > MOST_LEVELS) return scanner.getTokenOffset();
-    } else if (kind === Kind.closeBrace || kind === Kind.closeBracket) level--;
-    else if (kind === Kind.end) return undefined;
+    if (kind === TokenKind.openBrace || kind === TokenKind.openBracket) {
+      if (++level > MAX_DEPTH) return scanner.getTokenOffset();
+    } else if (kind === TokenKind.closeBrace || kind === TokenKind.closeBracket) level--;
+    else if (kind === TokenKind.end) return undefined;
   }
 }
 
 /** `SyntaxKind` of jsonc-parser, a const enum that single files can't import. */
-const Kind = { openBrace: 1, closeBrace: 2, openBracket: 3, closeBracket: 4, end: 17 };
+const TokenKind = { openBrace: 1, closeBrace: 2, openBracket: 3, closeBracket: 4, end: 17 };
 
 const membersByNode = new WeakMap<Node, Map<string, Node[]>>();
 
@@ -174,18 +174,18 @@ export function nodeAt(tree: Node, path: JSONPath): Node | undefined {
 }
 
 /** Returns every field that appears more than once in its object. */
-export function doubledMembers(tree: Node): Doubled[] {
-  const found: Doubled[] = [];
-  const look = (node: Node, path: JSONPath): void => {
+export function findDuplicateFields(tree: Node): DuplicateField[] {
+  const found: DuplicateField[] = [];
+  const visit = (node: Node, path: JSONPath): void => {
     if (node.type === 'array')
-      node.children?.forEach((child, index) => look(child, [...path, index]));
+      node.children?.forEach((child, index) => visit(child, [...path, index]));
     if (node.type !== 'object') return;
     for (const [name, values] of membersOf(node)) {
       if (values.length > 1) found.push({ path: [...path, name], values });
-      for (const value of values) look(value, [...path, name]);
+      for (const value of values) visit(value, [...path, name]);
     }
   };
-  look(tree, []);
+  visit(tree, []);
   return found;
 }
 

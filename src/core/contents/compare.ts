@@ -1,5 +1,5 @@
 import { throwIfCancelled } from '../errors';
-import type { Contents, ContentsQuery, Thing } from '../ports';
+import type { Contents, ContentsQuery, ContentsObject } from '../ports';
 import { comparePaths } from './pathIndex';
 import type { Differences, DifferenceCounts } from '../model';
 
@@ -16,7 +16,7 @@ export interface Difference {
  *
  * @returns `notCompared`: how many objects are in only one tree because the other is a partial backup
  */
-export async function compare(
+export async function compareContents(
   before: Contents,
   after: Contents,
   { from, limit }: ContentsQuery,
@@ -24,10 +24,10 @@ export async function compare(
 ): Promise<{ differences: Difference[]; notCompared: number; next?: string }> {
   const differences: Difference[] = [];
   let notCompared = 0;
-  const leftOut = () => {
+  const onNotCompared = () => {
     notCompared++;
   };
-  for await (const difference of differencesFrom(from, before, after, signal, leftOut)) {
+  for await (const difference of differencesFrom(from, before, after, signal, onNotCompared)) {
     if (differences.length === limit) return { differences, notCompared, next: difference.path };
     differences.push(difference);
   }
@@ -39,20 +39,20 @@ async function* differencesFrom(
   before: Contents,
   after: Contents,
   signal: AbortSignal,
-  leftOut: () => void = () => undefined,
+  onNotCompared: () => void = () => undefined,
 ): AsyncGenerator<Difference, undefined> {
   const old = before.walk(from)[Symbol.asyncIterator]();
   const now = after.walk(from)[Symbol.asyncIterator]();
-  const step = async (walk: AsyncIterator<Thing, undefined>) => (await walk.next()).value;
+  const step = async (walk: AsyncIterator<ContentsObject, undefined>) => (await walk.next()).value;
   let was = await step(old);
   let is = await step(now);
   while (was !== undefined || is !== undefined) {
     throwIfCancelled(signal);
     const order = was === undefined ? 1 : is === undefined ? -1 : comparePaths(was.path, is.path);
     const change = order < 0 ? 'removed' : order > 0 ? 'added' : 'changed';
-    const { path, kind } = (order > 0 ? is : was) as Thing;
+    const { path, kind } = (order > 0 ? is : was) as ContentsObject;
     const other = order < 0 ? after : before;
-    if (order !== 0 && other.covers?.(path) === false) leftOut();
+    if (order !== 0 && other.covers?.(path) === false) onNotCompared();
     else if (order !== 0 || was?.fingerprint !== is?.fingerprint) yield { change, path, kind };
     if (order <= 0) was = await step(old);
     if (order >= 0) is = await step(now);
@@ -66,28 +66,29 @@ export async function countDifferences(
   signal: AbortSignal,
 ): Promise<DifferenceCounts> {
   const counts = new Map<string, Differences>();
-  for await (const one of differencesFrom(undefined, before, after, signal)) count(counts, one);
-  return inOrder(counts);
+  for await (const one of differencesFrom(undefined, before, after, signal))
+    addDifference(counts, one);
+  return sortedByKind(counts);
 }
 
 export function countByKind(differences: readonly Difference[]): DifferenceCounts {
   const counts = new Map<string, Differences>();
-  for (const one of differences) count(counts, one);
-  return inOrder(counts);
+  for (const one of differences) addDifference(counts, one);
+  return sortedByKind(counts);
 }
 
-function count(kinds: Map<string, Differences>, { kind, change }: Difference): void {
+function addDifference(kinds: Map<string, Differences>, { kind, change }: Difference): void {
   const counts = kinds.get(kind) ?? { added: 0, removed: 0, changed: 0 };
   counts[change]++;
   kinds.set(kind, counts);
 }
 
-function inOrder(kinds: ReadonlyMap<string, Differences>): DifferenceCounts {
+function sortedByKind(kinds: ReadonlyMap<string, Differences>): DifferenceCounts {
   return Object.fromEntries([...kinds].sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
 /** Adds up the counts of all kinds. */
-export function total(kinds: DifferenceCounts): Differences {
+export function totalDifferences(kinds: DifferenceCounts): Differences {
   const all = { added: 0, removed: 0, changed: 0 };
   for (const { added, removed, changed } of Object.values(kinds)) {
     all.added += added;

@@ -18,7 +18,7 @@ export const contentsErrors = errorTable('contents', {
 });
 
 /** @param path as the user gave it */
-export function notThere(path: string): ClusterBackupError {
+export function pathNotFoundError(path: string): ClusterBackupError {
   return contentsErrors.notThere({
     message: `The backup does not contain ${JSON.stringify(path)}.`,
   });

@@ -1,18 +1,18 @@
-import type { Content, Thing } from '../ports';
+import type { Content, ContentsObject } from '../ports';
 
 /** The state of one object in one backup. */
-export interface Look {
+export interface ObjectInBackup {
   /** The ID of the backup. */
   id: string;
   /** When the backup was made, in ISO 8601. */
   created: string;
   /** The backup covers the whole cluster, so an object that it lacks did not exist. */
-  isWhole: boolean;
-  thing: Pick<Thing, 'kind' | 'size' | 'fingerprint'> | undefined;
+  isComplete: boolean;
+  object: Pick<ContentsObject, 'kind' | 'size' | 'fingerprint'> | undefined;
 }
 
 /** A version of an object, with the first backup that contains it. */
-export interface Version {
+export interface ObjectVersion {
   change: 'added' | 'changed' | 'removed';
   id: string;
   created: string;
@@ -26,23 +26,23 @@ export interface Version {
 }
 
 /** Builds the history of an object from its backups, which are added oldest first. */
-export class History {
-  readonly versions: Version[] = [];
-  #last: Look | undefined;
+export class ObjectHistory {
+  readonly versions: ObjectVersion[] = [];
+  #last: ObjectInBackup | undefined;
 
   /** @returns the version that starts with this backup, if the object has changed */
-  add(look: Look): Version | undefined {
-    const { id, created, isWhole, thing } = look;
-    if (thing === undefined && !isWhole) return undefined;
+  add(state: ObjectInBackup): ObjectVersion | undefined {
+    const { id, created, isComplete, object } = state;
+    if (object === undefined && !isComplete) return undefined;
     const before = this.#last;
-    this.#last = look;
-    if (thing?.fingerprint === before?.thing?.fingerprint) return undefined;
-    const version: Version = {
-      change: thing === undefined ? 'removed' : before?.thing === undefined ? 'added' : 'changed',
+    this.#last = state;
+    if (object?.fingerprint === before?.object?.fingerprint) return undefined;
+    const version: ObjectVersion = {
+      change: object === undefined ? 'removed' : before?.object === undefined ? 'added' : 'changed',
       id,
       created,
       ...(before !== undefined && { after: { id: before.id, created: before.created } }),
-      ...(thing !== undefined && { kind: thing.kind, size: thing.size }),
+      ...(object !== undefined && { kind: object.kind, size: object.size }),
     };
     this.versions.push(version);
     return version;

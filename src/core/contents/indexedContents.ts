@@ -6,16 +6,16 @@ import type {
   ContentsListQuery,
   ContentsPage,
   ContentsSort,
-  Thing,
+  ContentsObject,
 } from '../ports';
-import type { PathIndex, Place } from './pathIndex';
+import type { PathIndex, EntryLocation } from './pathIndex';
 
 const SLASH = 0x2f;
 /** A walk yields to the event loop after this many objects, so that it can be cancelled. */
-const AT_ONCE = 2000;
+const OBJECTS_PER_TICK = 2000;
 
 /** An object or a folder in the index. */
-interface Line {
+interface IndexEntry {
   /** The position of its first path in the index. */
   rank: number;
   /** The offset of the slash that ends the folder's name. Negative for an object. */
@@ -31,15 +31,16 @@ interface Line {
  */
 export function indexedContents(
   index: PathIndex,
-  thing: (path: string, place: Place) => Thing,
+  loadObject: (path: string, location: EntryLocation) => ContentsObject,
 ): Contents {
-  const below = (folder: string) => index.from(Buffer.from(folder)).startsWith(Buffer.from(folder));
+  const hasChildren = (folder: string) =>
+    index.from(Buffer.from(folder)).startsWith(Buffer.from(folder));
 
   /** Returns the direct children of a folder, in order. Only their positions are read, because there may be many. */
-  const linesOf = (prefix: Buffer, from: Buffer, most: number): Line[] => {
-    const lines: Line[] = [];
+  const childrenOf = (prefix: Buffer, from: Buffer, limit: number): IndexEntry[] => {
+    const lines: IndexEntry[] = [];
     let cursor = index.from(from);
-    while (lines.length < most && cursor.isThere && cursor.startsWith(prefix)) {
+    while (lines.length < limit && cursor.isValid && cursor.startsWith(prefix)) {
       const { rank, sum } = cursor;
       const slash = cursor.path.subarray(0, cursor.length).indexOf(SLASH, prefix.length);
       if (slash < 0) cursor.next();
@@ -53,18 +54,18 @@ export function indexedContents(
     return lines;
   };
 
-  const thingAt = ({ rank }: Line): Thing => {
+  const objectAt = ({ rank }: IndexEntry): ContentsObject => {
     const cursor = index.at(rank);
-    return thing(cursor.text(), cursor.place);
+    return loadObject(cursor.text(), cursor.location);
   };
 
   /** Equal entries stay in path order. */
-  const sorted = (lines: Line[], { by, descending }: ContentsSort): Line[] => {
+  const sorted = (lines: IndexEntry[], { by, descending }: ContentsSort): IndexEntry[] => {
     if (by === 'name') return descending ? lines.reverse() : lines;
     const sign = descending ? -1 : 1;
     if (by === 'size') return lines.sort((a, b) => sign * (a.size - b.size));
     const times = new Map(
-      lines.map((line) => [line, line.slash < 0 ? thingAt(line).changed : undefined]),
+      lines.map((line) => [line, line.slash < 0 ? objectAt(line).changed : undefined]),
     );
     return lines.sort((a, b) => {
       const [one, other] = [times.get(a), times.get(b)];
@@ -77,45 +78,47 @@ export function indexedContents(
 
   const folder = (path: string, { from, limit, sort, facts }: ContentsListQuery): ContentsPage => {
     const prefix = Buffer.from(path);
-    const entry = (line: Line): ContentsEntry => {
+    const entry = (line: IndexEntry): ContentsEntry => {
       const { rank, slash, things, size } = line;
-      if (slash < 0) return entryOf(thingAt(line), facts);
+      if (slash < 0) return entryOf(objectAt(line), facts);
       const name = index.at(rank).path.toString('utf8', 0, slash + 1);
       return { path: name, kind: 'folder', things, size };
     };
     if (sort !== undefined && (sort.by !== 'name' || sort.descending)) {
-      const lines = sorted(linesOf(prefix, prefix, Infinity), sort);
+      const lines = sorted(childrenOf(prefix, prefix, Infinity), sort);
       const [begin, end] = [Number(from ?? 0), Number(from ?? 0) + limit];
       const next = end < lines.length ? { next: String(end) } : {};
       return { entries: lines.slice(begin, end).map(entry), ...next };
     }
-    const entries = linesOf(prefix, Buffer.from(from ?? path), limit + 1).map(entry);
+    const entries = childrenOf(prefix, Buffer.from(from ?? path), limit + 1).map(entry);
     const next = entries[limit]?.path;
     return next === undefined ? { entries } : { entries: entries.slice(0, limit), next };
   };
 
-  const find = (path: string): Thing | undefined => {
+  const find = (path: string): ContentsObject | undefined => {
     const bytes = Buffer.from(path);
     const cursor = index.from(bytes);
-    return cursor.isThere && cursor.compare(bytes) === 0 ? thing(path, cursor.place) : undefined;
+    return cursor.isValid && cursor.compare(bytes) === 0
+      ? loadObject(path, cursor.location)
+      : undefined;
   };
 
   return {
     list(path, query) {
       if (path === '' || path.endsWith('/')) return folder(path, query);
-      if (below(`${path}/`)) return folder(`${path}/`, query);
+      if (hasChildren(`${path}/`)) return folder(`${path}/`, query);
       const only = find(path);
       return { entries: only === undefined ? [] : [entryOf(only)] };
     },
     find,
     async *walk(from = '') {
-      let left = AT_ONCE;
+      let left = OBJECTS_PER_TICK;
       const cursor = index.from(Buffer.from(from));
-      while (cursor.isThere) {
-        yield thing(cursor.text(), cursor.place);
+      while (cursor.isValid) {
+        yield loadObject(cursor.text(), cursor.location);
         cursor.next();
         if (--left === 0) {
-          left = AT_ONCE;
+          left = OBJECTS_PER_TICK;
           await turn();
         }
       }
@@ -124,10 +127,10 @@ export function indexedContents(
   };
 }
 
-function entryOf(thing: Thing, withFacts = false): ContentsEntry {
-  const { path, kind, size, secret } = thing;
+function entryOf(object: ContentsObject, withFacts = false): ContentsEntry {
+  const { path, kind, size, secret } = object;
   const entry = { path, kind, size, ...(secret && { secret }) };
   if (!withFacts) return entry;
-  const { facts, changed } = thing;
+  const { facts, changed } = object;
   return { ...entry, facts, ...defined({ changed }) };
 }

@@ -1,7 +1,7 @@
 import { coreErrors } from '../errors';
 import type { ClusterParts } from '../operations/context';
-import type { Contents, RunContext, Scratch } from '../ports';
-import { openReader } from './openReader';
+import type { Contents, RunContext, EncryptedTempFile } from '../ports';
+import { openContentsReader } from './openReader';
 
 /**
  * Returns the current contents of a cluster, read from a temporary backup that is not stored in the vault.
@@ -9,9 +9,9 @@ import { openReader } from './openReader';
  * @param openTempFile opens a temporary file, which must stay open while the contents are used
  * @throws `core.unsupported`, and the errors of a backup
  */
-export async function liveContents(
+export async function readLiveContents(
   { adapter, definition, format }: Pick<ClusterParts, 'adapter' | 'definition' | 'format'>,
-  scratch: () => Scratch,
+  openTempFile: () => EncryptedTempFile,
   context: RunContext,
 ): Promise<Contents> {
   const mode = definition.capabilities.inside?.live;
@@ -23,9 +23,9 @@ export async function liveContents(
   }
   const source = await adapter.backup({ mode }, context);
   const { stream } = source;
-  const copy = scratch();
-  const reader = await openReader(format, scratch(), async (stretches) => {
-    for await (const { from, into } of stretches) copy.read(from, into.length).copy(into);
+  const copy = openTempFile();
+  const reader = await openContentsReader(format, openTempFile(), async (ranges) => {
+    for await (const { from, into } of ranges) copy.read(from, into.length).copy(into);
   });
   try {
     for await (const chunk of stream as AsyncIterable<Buffer>) {

@@ -2,27 +2,27 @@ import { hash } from 'node:crypto';
 import type {
   Content,
   Contents,
-  PlainBytes,
-  Scratch,
+  ReadPlainRanges,
+  EncryptedTempFile,
   StoredFile,
   StoredFiles,
-  Stretch,
-  Thing,
+  ReadRange,
+  ContentsObject,
 } from '../ports';
 import { contentsErrors } from './errors';
 import { indexedContents } from './indexedContents';
 import { PathIndex } from './pathIndex';
-import type { Place } from './pathIndex';
+import type { EntryLocation } from './pathIndex';
 
 /** Larger files are neither shown nor searched. */
-export const MOST_BYTES = 256 * 1024 ** 2;
+export const MAX_FILE_BYTES = 256 * 1024 ** 2;
 /** The size of the blocks in which a file is streamed. */
-const BLOCK = 1024 ** 2;
+const BLOCK_BYTES = 1024 ** 2;
 /** The size of the length field before each record. */
-const HEAD = 4;
+const LENGTH_BYTES = 4;
 
 /** The record of an object: either its content, or the position of the content in the backup. */
-export interface Note {
+export interface ObjectRecord {
   kind: string;
   /** Bytes. */
   size: number;
@@ -42,7 +42,7 @@ export interface Note {
  * Creates the record of a text object.
  * @param masked the text with its secrets masked
  */
-export function textNote(kind: string, text: string, masked: string): Note {
+export function textRecord(kind: string, text: string, masked: string): ObjectRecord {
   return {
     kind,
     size: Buffer.byteLength(text),
@@ -57,103 +57,109 @@ export function textNote(kind: string, text: string, masked: string): Note {
  * Returns the ranges of the backup that fill a buffer with a file's bytes.
  * @param from counted like `ObjectRecord.at`
  */
-type Where = (path: string, from: number, into: Buffer) => Stretch[];
+type LocateRanges = (path: string, from: number, into: Buffer) => ReadRange[];
 
 /**
  * Stores the records of objects in a temporary file. For backups whose objects are small, or can be read directly from
  * the backup.
  */
-export class Notes {
+export class ObjectRecords {
   private readonly index = new PathIndex();
   private offset = 0;
   /** The total size of the objects without text. */
   private fileBytes = 0;
   /** The offsets of the records of hard links. */
-  private readonly furtherNames: number[] = [];
+  private readonly hardLinks: number[] = [];
 
-  constructor(private readonly scratch: Scratch) {}
+  constructor(private readonly tempFile: EncryptedTempFile) {}
 
-  add(path: string, note: Note): void {
-    const text = JSON.stringify({ path, ...note });
-    const bytes = Buffer.allocUnsafe(HEAD + Buffer.byteLength(text));
-    bytes.writeUInt32LE(bytes.length - HEAD);
-    bytes.write(text, HEAD);
-    this.scratch.write(bytes);
+  add(path: string, record: ObjectRecord): void {
+    const text = JSON.stringify({ path, ...record });
+    const bytes = Buffer.allocUnsafe(LENGTH_BYTES + Buffer.byteLength(text));
+    bytes.writeUInt32LE(bytes.length - LENGTH_BYTES);
+    bytes.write(text, LENGTH_BYTES);
+    this.tempFile.write(bytes);
     const name = Buffer.from(path);
-    const place = { offset: this.offset, length: bytes.length, size: note.size };
-    this.index.add(name, name.length, place);
-    if (note.sameAs !== undefined) this.furtherNames.push(this.offset);
+    const location = { offset: this.offset, length: bytes.length, size: record.size };
+    this.index.add(name, name.length, location);
+    if (record.sameAs !== undefined) this.hardLinks.push(this.offset);
     this.offset += bytes.length;
-    if (note.text === undefined) this.fileBytes += note.size;
+    if (record.text === undefined) this.fileBytes += record.size;
   }
 
   /**
    * @param read reads the bytes of objects without text
    * @param locate not needed if `ObjectRecord.at` is the position in the backup
    */
-  contents(read: PlainBytes, where: Where = (_, from, into) => [{ from, into }]): Contents {
+  contents(
+    read: ReadPlainRanges,
+    locate: LocateRanges = (_, from, into) => [{ from, into }],
+  ): Contents {
     const index = this.index.finish();
     const contents = indexedContents(index, (path, { offset, length }) =>
-      thingOf(path, this.withContent(index, this.note(offset, length)), read, where),
+      objectOf(path, this.resolveHardLink(index, this.readRecord(offset, length)), read, locate),
     );
     if (this.fileBytes === 0) return contents;
     const isCurrent = (path: string, offset: number): boolean =>
-      index.from(Buffer.from(path)).place.offset === offset;
+      index.from(Buffer.from(path)).location.offset === offset;
     const files: StoredFiles = {
       size: this.fileBytes,
-      list: () => this.files(index, isCurrent, where),
+      list: () => this.files(index, isCurrent, locate),
       read,
     };
     return { ...contents, files };
   }
 
-  private note(offset: number, length: number): Note & { path: string } {
-    const text = this.scratch.read(offset + HEAD, length - HEAD).toString();
-    return JSON.parse(text) as Note & { path: string };
+  private readRecord(offset: number, length: number): ObjectRecord & { path: string } {
+    const text = this.tempFile.read(offset + LENGTH_BYTES, length - LENGTH_BYTES).toString();
+    return JSON.parse(text) as ObjectRecord & { path: string };
   }
 
-  private noteAt(offset: number): Note & { path: string } {
-    return this.note(offset, HEAD + this.scratch.read(offset, HEAD).readUInt32LE());
+  private recordAt(offset: number): ObjectRecord & { path: string } {
+    return this.readRecord(
+      offset,
+      LENGTH_BYTES + this.tempFile.read(offset, LENGTH_BYTES).readUInt32LE(),
+    );
   }
 
   /** Resolves a hard link to the content of its file. */
-  private withContent(index: PathIndex, note: Note): Note {
-    const place = placeOf(index, note.sameAs);
-    if (place === undefined) return note;
-    const file = this.note(place.offset, place.length);
-    return file.kind === 'file' ? { ...file, kind: note.kind, facts: note.facts } : file;
+  private resolveHardLink(index: PathIndex, record: ObjectRecord): ObjectRecord {
+    const location = locationOf(index, record.sameAs);
+    if (location === undefined) return record;
+    const file = this.readRecord(location.offset, location.length);
+    return file.kind === 'file' ? { ...file, kind: record.kind, facts: record.facts } : file;
   }
 
   private *files(
     index: PathIndex,
     isCurrent: (path: string, offset: number) => boolean,
-    where: Where,
+    locate: LocateRanges,
   ): Generator<StoredFile> {
-    const furtherNames = new Map<number, number[]>();
-    for (const offset of this.furtherNames) {
-      const file = placeOf(index, this.noteAt(offset).sameAs)?.offset ?? -1;
-      furtherNames.set(file, [...(furtherNames.get(file) ?? []), offset]);
+    const hardLinks = new Map<number, number[]>();
+    for (const offset of this.hardLinks) {
+      const file = locationOf(index, this.recordAt(offset).sameAs)?.offset ?? -1;
+      hardLinks.set(file, [...(hardLinks.get(file) ?? []), offset]);
     }
     for (let next = 0; next < this.offset;) {
       const offset = next;
-      next += HEAD + this.scratch.read(offset, HEAD).readUInt32LE();
-      const { path, size, text, at } = this.note(offset, next - offset);
+      next += LENGTH_BYTES + this.tempFile.read(offset, LENGTH_BYTES).readUInt32LE();
+      const { path, size, text, at } = this.readRecord(offset, next - offset);
       if (text !== undefined || size === 0) continue;
       const file = {
         path,
         size,
         sparse: at === undefined,
-        isFurtherName: false,
+        isHardLink: false,
         isCurrent: () => isCurrent(path, offset),
-        stretches: (from: number, into: Buffer) => where(path, (at ?? 0) + from, into),
+        ranges: (from: number, into: Buffer) => locate(path, (at ?? 0) + from, into),
       };
       yield file;
-      for (const other of furtherNames.get(offset) ?? []) {
-        const { path: name } = this.noteAt(other);
+      for (const other of hardLinks.get(offset) ?? []) {
+        const { path: name } = this.recordAt(other);
         yield {
           ...file,
           path: name,
-          isFurtherName: true,
+          isHardLink: true,
           isCurrent: () => isCurrent(name, other),
         };
       }
@@ -161,28 +167,36 @@ export class Notes {
   }
 }
 
-function placeOf(index: PathIndex, path: string | undefined): Required<Place> | undefined {
+function locationOf(
+  index: PathIndex,
+  path: string | undefined,
+): Required<EntryLocation> | undefined {
   if (path === undefined) return undefined;
   const bytes = Buffer.from(path);
   const cursor = index.from(bytes);
-  return cursor.isThere && cursor.compare(bytes) === 0 ? cursor.place : undefined;
+  return cursor.isValid && cursor.compare(bytes) === 0 ? cursor.location : undefined;
 }
 
-function thingOf(path: string, note: Note, read: PlainBytes, where: Where): Thing {
-  const { kind, size, fingerprint, facts, text, at, masked = text } = note;
-  const refuseSparse = (): void => {
+function objectOf(
+  path: string,
+  record: ObjectRecord,
+  read: ReadPlainRanges,
+  locate: LocateRanges,
+): ContentsObject {
+  const { kind, size, fingerprint, facts, text, at, masked = text } = record;
+  const assertNotSparse = (): void => {
     if (size === 0 || at !== undefined) return;
     throw contentsErrors.tooLarge({
       message: `${path} is a sparse file, stored without its empty parts.`,
     });
   };
-  const stream: Thing['stream'] = async (take) => {
-    refuseSparse();
-    const block = Buffer.allocUnsafe(Math.min(size, BLOCK));
+  const stream: ContentsObject['stream'] = async (take) => {
+    assertNotSparse();
+    const block = Buffer.allocUnsafe(Math.min(size, BLOCK_BYTES));
     async function* blocks() {
-      for (let from = 0; from < size; from += BLOCK) {
-        const into = block.subarray(0, Math.min(BLOCK, size - from));
-        yield* where(path, (at ?? 0) + from, into);
+      for (let from = 0; from < size; from += BLOCK_BYTES) {
+        const into = block.subarray(0, Math.min(BLOCK_BYTES, size - from));
+        yield* locate(path, (at ?? 0) + from, into);
         // The buffer is full when the generator resumes.
         await take(into);
       }
@@ -194,35 +208,35 @@ function thingOf(path: string, note: Note, read: PlainBytes, where: Where): Thin
     ...{ path, kind, size, fingerprint, facts },
     changed: facts['modified'],
     secret: masked !== text,
-    holds: (bytes, secrets) =>
+    contains: (bytes, secrets) =>
       text !== undefined && Buffer.from((secrets ? text : masked) ?? '').includes(bytes),
     async content(secrets) {
       if (text !== undefined) {
         const shown = secrets ? text : (masked ?? text);
         return { bytes: Buffer.from(shown), masked: shown !== text, facts };
       }
-      if (size > MOST_BYTES) {
+      if (size > MAX_FILE_BYTES) {
         throw contentsErrors.tooLarge({
           message: `${path} has ${size} bytes, which is too large to show.`,
           next: 'To write it to a file, run "cluster-backup export --only".',
         });
       }
-      refuseSparse();
+      assertNotSparse();
       const bytes = Buffer.alloc(size);
-      const stretches = size === 0 ? [] : where(path, at ?? 0, bytes);
-      if (stretches.length > 0) await read(stretches);
-      const shown = secrets ? bytes : withoutKeys(bytes);
+      const ranges = size === 0 ? [] : locate(path, at ?? 0, bytes);
+      if (ranges.length > 0) await read(ranges);
+      const shown = secrets ? bytes : maskPrivateKeys(bytes);
       return { bytes: shown, masked: shown !== bytes, facts };
     },
   };
 }
 
 /** Appears in the first and the last line of every private key. */
-export const KEY_MARK = 'PRIVATE KEY-----';
+export const PRIVATE_KEY_MARK = 'PRIVATE KEY-----';
 
 /** Masks private keys. Returns the same buffer if there are none. */
-function withoutKeys(bytes: Buffer): Buffer {
-  if (!bytes.includes(KEY_MARK)) return bytes;
+function maskPrivateKeys(bytes: Buffer): Buffer {
+  if (!bytes.includes(PRIVATE_KEY_MARK)) return bytes;
   const key = /(-----BEGIN [A-Z ]*PRIVATE KEY-----)[\s\S]*?(-----END [A-Z ]*PRIVATE KEY-----|$)/g;
   return Buffer.from(bytes.toString('latin1').replace(key, '$1\n********\n$2'), 'latin1');
 }

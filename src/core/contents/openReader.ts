@@ -1,13 +1,13 @@
 import { coreErrors } from '../errors';
-import type { ContentsReader, PlainBytes, Scratch, SnapshotFormat } from '../ports';
+import type { ContentsReader, ReadPlainRanges, EncryptedTempFile, SnapshotFormat } from '../ports';
 
 /** @throws `core.unsupported` if the contents of this format can't be listed */
-export function openReader(
+export function openContentsReader(
   format: SnapshotFormat,
-  scratch: Scratch,
-  plain: PlainBytes,
+  tempFile: EncryptedTempFile,
+  plain: ReadPlainRanges,
 ): Promise<ContentsReader> {
-  if (format.reader !== undefined) return format.reader(scratch, plain);
+  if (format.reader !== undefined) return format.reader(tempFile, plain);
   throw coreErrors.unsupported({
     message: `This is a ${format.title}, whose contents can't be listed one by one.`,
     next: 'For a summary, run "cluster-backup inspect".',

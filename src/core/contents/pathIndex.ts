@@ -1,15 +1,15 @@
 /** Each block starts with a full path, so a search decodes at most this many paths. */
-const BLOCK = 32;
+const PATHS_PER_BLOCK = 32;
 
 /** The position of an object in the file or buffer that stores it. */
-export interface Place {
+export interface EntryLocation {
   offset: number;
   length: number;
   /** The size to show and to add up, in bytes. Default: `length`. */
   size?: number;
 }
 
-interface Late extends Place {
+interface UnsortedEntry extends EntryLocation {
   /** One character per byte (latin1). */
   path: string;
 }
@@ -30,34 +30,34 @@ export class PathIndex {
   private sum = 0;
   private last = Buffer.alloc(0);
   private lastLength = 0;
-  private late: Late[] = [];
+  private unsorted: UnsortedEntry[] = [];
 
   /** Adds `path[0, length)`. Of two equal paths the later one wins, as in a restore. */
-  add(path: Buffer, length: number, place: Place): void {
+  add(path: Buffer, length: number, location: EntryLocation): void {
     const { last, lastLength } = this;
     let shared = 0;
-    const most = Math.min(length, lastLength);
-    while (shared < most && path[shared] === last[shared]) shared++;
+    const maxShared = Math.min(length, lastLength);
+    while (shared < maxShared && path[shared] === last[shared]) shared++;
     const isNext =
       this.count === 0 ||
       (shared === lastLength ? length > shared : (path[shared] ?? -1) > (last[shared] as number));
     if (!isNext) {
-      this.late.push({ path: path.toString('latin1', 0, length), ...place });
+      this.unsorted.push({ path: path.toString('latin1', 0, length), ...location });
       return;
     }
-    if (this.count % BLOCK === 0) {
+    if (this.count % PATHS_PER_BLOCK === 0) {
       this.blocks.push(this.used);
       this.sums.push(this.sum);
       shared = 0;
     }
-    this.makeRoom(length - shared);
-    this.number(shared);
-    this.number(length - shared);
+    this.ensureCapacity(length - shared);
+    this.writeVarint(shared);
+    this.writeVarint(length - shared);
     for (let at = shared; at < length; at++) this.bytes[this.used++] = path[at] as number;
-    this.number(place.offset);
-    this.number(place.length);
-    const { size = place.length } = place;
-    this.number(size);
+    this.writeVarint(location.offset);
+    this.writeVarint(location.length);
+    const { size = location.length } = location;
+    this.writeVarint(size);
     this.sum += size;
     if (length > last.length) this.last = Buffer.concat([last], length * 2);
     path.copy(this.last, shared, shared, length);
@@ -67,31 +67,31 @@ export class PathIndex {
 
   /** Returns the index to read from, after all paths were added. */
   finish(): PathIndex {
-    if (this.late.length === 0) return this;
-    const sorted = this.late.sort((a, b) => (a.path < b.path ? -1 : a.path > b.path ? 1 : 0));
-    this.late = [];
-    const whole = new PathIndex();
+    if (this.unsorted.length === 0) return this;
+    const sorted = this.unsorted.sort((a, b) => (a.path < b.path ? -1 : a.path > b.path ? 1 : 0));
+    this.unsorted = [];
+    const merged = new PathIndex();
     const early = this.from(Buffer.alloc(0));
     const takeUntil = (path: Buffer | undefined) => {
-      while (early.isThere) {
+      while (early.isValid) {
         const order = path === undefined ? -1 : early.compare(path);
         if (order > 0) return;
-        if (order < 0) whole.add(early.path, early.length, early.place);
+        if (order < 0) merged.add(early.path, early.length, early.location);
         early.next();
       }
     };
-    sorted.forEach(({ path, ...place }, i) => {
+    sorted.forEach(({ path, ...location }, i) => {
       if (sorted[i + 1]?.path === path) return;
       const bytes = Buffer.from(path, 'latin1');
       takeUntil(bytes);
-      whole.add(bytes, bytes.length, place);
+      merged.add(bytes, bytes.length, location);
     });
     takeUntil(undefined);
-    return whole;
+    return merged;
   }
 
   /** Returns a cursor at the first path that is not before this one. */
-  from(path: Buffer): Cursor {
+  from(path: Buffer): PathCursor {
     let low = 0;
     let high = this.blocks.length;
     while (high - low > 1) {
@@ -100,23 +100,29 @@ export class PathIndex {
       else high = middle;
     }
     const cursor = this.cursor(low);
-    while (cursor.isThere && cursor.compare(path) < 0) cursor.next();
+    while (cursor.isValid && cursor.compare(path) < 0) cursor.next();
     return cursor;
   }
 
   /** Returns a cursor at the path with this zero-based position. */
-  at(rank: number): Cursor {
-    const cursor = this.cursor(Math.floor(rank / BLOCK));
+  at(rank: number): PathCursor {
+    const cursor = this.cursor(Math.floor(rank / PATHS_PER_BLOCK));
     while (cursor.rank < rank) cursor.next();
     return cursor;
   }
 
-  private cursor(block: number): Cursor {
+  private cursor(block: number): PathCursor {
     const sum = this.sums[block] ?? 0;
-    return new Cursor(this.bytes, this.blocks[block] ?? 0, block * BLOCK, sum, this.count);
+    return new PathCursor(
+      this.bytes,
+      this.blocks[block] ?? 0,
+      block * PATHS_PER_BLOCK,
+      sum,
+      this.count,
+    );
   }
 
-  private makeRoom(bytes: number): void {
+  private ensureCapacity(bytes: number): void {
     // Five numbers of at most eight bytes.
     const needed = this.used + bytes + 40;
     if (needed > this.bytes.length) {
@@ -127,7 +133,7 @@ export class PathIndex {
   }
 
   /** Writes a varint: seven bits per byte, the lowest first. */
-  private number(value: number): void {
+  private writeVarint(value: number): void {
     let rest = value;
     for (; rest >= 0x80; rest = Math.floor(rest / 0x80))
       this.bytes[this.used++] = (rest % 0x80) | 0x80;
@@ -136,11 +142,11 @@ export class PathIndex {
 }
 
 /** Iterates over the paths of an index. */
-export class Cursor {
+export class PathCursor {
   /** The first `length` bytes are the path. `next` overwrites them. */
   path = Buffer.allocUnsafe(256);
   length = 0;
-  place: Required<Place> = { offset: 0, length: 0, size: 0 };
+  location: Required<EntryLocation> = { offset: 0, length: 0, size: 0 };
 
   /**
    * @param rank the number of paths before this one
@@ -157,13 +163,13 @@ export class Cursor {
   }
 
   /** False after the last path. */
-  get isThere(): boolean {
+  get isValid(): boolean {
     return this.rank < this.count;
   }
 
   next(): void {
     this.rank++;
-    this.sum += this.place.size;
+    this.sum += this.location.size;
     this.read();
   }
 
@@ -184,16 +190,20 @@ export class Cursor {
   }
 
   private read(): void {
-    if (!this.isThere) return;
-    const shared = this.number();
-    const added = this.number();
+    if (!this.isValid) return;
+    const shared = this.readVarint();
+    const added = this.readVarint();
     this.length = shared + added;
     if (this.length > this.path.length) this.path = Buffer.concat([this.path], this.length * 2);
     for (let to = shared; to < this.length; to++) this.path[to] = this.bytes[this.at++] as number;
-    this.place = { offset: this.number(), length: this.number(), size: this.number() };
+    this.location = {
+      offset: this.readVarint(),
+      length: this.readVarint(),
+      size: this.readVarint(),
+    };
   }
 
-  private number(): number {
+  private readVarint(): number {
     let value = 0;
     for (let scale = 1; ; scale *= 0x80) {
       const byte = this.bytes[this.at++] as number;

@@ -1,6 +1,6 @@
 /** Control characters, bidirectional controls, and a `%` that looks like an escape. */
-const UNFIT = /[\p{Cc}\p{Bidi_Control}]|%(?=[0-9A-Fa-f]{2})/gu;
-const UNFIT_BYTE = /[^\x20-\x7e]|%(?=[0-9A-Fa-f]{2})/g;
+const UNSAFE_CHARACTER = /[\p{Cc}\p{Bidi_Control}]|%(?=[0-9A-Fa-f]{2})/gu;
+const UNSAFE_BYTE = /[^\x20-\x7e]|%(?=[0-9A-Fa-f]{2})/g;
 
 /**
  * Turns a name of any bytes into a unique path that can be printed and typed. Unsafe characters are escaped as in a
@@ -9,11 +9,11 @@ const UNFIT_BYTE = /[^\x20-\x7e]|%(?=[0-9A-Fa-f]{2})/g;
 export function pathName(name: Buffer): string {
   const text = name.toString('utf8');
   if (Buffer.from(text).equals(name)) {
-    return text.replace(UNFIT, (character) => escaped(Buffer.from(character)));
+    return text.replace(UNSAFE_CHARACTER, (character) => percentEncode(Buffer.from(character)));
   }
   const parts = name.toString('latin1').split('/');
   if (parts.length > 1) return parts.map((part) => pathName(Buffer.from(part, 'latin1'))).join('/');
-  return parts.join().replace(UNFIT_BYTE, (byte) => escaped(Buffer.from(byte, 'latin1')));
+  return parts.join().replace(UNSAFE_BYTE, (byte) => percentEncode(Buffer.from(byte, 'latin1')));
 }
 
 /** Reverses `pathName`. */
@@ -29,6 +29,6 @@ export function pathPart(name: string): string {
   return pathName(Buffer.from(name)).replaceAll('/', '%2F');
 }
 
-function escaped(bytes: Buffer): string {
+function percentEncode(bytes: Buffer): string {
   return [...bytes].map((byte) => `%${byte.toString(16).toUpperCase().padStart(2, '0')}`).join('');
 }

@@ -2,7 +2,7 @@ import { throwIfCancelled } from '../errors';
 import type { Contents, ContentsQuery } from '../ports';
 
 /** An object that matches, and whether its path or its value does. */
-export interface Found {
+export interface SearchMatch {
   path: string;
   kind: string;
   by: 'path' | 'value';
@@ -10,7 +10,7 @@ export interface Found {
 
 export interface SearchQuery extends ContentsQuery {
   /** Searches only paths or only values. */
-  by?: Found['by'] | undefined;
+  by?: SearchMatch['by'] | undefined;
   /** Searches only below this folder. */
   below?: string | undefined;
   /** Also searches masked secrets. */
@@ -21,21 +21,21 @@ export interface SearchQuery extends ContentsQuery {
  * Finds objects with a text in their path (ignoring case) or in their value (exactly). `next` continues after the
  * limit.
  */
-export async function search(
+export async function searchContents(
   contents: Contents,
   text: string,
   { below = '', from = below, limit, by, secrets }: SearchQuery,
   signal: AbortSignal,
-): Promise<{ found: Found[]; next?: string }> {
-  const found: Found[] = [];
+): Promise<{ found: SearchMatch[]; next?: string }> {
+  const found: SearchMatch[] = [];
   const lower = text.toLowerCase();
   const bytes = Buffer.from(text);
-  for await (const thing of contents.walk(from)) {
+  for await (const object of contents.walk(from)) {
     throwIfCancelled(signal);
-    if (!thing.path.startsWith(below)) break;
-    const inPath = by !== 'value' && thing.path.toLowerCase().includes(lower);
-    if (!inPath && (by === 'path' || !thing.holds(bytes, secrets))) continue;
-    const { path, kind } = thing;
+    if (!object.path.startsWith(below)) break;
+    const inPath = by !== 'value' && object.path.toLowerCase().includes(lower);
+    if (!inPath && (by === 'path' || !object.contains(bytes, secrets))) continue;
+    const { path, kind } = object;
     if (found.length === limit) return { found, next: path };
     found.push({ path, kind, by: inPath ? 'path' : 'value' });
   }

@@ -1,15 +1,22 @@
 import { defined } from '../defined';
 import { throwIfCancelled } from '../errors';
-import type { Contents, RunContext, StoredFile, StoredFiles, Stretch, Thing } from '../ports';
-import { KEY_MARK, MOST_BYTES } from './notes';
-import type { Found, SearchQuery } from './search';
+import type {
+  Contents,
+  RunContext,
+  StoredFile,
+  StoredFiles,
+  ReadRange,
+  ContentsObject,
+} from '../ports';
+import { PRIVATE_KEY_MARK, MAX_FILE_BYTES } from './notes';
+import type { SearchMatch, SearchQuery } from './search';
 
-export const FILE_BLOCK = 256 * 1024;
+export const FILE_BLOCK_BYTES = 256 * 1024;
 /** A zero byte within this many bytes marks a file as binary, as in git (xdiff-interface.c, buffer_is_binary). */
-const TELLING = 8000;
+const BINARY_PROBE_BYTES = 8000;
 
 /** How many files were not searched, because they are binary or larger than `MAX_FILE_BYTES`. */
-export interface FilesLeft {
+export interface SkippedFiles {
   binary: number;
   large: number;
 }
@@ -23,23 +30,23 @@ export async function searchFiles(
   text: string,
   { from = '0', limit, by, below = '', secrets }: SearchQuery,
   context: Pick<RunContext, 'signal' | 'progress'>,
-): Promise<{ found: Found[]; next?: string; left: FilesLeft }> {
+): Promise<{ found: SearchMatch[]; next?: string; left: SkippedFiles }> {
   const { files } = contents;
-  const found = new Map<string, Found>();
+  const found = new Map<string, SearchMatch>();
   /** Matching files with a private key. The match may be inside the masked key. */
-  const doubtful: Thing[] = [];
+  const filesWithKeys: ContentsObject[] = [];
   const left = { binary: 0, large: 0 };
   if (files === undefined || by === 'path') return { found: [], left };
   const lower = text.toLowerCase();
   const search = new BlockSearch(text);
   let next: string | undefined;
   /** The result for the last file that was read. Its hard links follow it in the list. */
-  let seen: { holds: boolean | undefined; key: boolean } | undefined;
-  function* reading(stored: StoredFiles): Generator<Stretch> {
+  let seen: { matches: boolean | undefined; key: boolean } | undefined;
+  function* rangesToRead(stored: StoredFiles): Generator<ReadRange> {
     let rank = -1;
     for (const file of stored.list()) {
       const { path, size } = file;
-      if (!file.isFurtherName) seen = undefined;
+      if (!file.isHardLink) seen = undefined;
       if (++rank < Number(from) || !path.startsWith(below)) continue;
       if (found.size === limit) {
         next = String(rank);
@@ -47,22 +54,22 @@ export async function searchFiles(
       }
       if (by !== 'value' && path.toLowerCase().includes(lower)) continue;
       if (!file.isCurrent()) continue;
-      const isLarge = size > MOST_BYTES;
+      const isLarge = size > MAX_FILE_BYTES;
       const isRead = !isLarge && !file.sparse;
-      seen ??= { holds: isRead ? yield* search.in(file) : undefined, key: search.sawKey };
-      const { holds, key } = seen;
-      if (holds === undefined) left[isLarge ? 'large' : 'binary']++;
-      if (holds !== true) continue;
+      seen ??= { matches: isRead ? yield* search.searchFile(file) : undefined, key: search.sawKey };
+      const { matches, key } = seen;
+      if (matches === undefined) left[isLarge ? 'large' : 'binary']++;
+      if (matches !== true) continue;
       found.set(path, { path, kind: 'file', by: 'value' });
-      const thing = key && !secrets ? contents.find(path) : undefined;
-      if (thing !== undefined) doubtful.push(thing);
+      const object = key && !secrets ? contents.find(path) : undefined;
+      if (object !== undefined) filesWithKeys.push(object);
     }
   }
-  await files.read(reading(files), context);
-  for (const thing of doubtful) {
+  await files.read(rangesToRead(files), context);
+  for (const object of filesWithKeys) {
     throwIfCancelled(context.signal);
-    const { bytes } = await thing.content(false);
-    if (!bytes.includes(text)) found.delete(thing.path);
+    const { bytes } = await object.content(false);
+    if (!bytes.includes(text)) found.delete(object.path);
   }
   return { found: [...found.values()], ...defined({ next }), left };
 }
@@ -71,29 +78,29 @@ export async function searchFiles(
 class BlockSearch {
   /** The part of the last file that was read contains a private key. */
   sawKey = false;
-  private readonly wanted: Buffer;
+  private readonly needle: Buffer;
   private readonly overlap: number;
   private readonly window: Buffer;
 
   constructor(text: string) {
-    this.wanted = Buffer.from(text);
-    this.overlap = Math.max(this.wanted.length, KEY_MARK.length) - 1;
-    this.window = Buffer.allocUnsafe(this.overlap + FILE_BLOCK);
+    this.needle = Buffer.from(text);
+    this.overlap = Math.max(this.needle.length, PRIVATE_KEY_MARK.length) - 1;
+    this.window = Buffer.allocUnsafe(this.overlap + FILE_BLOCK_BYTES);
   }
 
   /** Returns whether the file contains the text, or undefined if it is binary. */
-  *in(file: StoredFile): Generator<Stretch, boolean | undefined> {
-    const { window, wanted } = this;
+  *searchFile(file: StoredFile): Generator<ReadRange, boolean | undefined> {
+    const { window, needle } = this;
     this.sawKey = false;
     let kept = 0;
-    for (let at = 0; at < file.size; at += FILE_BLOCK) {
-      const end = kept + Math.min(FILE_BLOCK, file.size - at);
+    for (let at = 0; at < file.size; at += FILE_BLOCK_BYTES) {
+      const end = kept + Math.min(FILE_BLOCK_BYTES, file.size - at);
       // Each buffer is full when the generator resumes.
-      yield* file.stretches(at, window.subarray(kept, end));
+      yield* file.ranges(at, window.subarray(kept, end));
       const seen = window.subarray(0, end);
-      if (at === 0 && seen.subarray(0, TELLING).includes(0)) return undefined;
-      this.sawKey ||= seen.includes(KEY_MARK);
-      if (seen.includes(wanted)) return true;
+      if (at === 0 && seen.subarray(0, BINARY_PROBE_BYTES).includes(0)) return undefined;
+      this.sawKey ||= seen.includes(PRIVATE_KEY_MARK);
+      if (seen.includes(needle)) return true;
       kept = Math.min(end, this.overlap);
       window.copyWithin(0, end - kept, end);
     }

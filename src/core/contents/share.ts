@@ -1,9 +1,9 @@
 import { throwIfCancelled } from '../errors';
 import type { Contents, ContentsQuery } from '../ports';
-import { layOut } from './layOut';
+import { formatValue } from './layOut';
 
 /** An object for sharing, with its text or its bytes. It has neither if it is too large. */
-export interface SharedThing {
+export interface SharedObject {
   path: string;
   kind: string;
   /** Bytes. */
@@ -18,7 +18,7 @@ const MASK = '********';
 /** A key with such a name is treated as a secret. */
 const SECRET_NAME = /pass|secret|token|key|credential|private/i;
 /** Larger objects are listed without their content. */
-const MOST_BYTES = 1 << 20;
+const MAX_SHARED_BYTES = 1 << 20;
 
 /**
  * Returns all objects below a folder in a form that can be shared: secrets, and the values of keys named like secrets,
@@ -26,27 +26,27 @@ const MOST_BYTES = 1 << 20;
  *
  * @param secrets turns masking off
  */
-export async function share(
+export async function shareContents(
   contents: Contents,
   folder: string,
   { from = folder, limit, secrets }: ContentsQuery & { secrets: boolean },
   signal: AbortSignal,
-): Promise<{ things: SharedThing[]; next?: string }> {
-  const things: SharedThing[] = [];
-  for await (const thing of contents.walk(from)) {
+): Promise<{ things: SharedObject[]; next?: string }> {
+  const things: SharedObject[] = [];
+  for await (const object of contents.walk(from)) {
     throwIfCancelled(signal);
-    const { path, kind, size } = thing;
+    const { path, kind, size } = object;
     if (!path.startsWith(folder)) break;
     if (things.length === limit) return { things, next: path };
-    const one = { path, kind, size };
-    if (size > MOST_BYTES) things.push(one);
+    const entry = { path, kind, size };
+    if (size > MAX_SHARED_BYTES) things.push(entry);
     else if (!secrets && kind === 'key' && SECRET_NAME.test(path.slice(path.indexOf('/')))) {
-      things.push({ ...one, text: MASK, masked: true });
+      things.push({ ...entry, text: MASK, masked: true });
     } else {
-      const { bytes, masked } = await thing.content(secrets);
-      const { form } = layOut(bytes);
+      const { bytes, masked } = await object.content(secrets);
+      const { form } = formatValue(bytes);
       things.push({
-        ...one,
+        ...entry,
         ...(form === 'binary'
           ? { base64: bytes.toString('base64') }
           : { text: bytes.toString('utf8') }),

@@ -73,26 +73,26 @@ export interface ActivityStore {
 }
 
 /** Errors of the activity log that were already reported, so that each appears once. */
-const told = new Set<string>();
+const reportedErrors = new Set<string>();
 
 /**
  * Starts an activity. If the log can't be written, it returns a writer that does nothing, so that the operation still
  * runs.
  */
-async function begin(store: ActivityStore, activity: NewActivity, log: Log) {
+async function startActivity(store: ActivityStore, activity: NewActivity, log: Log) {
   try {
     return await store.start(activity);
   } catch (error) {
     const { message, next } = toErrorInfo(error);
-    if (!told.has(message)) log.warn(`${message} ${next}`);
-    told.add(message);
-    const silent: ActivityWriter = {
+    if (!reportedErrors.has(message)) log.warn(`${message} ${next}`);
+    reportedErrors.add(message);
+    const nullWriter: ActivityWriter = {
       id: activity.id ?? ulid(),
       log: () => undefined,
       progress: () => undefined,
       finish: () => Promise.resolve(),
     };
-    return silent;
+    return nullWriter;
   }
 }
 
@@ -101,7 +101,7 @@ async function begin(store: ActivityStore, activity: NewActivity, log: Log) {
  *
  * @param failure returns an error for a result that counts as a failure, e.g. damage that was found
  */
-export async function recorded<T>(
+export async function recordActivity<T>(
   store: ActivityStore,
   activity: NewActivity,
   secrets: readonly string[],
@@ -110,7 +110,7 @@ export async function recorded<T>(
   backupId?: (result: T) => string | undefined,
   failure?: (result: T) => ErrorInfo | undefined,
 ): Promise<T> {
-  const writer = await begin(store, activity, context.log);
+  const writer = await startActivity(store, activity, context.log);
   const mask = (text: string) => redact(text, secrets);
   const maskedInfo = ({ code, category, message, next }: ErrorInfo) => ({
     code,
@@ -135,10 +135,13 @@ export async function recorded<T>(
   try {
     const result = await run({ ...context, log, progress }, writer.id);
     const id = backupId?.(result);
-    const found = failure?.(result);
-    if (found !== undefined) log.error(`${found.code}: ${found.message} ${found.next}`);
+    const resultError = failure?.(result);
+    if (resultError !== undefined)
+      log.error(`${resultError.code}: ${resultError.message} ${resultError.next}`);
     await writer.finish({
-      ...(found === undefined ? { state: 'done' } : { state: 'failed', error: maskedInfo(found) }),
+      ...(resultError === undefined
+        ? { state: 'done' }
+        : { state: 'failed', error: maskedInfo(resultError) }),
       ...defined({ backupId: id }),
     });
     return result;

@@ -6,14 +6,14 @@ import { createHash } from 'node:crypto';
 import type { StoredSource } from './source';
 import { verifySource } from './verifySource';
 
-export interface AdoptOptions {
+export interface ImportOptions {
   /** The system and format of the cluster that the file is imported for. */
   system: string;
   format: SnapshotFormat;
   encryptor: Encryptor;
   cluster: string;
   /** The file's manifest from before it was overwritten. */
-  former?: Manifest | undefined;
+  previous?: Manifest | undefined;
 }
 
 /**
@@ -23,15 +23,15 @@ export interface AdoptOptions {
  * An overwritten file becomes a new backup, with a note about the previous one. If it turns out to be unchanged, or
  * only damaged, it remains the same backup.
  */
-export async function adoptFile(
+export async function importFile(
   source: StoredSource,
   path: string,
   vault: Vault,
-  options: AdoptOptions,
+  options: ImportOptions,
   context: RunContext,
 ): Promise<Backup> {
   const now = context.clock.now();
-  const { former } = options;
+  const { previous } = options;
   const base = {
     version: 1 as const,
     id: ulid(now.getTime()),
@@ -40,7 +40,7 @@ export async function adoptFile(
     format: options.format.id,
     origin: { kind: 'adopted' as const },
     finished: now.toISOString(),
-    ...(former !== undefined && { notes: [formerText(former)] }),
+    ...(previous !== undefined && { notes: [overwrittenNote(previous)] }),
   };
   try {
     const result = await verifySource(source, { ...options, decryption: {} }, context);
@@ -48,12 +48,12 @@ export async function adoptFile(
     const stored =
       result.error === undefined
         ? { sha256: result.storedSha256, bytes: result.storedBytes }
-        : await hashWhole(source, context);
+        : await hashFile(source, context);
     const { identity, counts, format } = result.report;
-    if (former !== undefined) {
-      const isSame = stored.sha256 === former.sha256.stored;
+    if (previous !== undefined) {
+      const isSame = stored.sha256 === previous.sha256.stored;
       if (isSame || result.error !== undefined) {
-        return await vault.update(former.id, (manifest) => ({
+        return await vault.update(previous.id, (manifest) => ({
           ...manifest,
           finished: base.finished,
           bytes: stored.bytes,
@@ -73,31 +73,31 @@ export async function adoptFile(
       ...(result.error === undefined && { snapshot: identity, counts }),
       verification: result.verification,
     };
-    return await vault.adopt(path, manifest, former?.id);
+    return await vault.importFile(path, manifest, previous?.id);
   } catch (error) {
     if (!needsSecret(error)) throw error;
     context.log.info(`${source.name}: ${toErrorInfo(error).message}`);
-    const stored = await hashWhole(source, context);
-    if (stored.sha256 === former?.sha256.stored) {
-      return vault.update(former.id, (manifest) => ({ ...manifest, finished: base.finished }));
+    const stored = await hashFile(source, context);
+    if (stored.sha256 === previous?.sha256.stored) {
+      return vault.update(previous.id, (manifest) => ({ ...manifest, finished: base.finished }));
     }
     const manifest = {
       ...base,
       created: now.toISOString(),
       bytes: stored.bytes,
       sha256: { stored: stored.sha256 },
-      encryption: await encryptionOf(source, options.encryptor),
+      encryption: await detectEncryption(source, options.encryptor),
     };
-    return vault.adopt(path, manifest, former?.id);
+    return vault.importFile(path, manifest, previous?.id);
   }
 }
 
-function formerText({ id, created, label, pin }: Manifest): string {
+function overwrittenNote({ id, created, label, pin }: Manifest): string {
   const marks = [label === undefined ? '' : `, labelled "${label}"`, pin ? ', pinned' : ''];
   return `The file was overwritten. Its earlier contents, backup ${id} made ${created}${marks.join('')}, are lost.`;
 }
 
-async function encryptionOf(
+async function detectEncryption(
   source: StoredSource,
   encryptor: Encryptor,
 ): Promise<Manifest['encryption']> {
@@ -113,7 +113,7 @@ async function encryptionOf(
   }
 }
 
-async function hashWhole(source: StoredSource, context: RunContext) {
+async function hashFile(source: StoredSource, context: RunContext) {
   const hash = createHash('sha256');
   let bytes = 0;
   for await (const chunk of (await source.open()) as AsyncIterable<Uint8Array>) {

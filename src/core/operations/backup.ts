@@ -15,11 +15,11 @@ import type {
 import { maskSharePasswords } from '../redact';
 import { VERSION } from '../version';
 import type { ClusterParts } from './context';
-import { hostedOf } from './context';
-import { newestOpens } from './newestOpens';
-import { clearKilled, finishInterrupted, lockedFor } from './resume';
-import { holding, lockWhereWritable } from './whereWritable';
-import { writePlain, writeSealed } from './writeContent';
+import { hostedBackupsOf } from './context';
+import { assertPassphraseOpensNewest } from './newestOpens';
+import { cleanUpKilledBackup, finishInterrupted, withClusterLock } from './resume';
+import { runWithLock, lockIfPossible } from './whereWritable';
+import { writePlain, writePreEncrypted } from './writeContent';
 
 export interface BackupOptions extends BackupChoices {
   /** The user has just entered the passphrase or confirmed that it is new, so it need not open an earlier backup. */
@@ -42,15 +42,15 @@ export async function backUp(
   context: RunContext,
 ): Promise<MadeBackup> {
   const { vault, name } = parts;
-  const inVault = !isHostedMode(parts, checkRequest(parts, options).mode);
+  const inVault = !isHostedMode(parts, toBackupRequest(parts, options).mode);
   // A full vault does not stop a backup on the platform.
   const lock = inVault
     ? vault.lock(name, 'backup')
-    : lockWhereWritable(vault, name, 'backup', context.log);
-  return holding(await lock, context, async (c) => {
-    if (inVault) await clearKilled(parts, c);
+    : lockIfPossible(vault, name, 'backup', context.log);
+  return runWithLock(await lock, context, async (c) => {
+    if (inVault) await cleanUpKilledBackup(parts, c);
     await finishInterrupted(parts, c);
-    if (inVault && options.knownPassphrase !== true) await newestOpens(parts);
+    if (inVault && options.knownPassphrase !== true) await assertPassphraseOpensNewest(parts);
     return backUpLocked(parts, options, c);
   });
 }
@@ -61,18 +61,19 @@ export async function backUpLocked(
   options: BackupOptions,
   context: RunContext,
 ): Promise<MadeBackup> {
-  const request = checkRequest(parts, options);
+  const request = toBackupRequest(parts, options);
   const { mode } = request;
-  if (isHostedMode(parts, mode)) return { hosted: await hostedOf(parts).create(request, context) };
-  const ask = () => parts.adapter.backup?.(request, context);
-  return { backup: await keepFrom(parts, { ...options, mode }, ask, context) };
+  if (isHostedMode(parts, mode))
+    return { hosted: await hostedBackupsOf(parts).create(request, context) };
+  const openSource = () => parts.adapter.backup?.(request, context);
+  return { backup: await streamToVault(parts, { ...options, mode }, openSource, context) };
 }
 
 /** Stores the stream of `openSource` in the vault. The caller has the cluster's lock. */
-async function keepFrom(
+async function streamToVault(
   parts: ClusterParts,
   options: BackupOptions,
-  ask: () => Promise<BackupSource> | undefined,
+  openSource: () => Promise<BackupSource> | undefined,
   context: RunContext,
 ): Promise<Backup> {
   throwIfCancelled(context.signal);
@@ -83,32 +84,33 @@ async function keepFrom(
   }
   context.progress({ phase: 'Asking the cluster' });
   // Not awaited: the vault and the encryption are prepared while the cluster makes its snapshot.
-  const asked = ask();
-  if (asked === undefined)
+  const pendingSource = openSource();
+  if (pendingSource === undefined)
     throw coreErrors.unexpected({ message: 'Nothing was selected for the backup.' });
   // The stream may fail before it is read. Its reader gets the error later.
-  asked.then((source) => source.stream.on('error', () => undefined)).catch(() => undefined);
+  pendingSource.then((source) => source.stream.on('error', () => undefined)).catch(() => undefined);
   // A stalled stream would not notice the cancellation.
-  const stop = () => void asked.then((source) => source.stream.destroy()).catch(() => undefined);
+  const stop = () =>
+    void pendingSource.then((source) => source.stream.destroy()).catch(() => undefined);
   context.signal.addEventListener('abort', stop, { once: true });
   try {
-    return await keep(parts, { ...options, id, created }, asked, context);
+    return await writeAndCommit(parts, { ...options, id, created }, pendingSource, context);
   } finally {
     context.signal.removeEventListener('abort', stop);
-    await asked.then((source) => source.stream.destroy()).catch(() => undefined);
+    await pendingSource.then((source) => source.stream.destroy()).catch(() => undefined);
   }
 }
 
-async function keep(
+async function writeAndCommit(
   parts: ClusterParts,
   options: BackupOptions & { id: string; created: Date },
-  asked: Promise<BackupSource>,
+  pendingSource: Promise<BackupSource>,
   context: RunContext,
 ): Promise<Backup> {
   const { vault, encryption, definition } = parts;
   const { capabilities, format } = definition;
   // Wait for the source only if the system may encrypt the backup itself.
-  const sealed = capabilities.seals === true && (await asked).sealed === true;
+  const sealed = capabilities.seals === true && (await pendingSource).sealed === true;
   const kind = sealed ? 'passphrase' : encryption.kind;
   const writer = await vault.create({
     id: options.id,
@@ -119,10 +121,10 @@ async function keep(
   });
   try {
     const { report, content, keyIds } = sealed
-      ? await writeSealed(parts, await asked, writer, context)
-      : await writePlain(parts, asked, writer, context);
-    const source = await asked;
-    source.judge?.(report);
+      ? await writePreEncrypted(parts, await pendingSource, writer, context)
+      : await writePlain(parts, pendingSource, writer, context);
+    const source = await pendingSource;
+    source.validate?.(report);
     context.progress({ phase: 'Syncing to disk' });
     const finished = context.clock.now().toISOString();
     return await writer.commit({
@@ -134,7 +136,7 @@ async function keep(
       ...defined({ mode: options.mode }),
       ...(options.label && { label: options.label }),
       ...(source.origin !== undefined && { source: { ...source.origin } }),
-      ...(options.scope !== undefined && { scope: scopeTaken(options.scope, definition) }),
+      ...(options.scope !== undefined && { scope: manifestScope(options.scope, definition) }),
       origin: options.origin ?? { kind: 'manual' },
       created: options.created.toISOString(),
       finished,
@@ -154,14 +156,15 @@ async function keep(
 }
 
 /** Sets `whole` if the scope omits nothing, because a manifest does not list the default parts. */
-function scopeTaken(
+function manifestScope(
   scope: BackupScope,
   { capabilities }: SystemDefinition,
 ): NonNullable<Manifest['scope']> {
   const { parts: chosen, only = [] } = scope;
-  const usual = (capabilities.parts ?? []).filter(({ byDefault }) => byDefault);
-  const isWhole = only.length === 0 && usual.every(({ id }) => chosen?.includes(id) !== false);
-  return isWhole ? { ...scope, whole: true } : scope;
+  const defaultParts = (capabilities.parts ?? []).filter(({ byDefault }) => byDefault);
+  const isComplete =
+    only.length === 0 && defaultParts.every(({ id }) => chosen?.includes(id) !== false);
+  return isComplete ? { ...scope, whole: true } : scope;
 }
 
 /**
@@ -169,32 +172,35 @@ function scopeTaken(
  *
  * @throws `core.badLabel`, `core.unsupported`
  */
-export function checkRequest(parts: ClusterParts, choices: BackupChoices): BackupRequest {
+export function toBackupRequest(parts: ClusterParts, choices: BackupChoices): BackupRequest {
   const { label, scope, on, answers } = choices;
-  checkLabel(label, parts.definition);
+  assertValidLabel(label, parts.definition);
   const { modes } = parts.definition.capabilities;
   const mode = choices.mode ?? modes[0]?.id;
   if (mode === undefined || !modes.some((m) => m.id === mode)) {
-    const known = modes.map((m) => m.id).join(', ');
+    const supported = modes.map((m) => m.id).join(', ');
     throw coreErrors.unsupported({
       message: `${parts.definition.title} has no backup mode "${mode ?? ''}".`,
-      next: `Use one of: ${known}.`,
+      next: `Use one of: ${supported}.`,
     });
   }
-  checkScope(parts, scope);
-  refusePlain(parts, scope);
+  assertValidScope(parts, scope);
+  assertRequiredEncryption(parts, scope);
   return { mode, ...defined({ label }), scope, on, encryption: parts.encryption, answers };
 }
 
 /** @throws `core.badLabel` */
-export function checkLabel(label = '', system?: SystemDefinition): void {
+export function assertValidLabel(label = '', system?: SystemDefinition): void {
   const problem = labelProblem(label, system);
   if (problem === undefined) return;
   throw coreErrors.badLabel({ message: `The label "${label}" can't be used: ${problem}` });
 }
 
 /** @throws `core.needsEncryption` if a chosen part requires encryption and the backups are not encrypted */
-function refusePlain({ name, definition, encryption }: ClusterParts, scope?: BackupScope): void {
+function assertRequiredEncryption(
+  { name, definition, encryption }: ClusterParts,
+  scope?: BackupScope,
+): void {
   if (encryption.kind !== 'none') return;
   const { parts = [] } = definition.capabilities;
   const part = parts.find(({ id, encrypted }) => encrypted === true && scope?.parts?.includes(id));
@@ -205,18 +211,21 @@ function refusePlain({ name, definition, encryption }: ClusterParts, scope?: Bac
   });
 }
 
-function checkScope({ definition }: ClusterParts, scope: BackupScope | undefined): void {
+function assertValidScope({ definition }: ClusterParts, scope: BackupScope | undefined): void {
   const { parts, contents } = definition.capabilities;
   const wrongPart = scope?.parts?.find((id) => !parts?.some((part) => part.id === id));
   const wrongKind = scope?.only?.find(({ kind }) => !contents?.scopes.includes(kind))?.kind;
   if (wrongPart === undefined && wrongKind === undefined && scope?.parts?.length !== 0) return;
-  const known = wrongKind === undefined ? parts?.map((part) => part.id) : contents?.scopes;
+  const supported = wrongKind === undefined ? parts?.map((part) => part.id) : contents?.scopes;
   throw coreErrors.unsupported({
     message:
       wrongPart === undefined && wrongKind === undefined
         ? 'Nothing was selected for the backup.'
         : `You can't select the ${wrongKind === undefined ? 'part' : 'object type'} "${wrongKind ?? wrongPart ?? ''}" for a backup of ${definition.title}.`,
-    next: known === undefined ? 'Back up the whole cluster.' : `Choose from: ${known.join(', ')}.`,
+    next:
+      supported === undefined
+        ? 'Back up the whole cluster.'
+        : `Choose from: ${supported.join(', ')}.`,
   });
 }
 
@@ -226,13 +235,13 @@ export async function planBackup(
   options: BackupChoices,
   context: RunContext,
 ): Promise<BackupPlan> {
-  const request = checkRequest(parts, options);
+  const request = toBackupRequest(parts, options);
   context.progress({ phase: 'Asking the cluster' });
   return (await parts.adapter.planBackup?.(request, context)) ?? { items: [] };
 }
 
 /** Returns the error text for a plan's blockers, or undefined if it has none. */
-export function blockedBackup(
+export function backupBlockerError(
   cluster: string,
   { items }: BackupPlan,
 ): Pick<ErrorOccurrence, 'message' | 'next'> | undefined {
@@ -251,14 +260,14 @@ export function blockedBackup(
  *
  * @throws the platform's errors, `snapshot.*` if the data is damaged
  */
-export async function fetchHosted(
+export async function downloadHosted(
   parts: ClusterParts,
   { id, ...options }: Pick<BackupOptions, 'label' | 'origin'> & { id: string },
   context: RunContext,
 ): Promise<Backup> {
-  const hosted = hostedOf(parts, 'fetch');
-  return lockedFor(parts, 'backup', context, (c) =>
-    keepFrom(parts, { ...options, mode: hostedMode(parts) }, () => hosted.fetch(id, c), c),
+  const hosted = hostedBackupsOf(parts, 'fetch');
+  return withClusterLock(parts, 'backup', context, (c) =>
+    streamToVault(parts, { ...options, mode: hostedMode(parts) }, () => hosted.fetch(id, c), c),
   );
 }
 

@@ -24,7 +24,7 @@ export interface ClusterParts {
 }
 
 /** Where the backups of a cluster are stored. Backups in a vault need no connection and no secret. */
-export interface Side {
+export interface BackupStorage {
   /** Provides the cluster's lock, also for backups on the platform. */
   vault: Vault;
   cluster: string;
@@ -33,7 +33,7 @@ export interface Side {
 }
 
 /** Where the backups of a mode are stored. */
-export function sideOf(parts: ClusterParts, mode: string | undefined): Side {
+export function backupStorageOf(parts: ClusterParts, mode: string | undefined): BackupStorage {
   const platform = isHostedMode(parts, mode) ? parts : undefined;
   return { vault: parts.vault, cluster: parts.name, platform };
 }
@@ -42,7 +42,7 @@ export function sideOf(parts: ClusterParts, mode: string | undefined): Side {
  * Returns the backups on the cluster's platform.
  * @throws `core.unsupported` if it has none, or lacks the needed method
  */
-export function hostedOf<K extends keyof HostedBackups = 'list'>(
+export function hostedBackupsOf<K extends keyof HostedBackups = 'list'>(
   { adapter, definition }: ClusterParts,
   needed?: K,
 ) {

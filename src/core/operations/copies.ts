@@ -3,7 +3,7 @@ import { throwIfCancelled, toErrorInfo } from '../errors';
 import type { Progress, ProgressUpdate, RunContext } from '../ports';
 import { updateLocation } from './copyLocation';
 import type { CopyReport, CopyParts } from './copyLocation';
-import { isUnwritable, holding } from './whereWritable';
+import { isUnwritable, runWithLock } from './whereWritable';
 
 /**
  * Updates the copies of a cluster's backups. Missing backups are copied newest first, each with its manifest last.
@@ -19,7 +19,7 @@ export async function copyBackups(
   const progress = sharedProgress(parts.targets.length, context.progress);
   const reports = await Promise.all(
     parts.targets.map(async (target) => {
-      const report = await copyTo(parts, target, { ...context, progress: progress() });
+      const report = await copyToLocation(parts, target, { ...context, progress: progress() });
       if (!context.signal.aborted) await parts.onReport?.(report);
       return report;
     }),
@@ -30,14 +30,14 @@ export async function copyBackups(
 }
 
 /** Never rejects, because nothing would wait for the other locations then. */
-async function copyTo(
+async function copyToLocation(
   parts: CopyParts,
   target: CopyTarget,
   context: RunContext,
 ): Promise<CopyReport> {
   const report: CopyReport = { to: target.to, copied: [], removed: [] };
   try {
-    await withLock(parts, target.to, context, (locked) =>
+    await withLocationLock(parts, target.to, context, (locked) =>
       updateLocation(parts, target, report, locked),
     );
   } catch (error) {
@@ -70,7 +70,7 @@ export function sharedProgress(count: number, progress: Progress): () => Progres
  *
  * @throws `vault.locked`, `vault.lockLost`
  */
-async function withLock(
+async function withLocationLock(
   { vault, cluster }: CopyParts,
   to: string,
   context: RunContext,
@@ -81,7 +81,7 @@ async function withLock(
     if (!isUnwritable(error)) throw error;
   });
   if (lock === undefined) return work(context);
-  await holding(lock, context, (c) =>
+  await runWithLock(lock, context, (c) =>
     work(c).catch((error: unknown) => {
       throw lock.signal.aborted ? lock.signal.reason : error;
     }),

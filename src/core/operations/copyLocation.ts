@@ -4,13 +4,13 @@ import { defined } from '../defined';
 import { throwIfCancelled, toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
 import type { Backup, Manifest } from '../model';
-import { policyBackup } from '../policy/policyBackup';
+import { toPolicyBackup } from '../policy/policyBackup';
 import type { CopyStore, RunContext, Vault } from '../ports';
-import { decide } from '../retention/decide';
-import { forgetCopy, noteCopy } from './copyNotes';
-import { isUnwritable, holding } from './whereWritable';
+import { decideRetention } from '../retention/decide';
+import { forgetCopy, recordCopy } from './copyNotes';
+import { isUnwritable, runWithLock } from './whereWritable';
 
-const MANIFEST = '.manifest.json';
+const MANIFEST_SUFFIX = '.manifest.json';
 
 /** Updates the copies at one location. `report` is filled step by step, so that it is also valid after a failure. */
 export async function updateLocation(
@@ -27,7 +27,7 @@ export async function updateLocation(
       if (!isUnwritable(error)) throw error;
     });
     const run = (c: RunContext) => new LocationUpdate({ ...parts, store }, target, report, c).run();
-    await (lock === undefined ? run(context) : holding(lock, context, run));
+    await (lock === undefined ? run(context) : runWithLock(lock, context, run));
   } finally {
     store.close();
   }
@@ -51,59 +51,72 @@ class LocationUpdate {
     const all = await vault.list(parts.cluster);
     const folders = copyFolders(parts.cluster, all);
     const listing = await parts.list(store, { to: target.to, folders }, context);
-    const there = groupById(await this.own(listing.copies, all));
-    const isThere = (id: string): boolean => there.get(id)?.some(isWhole) === true;
-    const unreadable = this.named(listing.unreadable, all);
+    const copiesById = groupById(await this.ownCopies(listing.copies, all));
+    const hasIntactCopy = (id: string): boolean => copiesById.get(id)?.some(isIntactCopy) === true;
+    const unreadable = this.matchToBackups(listing.unreadable, all);
     if (unreadable.length > 0) report.unreadable = unreadable;
-    const unsure = new Map(
-      unreadable.flatMap((one) => (one.id === undefined || isThere(one.id) ? [] : [[one.id, one]])),
+    const unreadableCopies = new Map(
+      unreadable.flatMap((one) =>
+        one.id === undefined || hasIntactCopy(one.id) ? [] : [[one.id, one]],
+      ),
     );
-    const local = all.filter(isSound);
-    const readable = [...there.values()].flatMap((copies) => copies.find(isWhole)?.backup ?? []);
-    const missing = local.filter(({ manifest: { id } }) => !isThere(id) && !unsure.has(id));
+    const local = all.filter(isUsableBackup);
+    const readable = [...copiesById.values()].flatMap(
+      (copies) => copies.find(isIntactCopy)?.backup ?? [],
+    );
+    const missing = local.filter(
+      ({ manifest: { id } }) => !hasIntactCopy(id) && !unreadableCopies.has(id),
+    );
     // An unreadable copy may be intact, so it needs no replacement. It may also be damaged, so no deletion relies on
     // it.
-    const maybe = local.filter(({ manifest }) => unsure.has(manifest.id));
-    const wanted = this.kept([...readable, ...missing, ...maybe], local);
+    const possiblyCopied = local.filter(({ manifest }) => unreadableCopies.has(manifest.id));
+    const wanted = this.keptByPolicy([...readable, ...missing, ...possiblyCopied], local);
     const copied = missing.filter(({ manifest }) => wanted.has(manifest.id));
-    const kept = this.kept([...readable, ...copied], local);
+    const kept = this.keptByPolicy([...readable, ...copied], local);
     report.stored = local.length - missing.length;
     for (const { manifest } of local) {
       const { id, copies } = manifest;
-      if (isThere(id) || unsure.has(id)) await this.noteState(manifest, unsure.get(id));
+      if (hasIntactCopy(id) || unreadableCopies.has(id))
+        await this.recordReadability(manifest, unreadableCopies.get(id));
       else if (wanted.has(id)) await this.copy(id);
-      else if (!there.has(id) && copies?.some(({ at }) => at === target.to) === true)
+      else if (!copiesById.has(id) && copies?.some(({ at }) => at === target.to) === true)
         await forgetCopy(vault, id, target.to, context);
     }
-    await this.removeExpired(there, kept, local);
-    const stay = local.flatMap(({ manifest: { id } }) => (kept.has(id) ? id : []));
-    await this.moveRenamed(there, stay, listing.unreadable);
+    await this.removeExpired(copiesById, kept, local);
+    const keptIds = local.flatMap(({ manifest: { id } }) => (kept.has(id) ? id : []));
+    await this.moveRenamed(copiesById, keptIds, listing.unreadable);
     // Only a deletion shows whether the location keeps old versions.
     const rule = await store.rule?.(context.signal);
     if (rule !== undefined) report.rule = rule;
   }
 
   /** Returns this cluster's copies, without those of other vaults or other clusters. */
-  private async own(copies: readonly Copied[], all: readonly Backup[]): Promise<Copied[]> {
+  private async ownCopies(
+    copies: readonly StoredCopy[],
+    all: readonly Backup[],
+  ): Promise<StoredCopy[]> {
     const { cluster } = this.parts;
     const ids = new Set(all.map(({ manifest }) => manifest.id));
     const vault = await this.vault.id?.();
-    const isKnown = ({ backup }: Copied) => ids.has(backup.manifest.id);
+    const isKnown = ({ backup }: StoredCopy) => ids.has(backup.manifest.id);
     // Another cluster may now have this cluster's previous name.
-    const left = copies.filter(
+    const orphans = copies.filter(
       (one) =>
         !isKnown(one) &&
         one.name.startsWith(`${cluster}/`) &&
         [undefined, vault].includes(one.backup.manifest.vault),
     );
-    const others = left.length === 0 ? [] : await this.vault.list();
-    const taken = new Set(others.map(({ manifest }) => manifest.id));
-    const own = new Set(left.filter(({ backup }) => !taken.has(backup.manifest.id)));
+    const others = orphans.length === 0 ? [] : await this.vault.list();
+    const otherClusterIds = new Set(others.map(({ manifest }) => manifest.id));
+    const own = new Set(orphans.filter(({ backup }) => !otherClusterIds.has(backup.manifest.id)));
     return copies.filter((one) => isKnown(one) || own.has(one));
   }
 
   /** Matches unreadable copies to their backups by name and size. */
-  private named(found: readonly UnreadableCopy[], all: readonly Backup[]): UnreadableCopy[] {
+  private matchToBackups(
+    found: readonly UnreadableCopy[],
+    all: readonly Backup[],
+  ): UnreadableCopy[] {
     const backups = new Map(all.map(({ manifest }) => [copyName(manifest), manifest]));
     return found.flatMap((one) => {
       const manifest = backups.get(one.name.slice(one.name.lastIndexOf('/') + 1));
@@ -114,18 +127,18 @@ class LocationUpdate {
   }
 
   /** Returns the IDs of the backups whose copies the policy keeps. */
-  private kept(backups: readonly Backup[], local: readonly Backup[]): ReadonlySet<string> {
+  private keptByPolicy(backups: readonly Backup[], local: readonly Backup[]): ReadonlySet<string> {
     const { target, parts, context } = this;
     const pins = new Set(local.flatMap(({ manifest: { id, pin } }) => (pin === true ? id : [])));
     const judged = backups
-      .map(policyBackup)
+      .map(toPolicyBackup)
       .map((one) => ({ ...one, pinned: one.pinned || pins.has(one.id) }));
-    const { decisions } = decide(target.keep ?? parts.policy, judged, context.clock.now());
+    const { decisions } = decideRetention(target.keep ?? parts.policy, judged, context.clock.now());
     return new Set(decisions.flatMap((one) => (one.keep ? one.id : [])));
   }
 
   /** Records in the vault whether the copy can be read, if that has changed. */
-  private async noteState(
+  private async recordReadability(
     { id, copies }: Backup['manifest'],
     unreadable: UnreadableCopy | undefined,
   ): Promise<void> {
@@ -133,7 +146,7 @@ class LocationUpdate {
     const before = copies?.find(({ at }) => at === to);
     const code = unreadable?.error.code;
     if (before !== undefined && before.unreadable?.code === code) return;
-    await noteCopy(
+    await recordCopy(
       this.vault,
       id,
       to,
@@ -167,7 +180,7 @@ class LocationUpdate {
     const from = await vault.id?.();
     const copy = { ...rest, file: name, ...defined({ vault: from }) };
     await this.writeManifest(at, copy);
-    await noteCopy(vault, id, target.to, (made) => ({ made, ...defined({ verified }) }), context);
+    await recordCopy(vault, id, target.to, (made) => ({ made, ...defined({ verified }) }), context);
     report.copied.push(id);
     report.stored = (report.stored ?? 0) + 1;
     context.log.info(`${parts.cluster}: copied ${manifest.file} to ${target.to}.`);
@@ -178,13 +191,13 @@ class LocationUpdate {
    * them.
    */
   private async removeExpired(
-    there: ReadonlyMap<string, readonly Copied[]>,
+    copiesById: ReadonlyMap<string, readonly StoredCopy[]>,
     kept: ReadonlySet<string>,
     local: readonly Backup[],
   ): Promise<void> {
     const { context, report, target, parts, vault } = this;
-    const expired = [...there].filter(([id, copies]) =>
-      kept.has(id) ? false : copies.every(isLeft) || copies.some(isWhole),
+    const expired = [...copiesById].filter(([id, copies]) =>
+      kept.has(id) ? false : copies.every(isManifestOnly) || copies.some(isIntactCopy),
     );
     const localIds = new Set(local.map(({ manifest }) => manifest.id));
     for (const [id, copies] of expired.reverse()) {
@@ -196,7 +209,7 @@ class LocationUpdate {
         if (!['copies.denied', 'vault.notWritable'].includes(info.code)) throw error;
         const removed = new Set(report.removed);
         const ids = expired.flatMap(([one, of]) =>
-          removed.has(one) || of.every(isLeft) ? [] : one,
+          removed.has(one) || of.every(isManifestOnly) ? [] : one,
         );
         report.notRemoved = { ids, error: info };
         context.log.info(
@@ -204,7 +217,7 @@ class LocationUpdate {
         );
         return;
       }
-      if (copies.every(isLeft)) continue;
+      if (copies.every(isManifestOnly)) continue;
       report.removed.push(id);
       const file = copies[0]?.backup.manifest.file ?? id;
       context.log.info(
@@ -222,52 +235,56 @@ class LocationUpdate {
    * used in their old folder.
    */
   private async moveRenamed(
-    there: ReadonlyMap<string, readonly Copied[]>,
+    copiesById: ReadonlyMap<string, readonly StoredCopy[]>,
     ids: readonly string[],
     unreadable: readonly UnreadableCopy[],
   ): Promise<void> {
     const { store, vault, target } = this;
     const { cluster } = this.parts;
     const { signal, progress, log } = this.context;
-    const isOld = ({ name }: Copied) => !name.startsWith(`${cluster}/`);
-    const old = ids.flatMap((id) => there.get(id)?.filter(isOld) ?? []);
+    const isOld = ({ name }: StoredCopy) => !name.startsWith(`${cluster}/`);
+    const old = ids.flatMap((id) => copiesById.get(id)?.filter(isOld) ?? []);
     if (store.move === undefined || old.length === 0) return;
     progress({ phase: `Moving copies at ${target.to}` });
     const vaults = [undefined, await vault.id?.()];
     // If a folder of the vault was copied instead of renamed, two clusters have the same backups.
     const others = (await vault.list()).filter(({ manifest }) => manifest.cluster !== cluster);
-    const taken = new Set(others.map(({ manifest }) => manifest.id));
-    const unsure = new Set(unreadable.map(({ name }) => name));
-    const whole = new Set(
-      [...there.values()].flat().flatMap((one) => (isWhole(one) ? one.name : [])),
+    const otherClusterIds = new Set(others.map(({ manifest }) => manifest.id));
+    const unreadableCopies = new Set(unreadable.map(({ name }) => name));
+    const intactNames = new Set(
+      [...copiesById.values()].flat().flatMap((one) => (isIntactCopy(one) ? one.name : [])),
     );
     try {
       for (const copy of old) {
         const { manifest } = copy.backup;
         const name = `${cluster}/${manifest.file}`;
-        if (taken.has(manifest.id) || !vaults.includes(manifest.vault) || unsure.has(name))
+        if (
+          otherClusterIds.has(manifest.id) ||
+          !vaults.includes(manifest.vault) ||
+          unreadableCopies.has(name)
+        )
           continue;
         const moved = { ...manifest, cluster };
-        if (!whole.has(name)) {
-          if (!isWhole(copy)) continue;
+        if (!intactNames.has(name)) {
+          if (!isIntactCopy(copy)) continue;
           // Test deleting first, so that nothing is written to a location that forbids it.
           await store.remove(name, signal);
           await this.writeManifest(name, moved);
           await store.move(copy.name, name, signal).catch(async (error: unknown) => {
             const files = await store.list(cluster, signal);
             if (!files.some((file) => file.name === name))
-              await store.remove(name + MANIFEST, signal);
+              await store.remove(name + MANIFEST_SUFFIX, signal);
             throw error;
           });
-          whole.add(name);
-        } else if (!isLeft(copy)) {
+          intactNames.add(name);
+        } else if (!isManifestOnly(copy)) {
           // Both folders may be the same, through a link or because letter case is ignored.
           await this.writeManifest(name, moved);
-          const other = await store.read(copy.name + MANIFEST, signal);
+          const other = await store.read(copy.name + MANIFEST_SUFFIX, signal);
           if (await hasText(other, manifestText(moved))) return;
           await store.remove(copy.name, signal);
         }
-        await store.remove(copy.name + MANIFEST, signal);
+        await store.remove(copy.name + MANIFEST_SUFFIX, signal);
       }
     } catch (error) {
       throwIfCancelled(signal);
@@ -281,14 +298,14 @@ class LocationUpdate {
   }
 
   private writeManifest(name: string, manifest: Manifest): Promise<void> {
-    return this.store.write(name + MANIFEST, manifestText(manifest), this.context.signal);
+    return this.store.write(name + MANIFEST_SUFFIX, manifestText(manifest), this.context.signal);
   }
 
-  private async remove(copy: Copied): Promise<void> {
+  private async remove(copy: StoredCopy): Promise<void> {
     const { signal } = this.context;
     const { name } = copy;
-    if (!isLeft(copy)) await this.store.remove(name, signal);
-    await this.store.remove(name + MANIFEST, signal);
+    if (!isManifestOnly(copy)) await this.store.remove(name, signal);
+    await this.store.remove(name + MANIFEST_SUFFIX, signal);
   }
 }
 
@@ -305,8 +322,8 @@ async function hasText(file: AsyncIterable<Buffer>, text: string): Promise<boole
 }
 
 /** A copy may exist twice, in the folders of a cluster's old and new name. */
-function groupById(copies: readonly Copied[]): Map<string, Copied[]> {
-  const groups = new Map<string, Copied[]>();
+function groupById(copies: readonly StoredCopy[]): Map<string, StoredCopy[]> {
+  const groups = new Map<string, StoredCopy[]>();
   for (const copy of copies) {
     const { id } = copy.backup.manifest;
     const group = groups.get(id) ?? [];
@@ -316,11 +333,11 @@ function groupById(copies: readonly Copied[]): Map<string, Copied[]> {
   return groups;
 }
 
-const isSound = ({ state, manifest }: Backup): boolean =>
+const isUsableBackup = ({ state, manifest }: Backup): boolean =>
   state === 'present' && manifest.verification?.result !== 'damaged';
-const isWhole = ({ backup }: Copied): boolean => isSound(backup);
+const isIntactCopy = ({ backup }: StoredCopy): boolean => isUsableBackup(backup);
 /** A manifest without its file is left over from an interrupted deletion. */
-const isLeft = ({ backup }: Copied): boolean => backup.state === 'missing';
+const isManifestOnly = ({ backup }: StoredCopy): boolean => backup.state === 'missing';
 
 /** A copy that exists but can't be read, so it may or may not be intact. It is neither copied again nor deleted. */
 export interface UnreadableCopy {
@@ -353,7 +370,7 @@ export interface CopyReport {
 }
 
 /** A copy at a location. */
-export interface Copied {
+export interface StoredCopy {
   backup: Backup;
   /** The name of the file at the location. */
   name: string;
@@ -365,7 +382,7 @@ export interface Copied {
  */
 export interface CopyListing {
   /** Newest first. */
-  copies: Copied[];
+  copies: StoredCopy[];
   unreadable: UnreadableCopy[];
 }
 

@@ -1,30 +1,30 @@
 import { toErrorInfo } from '../errors';
 import type { Backup, Manifest } from '../model';
 import type { RunContext, Vault } from '../ports';
-import { whereWritable } from './whereWritable';
+import { writeIfPossible } from './whereWritable';
 
 /** The record of one copy in a backup's manifest. */
-export type CopyNote = NonNullable<Manifest['copies']>[number];
+export type CopyRecord = NonNullable<Manifest['copies']>[number];
 
-type NoteContext = Pick<RunContext, 'clock' | 'log'>;
+type RecordContext = Pick<RunContext, 'clock' | 'log'>;
 
 /**
  * Records the state of a copy in the vault. The copy stays valid if that fails.
  *
  * @param update returns the members that replace those of `before`
  */
-export async function noteCopy(
+export async function recordCopy(
   vault: Pick<Vault, 'update'>,
   id: string,
   to: string,
-  known: (now: string, before: CopyNote | undefined) => Partial<CopyNote>,
-  context: NoteContext,
+  update: (now: string, before: CopyRecord | undefined) => Partial<CopyRecord>,
+  context: RecordContext,
 ): Promise<void> {
   const now = context.clock.now().toISOString();
-  const noting = vault.update(id, (manifest) => {
+  const saving = vault.update(id, (manifest) => {
     const copies = manifest.copies ?? [];
     const before = copies.find(({ at }) => at === to);
-    const after = { at: to, made: before?.made ?? now, ...known(now, before) };
+    const after = { at: to, made: before?.made ?? now, ...update(now, before) };
     return {
       ...manifest,
       copies:
@@ -33,7 +33,7 @@ export async function noteCopy(
           : copies.map((one) => (one === before ? after : one)),
     };
   });
-  await keep(noting, `The copy at ${to} could not be recorded in the vault.`, context);
+  await saveIfPossible(saving, `The copy at ${to} could not be recorded in the vault.`, context);
 }
 
 /** Records that there is no copy at a location any more. */
@@ -41,22 +41,26 @@ export async function forgetCopy(
   vault: Pick<Vault, 'update'>,
   id: string,
   to: string,
-  context: NoteContext,
+  context: RecordContext,
 ): Promise<void> {
   const forgetting = vault.update(id, ({ copies = [], ...manifest }) => {
     const others = copies.filter((copy) => copy.at !== to);
     return others.length === 0 ? manifest : { ...manifest, copies: others };
   });
-  await keep(
+  await saveIfPossible(
     forgetting,
     `The deletion of the copy at ${to} could not be recorded in the vault.`,
     context,
   );
 }
 
-async function keep(change: Promise<Backup>, without: string, { log }: NoteContext) {
+async function saveIfPossible(
+  change: Promise<Backup>,
+  consequence: string,
+  { log }: RecordContext,
+) {
   try {
-    await whereWritable(change, without, log);
+    await writeIfPossible(change, consequence, log);
   } catch (error) {
     if (toErrorInfo(error).code !== 'core.unknownBackup') throw error;
   }

@@ -6,9 +6,9 @@ import type { Backup } from '../model';
 import type { DecryptionSecrets, EncryptionRequest, Encryptor, RunContext, Vault } from '../ports';
 import { pipeToWriter } from './streams';
 import { openPlain } from './source';
-import { checkStored, verifyErrors } from './verifySource';
+import { assertMatchesManifest, verifyErrors } from './verifySource';
 
-export interface EncryptAgainParts {
+export interface ReencryptParts {
   vault: Vault;
   encryptor: Encryptor;
   /** The secrets that open the backup now. */
@@ -25,43 +25,43 @@ export interface EncryptAgainParts {
  *
  * @throws `openpgp.*`, or `verify.*` if the old backup is damaged; it is then left unchanged
  */
-export async function encryptAgain(
+export async function reencryptBackup(
   backup: Backup,
-  { vault, encryptor, decryption, encryption, ending }: EncryptAgainParts,
+  { vault, encryptor, decryption, encryption, ending }: ReencryptParts,
   context: RunContext,
 ): Promise<Backup> {
   // Existing copies belong to the old backup.
-  const { id: old, file, bytes, sha256, copies: _, ...kept } = backup.manifest;
+  const { id: oldId, file, bytes, sha256, copies: _, ...kept } = backup.manifest;
   const source = { name: file, size: bytes, backup, open: () => vault.read(backup) };
   const plain = await openPlain(source, encryptor, decryption, context, `Re-encrypting ${file}`);
   const created = new Date(kept.created);
   const id = ulid(created.getTime());
   const { cluster, label } = kept;
   const content = createHash('sha256');
-  let sum = '';
+  let checksum = '';
   // The stream ends only after the content has matched its checksum.
-  async function* unchanged(): AsyncGenerator<Uint8Array> {
+  async function* verifiedChunks(): AsyncGenerator<Uint8Array> {
     for await (const chunk of plain.stream as AsyncIterable<Uint8Array>) {
       throwIfCancelled(context.signal);
       content.update(chunk);
       yield chunk;
     }
-    checkStored(source, plain.storedSha256(), plain.storedBytes());
-    sum = content.digest('hex');
-    if (sha256.content === undefined || sha256.content === sum) return;
+    assertMatchesManifest(source, plain.storedSha256(), plain.storedBytes());
+    checksum = content.digest('hex');
+    if (sha256.content === undefined || sha256.content === checksum) return;
     throw verifyErrors.storedHash({
       message: `The SHA-256 of the contents of ${file} does not match its manifest.`,
     });
   }
   const writer = await vault.create({ id, cluster, created, label, ending });
-  let again: Backup;
+  let reencrypted: Backup;
   try {
-    const { stream, keyIds } = await encryptor.encrypt(Readable.from(unchanged()), encryption);
+    const { stream, keyIds } = await encryptor.encrypt(Readable.from(verifiedChunks()), encryption);
     await pipeToWriter(stream, writer, context.signal);
-    again = await writer.commit({
+    reencrypted = await writer.commit({
       ...kept,
       id,
-      sha256: { content: sum },
+      sha256: { content: checksum },
       encryption: { kind: encryption.kind, ...(keyIds.length > 0 && { keyIds }) },
     });
   } catch (error) {
@@ -70,6 +70,6 @@ export async function encryptAgain(
   } finally {
     plain.stream.destroy();
   }
-  await vault.remove(old);
-  return again;
+  await vault.remove(oldId);
+  return reencrypted;
 }

@@ -1,21 +1,21 @@
 import { createHash } from 'node:crypto';
 import { defined } from '../defined';
-import { coreErrors, throwIfCancelled, reworded } from '../errors';
+import { coreErrors, throwIfCancelled, rewordError } from '../errors';
 import type { HostedBackup } from '../model';
 import type { HostedRestorePlan } from '../plan';
 import type { HostedRestoreRequest, RunContext } from '../ports';
 import { hostedMode } from './backup';
 import type { ClusterParts } from './context';
-import { hostedOf } from './context';
-import { refuseBlocked, refuseOther } from './planGuards';
+import { hostedBackupsOf } from './context';
+import { assertRestorable, assertPlanUnchanged } from './planGuards';
 
 /** Returns the platform's part of a restore plan, and the choices for the safety backup. */
-export async function askPlatform(
+export async function planOnPlatform(
   parts: ClusterParts,
   request: HostedRestoreRequest,
   context: RunContext,
 ) {
-  const lines = await hostedOf(parts, 'planRestore').planRestore(request, context);
+  const lines = await hostedBackupsOf(parts, 'planRestore').planRestore(request, context);
   const { backup, items, noSafetyBackup, safety } = lines;
   const { choices } = request;
   const fingerprint = fingerprintOf(parts.name, backup, choices);
@@ -35,16 +35,16 @@ export async function askPlatform(
  *
  * @throws `core.planChanged`; `run` throws the platform's errors
  */
-export async function readyOnPlatform(
+export async function prepareHostedRestore(
   parts: ClusterParts,
   plan: HostedRestorePlan,
   context: RunContext,
 ) {
   const { backup, choices, safetyBackup } = plan;
   const request = { ref: { id: backup.id, group: backup.group }, choices, safetyBackup };
-  const { found: now, safety } = await askPlatform(parts, request, context);
-  refuseOther(plan, now.items);
-  refuseBlocked(plan, now.items);
+  const { found: now, safety } = await planOnPlatform(parts, request, context);
+  assertPlanUnchanged(plan, now.items);
+  assertRestorable(plan, now.items);
   if (now.fingerprint !== plan.fingerprint) {
     throw coreErrors.planChanged({
       message: `The backup ${backup.name} has changed since the plan was made. Nothing was changed in the cluster.`,
@@ -55,14 +55,14 @@ export async function readyOnPlatform(
       message: `The safety backup in the plan can't be made any more: ${now.noSafetyBackup} Nothing was changed.`,
     });
   }
-  const hosted = hostedOf(parts, 'restore');
-  const run = async (previous: string | undefined) => {
-    if (previous !== undefined) throwIfCancelled(context.signal);
+  const hosted = hostedBackupsOf(parts, 'restore');
+  const run = async (safetyHint: string | undefined) => {
+    if (safetyHint !== undefined) throwIfCancelled(context.signal);
     try {
       return { checks: [], hosted: await hosted.restore(request, context) };
     } catch (error) {
-      if (previous === undefined) throw error;
-      throw reworded(error, ({ next }) => ({ next: `${next} ${previous}`.trim() }));
+      if (safetyHint === undefined) throw error;
+      throw rewordError(error, ({ next }) => ({ next: `${next} ${safetyHint}`.trim() }));
     }
   };
   return { safety, run };
@@ -74,6 +74,6 @@ function fingerprintOf(
   { id, group, created, bytes }: HostedBackup,
   { answers = {}, accept = [] }: HostedRestorePlan['choices'],
 ): string {
-  const told = [cluster, id, group, created, bytes, Object.entries(answers).sort(), accept];
-  return createHash('sha256').update(JSON.stringify(told)).digest('hex');
+  const identity = [cluster, id, group, created, bytes, Object.entries(answers).sort(), accept];
+  return createHash('sha256').update(JSON.stringify(identity)).digest('hex');
 }

@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import { someText } from '../../text/figures';
+import { truncatedListText } from '../../text/figures';
 import { defined } from '../defined';
 import { coreErrors } from '../errors';
 import type { BackupChoices, ChangeResult, HostedBackup } from '../model';
@@ -10,7 +10,7 @@ import { hasWork, openHead } from './planRestore';
 import type { StoredSource } from './source';
 
 /** A backup's bytes. The stream ends only after they are verified. */
-export interface CheckedStream {
+export interface VerifiedStream {
   stream: Readable;
   close: () => void;
 }
@@ -20,20 +20,20 @@ export interface CheckedStream {
  *
  * @throws `core.planChanged`; `run` throws `core.restoreIncomplete` with the result of each change
  */
-export async function readyItems(
+export async function prepareItemisedRestore(
   source: StoredSource,
   parts: ClusterParts & { adapter: ItemisedAdapter },
   { plan, payloads = {} }: RestoreOptions<RestorePlan>,
   context: RunContext,
-  checked: () => Promise<CheckedStream>,
-): Promise<ReadyRestore> {
+  openVerified: () => Promise<VerifiedStream>,
+): Promise<PreparedRestore> {
   const { adapter } = parts;
   const request = { content: plan.content, choices: plan.choices ?? {}, payloads };
   const now = await adapter.planChanges(
     { ...request, open: () => openHead(source, parts, context) },
     context,
   );
-  refuseOther(plan, now.changes);
+  assertChangesUnchanged(plan, now.changes);
   const blocker = now.items.find((item) => item.severity === 'blocker');
   if (blocker !== undefined || !hasWork(now.changes)) {
     throw coreErrors.notRestorable({
@@ -41,8 +41,8 @@ export async function readyItems(
       ...defined({ next: blocker?.detail }),
     });
   }
-  const run: ReadyRestore['run'] = async (previous) => {
-    const { stream, close } = await checked();
+  const run: PreparedRestore['run'] = async (safetyHint) => {
+    const { stream, close } = await openVerified();
     let results: ChangeResult[];
     try {
       results = await adapter.applyChanges({ ...request, stream, changes: now.changes }, context);
@@ -54,15 +54,15 @@ export async function readyItems(
       if (result === 'failed') context.log.error(line);
       else context.log.info(line);
     }
-    refuseIncomplete(plan, results, previous);
+    assertRestoreComplete(plan, results, safetyHint);
     return { checks: [], changes: results };
   };
   return { safety: { scope: plan.safetyScope }, run };
 }
 
 /** Only confirmed changes are carried out: another action, name or target needs a new confirmation. */
-function refuseOther(plan: RestorePlan, now: readonly PlannedChange[]): void {
-  const words = (changes: readonly PlannedChange[] | undefined) =>
+function assertChangesUnchanged(plan: RestorePlan, now: readonly PlannedChange[]): void {
+  const signaturesOf = (changes: readonly PlannedChange[] | undefined) =>
     new Map(
       changes
         ?.filter(({ chosen }) => chosen)
@@ -71,21 +71,21 @@ function refuseOther(plan: RestorePlan, now: readonly PlannedChange[]): void {
           JSON.stringify([action, target, destructive ?? false, stops]),
         ]),
     );
-  const before = words(plan.changes);
-  const after = words(now);
-  const other = [...new Set([...before.keys(), ...after.keys()])].filter(
+  const before = signaturesOf(plan.changes);
+  const after = signaturesOf(now);
+  const differing = [...new Set([...before.keys(), ...after.keys()])].filter(
     (id) => before.get(id) !== after.get(id),
   );
-  if (other.length === 0) return;
+  if (differing.length === 0) return;
   throw coreErrors.planChanged({
-    message: `Cluster "${plan.cluster}" has changed since the plan was made, which affects ${someText(other)}. Nothing was changed.`,
+    message: `Cluster "${plan.cluster}" has changed since the plan was made, which affects ${truncatedListText(differing)}. Nothing was changed.`,
   });
 }
 
-function refuseIncomplete(
+function assertRestoreComplete(
   plan: RestorePlan,
   results: readonly ChangeResult[],
-  previous: string | undefined,
+  safetyHint: string | undefined,
 ): void {
   const failed = results.filter(({ result }) => result === 'failed');
   const missing = results.filter(({ result }) => result === 'notReached');
@@ -95,26 +95,28 @@ function refuseIncomplete(
     `The restore of "${plan.cluster}" is not complete: ${done} of ${results.length} done`,
     failed.length === 0
       ? undefined
-      : `failed: ${someText(failed.map(({ id, message }) => `${id} (${message ?? 'no reason given'})`))}`,
-    missing.length === 0 ? undefined : `not started: ${someText(missing.map(({ id }) => id))}`,
+      : `failed: ${truncatedListText(failed.map(({ id, message }) => `${id} (${message ?? 'no reason given'})`))}`,
+    missing.length === 0
+      ? undefined
+      : `not started: ${truncatedListText(missing.map(({ id }) => id))}`,
   ];
-  const back = previous === undefined ? '' : ` ${previous}`;
+  const hint = safetyHint === undefined ? '' : ` ${safetyHint}`;
   throw coreErrors.restoreIncomplete({
     message: `${parts.filter((part) => part !== undefined).join('; ')}.`,
-    next: `Fix the problem in the message, then restore again. Completed parts are kept, and only the missing parts are restored.${back}`,
+    next: `Fix the problem in the message, then restore again. Completed parts are kept, and only the missing parts are restored.${hint}`,
     changes: [...results],
   });
 }
 
 /** A restore whose plan was made again under the lock, and has not changed. */
-export interface ReadyRestore {
+export interface PreparedRestore {
   /** What the safety backup contains, and how it is made. */
   safety: BackupChoices;
   /**
    * Changes the cluster.
    * @param safetyHint a sentence for errors that names the safety backup
    */
-  run(previous: string | undefined): Promise<RestoreResult>;
+  run(safetyHint: string | undefined): Promise<RestoreResult>;
 }
 
 export interface RestoreOptions<Plan = AnyPlan> {

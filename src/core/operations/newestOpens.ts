@@ -8,7 +8,7 @@ import type { ClusterParts } from './context';
  *
  * @throws `config.otherPassphrase`
  */
-export async function newestOpens({
+export async function assertPassphraseOpensNewest({
   vault,
   name,
   encryption,

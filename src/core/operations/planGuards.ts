@@ -8,25 +8,25 @@ import type { AnyPlan, PlanLine } from '../plan';
  * @param now the current lines of the plan
  * @throws `core.planChanged`
  */
-export function refuseOther(
+export function assertPlanUnchanged(
   plan: { cluster: string; items: readonly PlanLine[] },
   now: readonly PlanLine[],
 ): void {
-  const fresh = now.find(
+  const unconfirmed = now.find(
     ({ severity, code, title }) =>
       severity !== 'info' &&
       !plan.items.some(
         (line) => line.severity === severity && line.code === code && line.title === title,
       ),
   );
-  if (fresh === undefined) return;
+  if (unconfirmed === undefined) return;
   throw coreErrors.planChanged({
-    message: `Cluster "${plan.cluster}" has changed since the plan was made: ${fresh.title}. Nothing was changed.`,
+    message: `Cluster "${plan.cluster}" has changed since the plan was made: ${unconfirmed.title}. Nothing was changed.`,
   });
 }
 
 /** @throws `core.planChanged` if the plan was made for another cluster */
-export function refuseForeign({ cluster }: AnyPlan, name: string): void {
+export function assertSameCluster({ cluster }: AnyPlan, name: string): void {
   if (cluster === name) return;
   throw coreErrors.planChanged({
     message: `The plan is for cluster "${cluster}", not for "${name}".`,
@@ -37,7 +37,7 @@ export function refuseForeign({ cluster }: AnyPlan, name: string): void {
  * @param now the current lines of the plan
  * @throws `core.notRestorable` if the plan has blockers
  */
-export function refuseBlocked({ possible, items, cluster, source }: AnyPlan, now = items): void {
+export function assertRestorable({ possible, items, cluster, source }: AnyPlan, now = items): void {
   const blockers = now.filter(({ severity }) => severity === 'blocker');
   if (possible && blockers.length === 0) return;
   throw coreErrors.notRestorable({

@@ -13,9 +13,9 @@ import type {
 } from '../plan';
 import { warning, blocker } from '../planLines';
 import { isItemised, restoresFromVault } from '../ports';
-import type { ItemisedPlan, RunContext, SnapshotReport, WholePlan } from '../ports';
+import type { ItemisedPlan, RunContext, SnapshotReport, WholeRestorePlan } from '../ports';
 import type { ClusterParts } from './context';
-import { askPlatform } from './hostedRestore';
+import { planOnPlatform } from './hostedRestore';
 import { openPlain } from './source';
 import type { StoredSource } from './source';
 import { isDamageCode, verifySource } from './verifySource';
@@ -23,9 +23,9 @@ import type { VerifyResult } from './verifySource';
 import { isUnwritable } from './whereWritable';
 
 /** Adapters end a line's code with this if the tokens in use may stop working. */
-export const TOKENS_RETURN = 'tokensReturn';
+export const TOKENS_RETURN_SUFFIX = 'tokensReturn';
 /** The vault can't store a safety backup now: it is full, read-only or unreachable. */
-export const NO_ROOM = 'core.noSafetyBackup';
+export const NO_SAFETY_BACKUP_CODE = 'core.noSafetyBackup';
 
 export interface PlanOptions {
   safetyBackup: boolean;
@@ -40,10 +40,10 @@ export interface PlanOptions {
 }
 
 /** The part of a plan that comes from reading the source. */
-type Read = Pick<RestorePlan, 'content' | 'fingerprint'> & { damage?: RestorePlanItem };
+type SourceReport = Pick<RestorePlan, 'content' | 'fingerprint'> & { damage?: RestorePlanItem };
 
 /** Returns warnings about the keys that the safety backup is encrypted for. */
-async function keyItems({ encryptor, encryption }: ClusterParts): Promise<RestorePlanItem[]> {
+async function keyWarnings({ encryptor, encryption }: ClusterParts): Promise<RestorePlanItem[]> {
   if (encryption.kind !== 'openpgp') return [];
   const warnings = (await encryptor.warnings?.({ ...encryption, evenExpired: true })) ?? [];
   return warnings.map(({ code, message, next }) => warning(code, message, next));
@@ -64,7 +64,7 @@ export async function planRestore<Source extends StoredSource | HostedRef>(
   const found =
     'open' in from
       ? await readAndCompare(from, parts, options, context)
-      : (await askPlatform(parts, { ref: from, choices, safetyBackup }, context)).found;
+      : (await planOnPlatform(parts, { ref: from, choices, safetyBackup }, context)).found;
   const isBlocked = found.items.some(({ severity }) => severity === 'blocker');
   const plan: AnyPlan = {
     cluster: parts.name,
@@ -87,12 +87,12 @@ async function readAndCompare(
   context: RunContext,
 ): Promise<Omit<RestorePlan, 'cluster' | 'system' | 'possible' | 'safetyBackup'>> {
   const { adapter } = parts;
-  if (!restoresFromVault(adapter)) throw notRestored(parts);
+  if (!restoresFromVault(adapter)) throw notRestorableFromVaultError(parts);
   context.progress({ phase: 'Reading the contents of the cluster' });
-  const [current, { content, fingerprint, damage }] = await together(
+  const [current, { content, fingerprint, damage }] = await runTogether(
     context,
     (c) => adapter.inventory(c),
-    async (c) => reuse(options.known) ?? read(source, parts, c),
+    async (c) => reuseReport(options.known) ?? readSource(source, parts, c),
   );
   const manifest = source.backup?.manifest;
   const items = damage === undefined ? [] : [damage];
@@ -107,14 +107,21 @@ async function readAndCompare(
       ),
     );
   }
-  if (options.safetyBackup) items.push(...(await keyItems(parts)));
-  const own = await planBySystem(source, parts, content, damage !== undefined, options, context);
-  items.push(...own.items);
-  const wantsSafety = options.safetyBackup && own.noSafetyBackup === undefined;
-  const full = wantsSafety ? await noRoom(parts) : undefined;
-  if (full !== undefined) items.push(full);
-  const noSafetyBackup = own.noSafetyBackup ?? full?.detail;
-  const tokens = items.find((i) => i.code.endsWith(`.${TOKENS_RETURN}`));
+  if (options.safetyBackup) items.push(...(await keyWarnings(parts)));
+  const systemPlan = await planBySystem(
+    source,
+    parts,
+    content,
+    damage !== undefined,
+    options,
+    context,
+  );
+  items.push(...systemPlan.items);
+  const wantsSafety = options.safetyBackup && systemPlan.noSafetyBackup === undefined;
+  const vaultWarning = wantsSafety ? await unwritableVaultWarning(parts) : undefined;
+  if (vaultWarning !== undefined) items.push(vaultWarning);
+  const noSafetyBackup = systemPlan.noSafetyBackup ?? vaultWarning?.detail;
+  const tokens = items.find((i) => i.code.endsWith(`.${TOKENS_RETURN_SUFFIX}`));
   const time = content.identity.time ?? manifest?.created;
   const now = context.clock.now().getTime();
   return {
@@ -126,10 +133,13 @@ async function readAndCompare(
     }),
     content,
     current,
-    comparison: own.changes === undefined ? compare(content, current) : [],
+    comparison: systemPlan.changes === undefined ? compareCounts(content, current) : [],
     items,
-    ...defined({ changes: own.changes, choices: options.choices ?? (own.changes && {}) }),
-    ...defined({ safetyScope: own.safety, looks: own.looks, noSafetyBackup }),
+    ...defined({
+      changes: systemPlan.changes,
+      choices: options.choices ?? (systemPlan.changes && {}),
+    }),
+    ...defined({ safetyScope: systemPlan.safety, looks: systemPlan.looks, noSafetyBackup }),
     ...(tokens !== undefined && { asksForSecret: { field: 'token', reason: tokens.title } }),
     fingerprint,
   };
@@ -139,7 +149,7 @@ async function readAndCompare(
  * Runs both at once. A failure cancels the other, so that an unreachable cluster is not reported only after minutes of
  * reading.
  */
-async function together<A, B>(
+async function runTogether<A, B>(
   context: RunContext,
   one: (context: RunContext) => Promise<A>,
   other: (context: RunContext) => Promise<B>,
@@ -157,13 +167,19 @@ async function together<A, B>(
 }
 
 /** Returns a warning if the vault can't store a safety backup. This does not block the restore. */
-async function noRoom({ vault }: ClusterParts): Promise<RestorePlanItem | undefined> {
+async function unwritableVaultWarning({
+  vault,
+}: ClusterParts): Promise<RestorePlanItem | undefined> {
   try {
-    await vault.mustBeWritable();
+    await vault.assertWritable();
     return undefined;
   } catch (error) {
     if (!isUnwritable(error)) throw error;
-    return warning(NO_ROOM, "The safety backup can't be made", toErrorInfo(error).message);
+    return warning(
+      NO_SAFETY_BACKUP_CODE,
+      "The safety backup can't be made",
+      toErrorInfo(error).message,
+    );
   }
 }
 
@@ -175,8 +191,12 @@ export function hasWork(changes: readonly PlannedChange[] | undefined): boolean 
   );
 }
 
-async function read(source: StoredSource, parts: ClusterParts, context: RunContext): Promise<Read> {
-  const unchanged = await readUnchanged(source, parts, context);
+async function readSource(
+  source: StoredSource,
+  parts: ClusterParts,
+  context: RunContext,
+): Promise<SourceReport> {
+  const unchanged = await verifyByChecksum(source, parts, context);
   const verified = unchanged ?? (await verifySource(source, parts, context));
   const content = verified.report;
   const fingerprint = planFingerprint(verified.storedSha256, content, parts);
@@ -196,7 +216,7 @@ async function read(source: StoredSource, parts: ClusterParts, context: RunConte
  *
  * @returns undefined if a full verification is needed, to decide or to describe the damage
  */
-async function readUnchanged(
+async function verifyByChecksum(
   source: StoredSource,
   { format, ...parts }: ClusterParts,
   context: RunContext,
@@ -204,12 +224,16 @@ async function readUnchanged(
   const { result, of } = source.backup?.manifest.verification ?? {};
   const checker = format.unchangedChecker;
   if (checker === undefined || result !== 'ok' || of !== undefined) return undefined;
-  const read = await verifySource(source, { ...parts, format: { ...format, checker } }, context);
-  return read.error === undefined ? read : undefined;
+  const verified = await verifySource(
+    source,
+    { ...parts, format: { ...format, checker } },
+    context,
+  );
+  return verified.error === undefined ? verified : undefined;
 }
 
 /** A damaged backup is read again, because it may have been repaired. */
-function reuse(known: RestorePlan | undefined): Read | undefined {
+function reuseReport(known: RestorePlan | undefined): SourceReport | undefined {
   if (known === undefined || known.items.some((item) => isDamageCode(item.code))) return undefined;
   return { content: known.content, fingerprint: known.fingerprint };
 }
@@ -221,11 +245,11 @@ async function planBySystem(
   damaged: boolean,
   { choices, payloads, known }: PlanOptions,
   context: RunContext,
-): Promise<Partial<ItemisedPlan> & WholePlan> {
+): Promise<Partial<ItemisedPlan> & WholeRestorePlan> {
   const { adapter } = parts;
   const request = { content, choices: choices ?? {}, payloads: payloads ?? {} };
   if (!isItemised(adapter, choices)) {
-    if (!restoresFromVault(adapter)) throw notRestored(parts);
+    if (!restoresFromVault(adapter)) throw notRestorableFromVaultError(parts);
     const manifest = source.backup?.manifest ?? source.manifest;
     return adapter.planRestore({ ...request, manifest }, context);
   }
@@ -236,7 +260,7 @@ async function planBySystem(
 }
 
 /** The error for a cluster type that restores only backups on its platform. */
-export function notRestored({ definition }: ClusterParts) {
+export function notRestorableFromVaultError({ definition }: ClusterParts) {
   const { exports } = definition.capabilities;
   return coreErrors.unsupported({
     message:
@@ -268,7 +292,7 @@ export function planFingerprint(
     .digest('hex');
 }
 
-function compare(content: SnapshotReport, current: Inventory): RestoreComparison[] {
+function compareCounts(content: SnapshotReport, current: Inventory): RestoreComparison[] {
   const names = new Set([...Object.keys(current.counts), ...Object.keys(content.counts)]);
   return [...names]
     .filter((name) => current.counts[name] !== undefined)

@@ -1,19 +1,19 @@
 import type { VaultRetention } from '../config/policy';
 import { defined } from '../defined';
 import type { ClusterBackupError } from '../errors';
-import { coreErrors, isCancellation, throwIfCancelled, toErrorInfo, reworded } from '../errors';
+import { coreErrors, isCancellation, throwIfCancelled, toErrorInfo, rewordError } from '../errors';
 import type { HostedRef, Manifest } from '../model';
 import { decideHosted } from '../policy/hosted';
-import { policyBackup } from '../policy/policyBackup';
+import { toPolicyBackup } from '../policy/policyBackup';
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { RunContext, Vault, VaultLock } from '../ports';
-import { decide } from '../retention/decide';
+import { decideRetention } from '../retention/decide';
 import type { RetentionStop } from '../retention/guards';
-import { isVerified, isWhole } from '../retention/guards';
-import type { ClusterParts, Side } from './context';
-import { hostedOf } from './context';
-import { lockedOn, removeOnPlatform } from './remove';
-import { isAsWritten, isLongUnread, restsOn } from './restsOn';
+import { isVerified, isCompleteBackup } from '../retention/guards';
+import type { ClusterParts, BackupStorage } from './context';
+import { hostedBackupsOf } from './context';
+import { withStorageLock, removeOnPlatform } from './remove';
+import { matchesManifest, needsVerification, requiredBackups } from './restsOn';
 
 /** A row of a prune's plan. */
 export interface PruneItem {
@@ -59,96 +59,107 @@ export type RecordPrune = (
   run: (context: RunContext) => Promise<PruneResult>,
 ) => Promise<PruneResult>;
 
-interface PruneParts extends Side {
+interface PruneParts extends BackupStorage {
   policy: VaultRetention;
 }
 
 /** Returns which backups the policy would delete now, and why. Changes nothing. */
 export async function planPrune(parts: PruneParts, context: RunContext): Promise<PrunePlan> {
-  return (await look(parts, context, new Map())).plan;
+  return (await evaluate(parts, context, new Map())).plan;
 }
 
 /** The backups that this prune has verified itself, by ID: true if intact. */
-type Read = Map<string, boolean>;
+type VerifiedById = Map<string, boolean>;
 
 /** The policy's decisions for the backups of one storage. */
-interface Judged extends Pick<PrunePlan, 'items'> {
+interface PolicyDecisions extends Pick<PrunePlan, 'items'> {
   now: Date;
   lastGood?: string | undefined;
   stopped: RetentionStop | undefined;
   /** Empty on a platform, whose backups can't be read from here. */
-  restsOn: PolicyBackup[];
+  required: PolicyBackup[];
   /** How the platform addresses its backups. */
   refs?: readonly HostedRef[];
 }
 
 /** A plan, with the backups that must be intact for it. */
-interface Look extends Pick<Judged, 'restsOn' | 'refs'> {
+interface Evaluation extends Pick<PolicyDecisions, 'required' | 'refs'> {
   plan: PrunePlan;
   /** The IDs of the backups to be deleted. */
-  going: Set<string>;
+  toDelete: Set<string>;
 }
 
 /** Plans until all required backups are known to be intact. It reads only those that were not verified recently. */
-async function lookClosely(parts: PruneParts, context: RunContext, read: Read): Promise<Look> {
+async function evaluateAndVerify(
+  parts: PruneParts,
+  context: RunContext,
+  verified: VerifiedById,
+): Promise<Evaluation> {
   for (;;) {
-    const now = await look(parts, context, read);
+    const now = await evaluate(parts, context, verified);
     const time = Date.parse(now.plan.at);
-    const unread = now.restsOn.filter((one) => isLongUnread(one, time) && !read.has(one.id));
-    if (now.going.size === 0 || unread.length === 0) return now;
-    for (const { id } of unread) read.set(id, await isAsWritten(parts.vault, id, context));
-    if (unread.every(({ id }) => read.get(id))) return now;
+    const unverified = now.required.filter(
+      (one) => needsVerification(one, time) && !verified.has(one.id),
+    );
+    if (now.toDelete.size === 0 || unverified.length === 0) return now;
+    for (const { id } of unverified)
+      verified.set(id, await matchesManifest(parts.vault, id, context));
+    if (unverified.every(({ id }) => verified.get(id))) return now;
   }
 }
 
-async function look(parts: PruneParts, context: RunContext, read: Read): Promise<Look> {
+async function evaluate(
+  parts: PruneParts,
+  context: RunContext,
+  verified: VerifiedById,
+): Promise<Evaluation> {
   const { cluster, policy, platform } = parts;
   context.progress({ phase: 'Checking the backups' });
   const { now, items, lastGood, stopped, ...more } = await (platform === undefined
-    ? judgeInVault(parts, context, read)
-    : judgeOnPlatform(platform, policy, context));
-  const going = items.filter(({ keep }) => !keep);
+    ? decideInVault(parts, context, verified)
+    : decideOnPlatform(platform, policy, context));
+  const toDelete = items.filter(({ keep }) => !keep);
   const plan = {
     cluster,
     at: now.toISOString(),
     policy,
     items,
-    frees: bytesOf(going),
+    frees: totalBytes(toDelete),
     ...defined({ lastGood, stopped }),
   };
-  return { ...more, plan, going: new Set(going.map(({ id }) => id)) };
+  return { ...more, plan, toDelete: new Set(toDelete.map(({ id }) => id)) };
 }
 
-async function judgeInVault(
+async function decideInVault(
   { vault, cluster, policy }: PruneParts,
   context: RunContext,
-  read: Read,
-): Promise<Judged> {
+  verified: VerifiedById,
+): Promise<PolicyDecisions> {
   const backups = await vault.list(cluster);
   throwIfCancelled(context.signal);
   const now = context.clock.now();
-  const judged = backups.map(policyBackup).map((one) => {
-    return read.get(one.id) === false ? { ...one, check: 'damaged' as const } : one;
+  const candidates = backups.map(toPolicyBackup).map((one) => {
+    return verified.get(one.id) === false ? { ...one, check: 'damaged' as const } : one;
   });
-  const { decisions, stopped } = decide(policy, judged, now);
+  const { decisions, stopped } = decideRetention(policy, candidates, now);
   const byId = new Map(decisions.map((decision) => [decision.id, decision]));
   const items = backups.map(({ manifest: { id, file, created, bytes, label } }): PruneItem => {
     const { keep = true, holds = [], why = '' } = byId.get(id) ?? {};
     return { id, file, created, bytes, ...(label && { label }), keep, holds, why };
   });
-  const good = judged.find(
-    (one) => one.created <= now.getTime() && isVerified(one) && isWhole(one),
+  const good = candidates.find(
+    (one) => one.created <= now.getTime() && isVerified(one) && isCompleteBackup(one),
   );
   const lastGood = good && new Date(good.created).toISOString();
-  return { now, items, lastGood, stopped, restsOn: restsOn(judged, now.getTime()) };
+  return { now, items, lastGood, stopped, required: requiredBackups(candidates, now.getTime()) };
 }
 
-async function judgeOnPlatform(
+async function decideOnPlatform(
   parts: ClusterParts,
   policy: VaultRetention,
   context: RunContext,
-): Promise<Judged> {
-  const { backups } = await hostedOf(parts).list(context);
+): Promise<PolicyDecisions> {
+  const { backups } = await hostedBackupsOf(parts).list(context);
   throwIfCancelled(context.signal);
   const now = context.clock.now();
   const { decisions, stopped } = decideHosted(parts.definition, policy, backups, now);
@@ -156,17 +167,17 @@ async function judgeOnPlatform(
     const decision = decisions[at];
     return decision === undefined ? [] : [{ ...decision, file: name, created, bytes }];
   });
-  return { now, items, stopped, restsOn: [], refs: backups };
+  return { now, items, stopped, required: [], refs: backups };
 }
 
 /**
  * Whether the required backups are as they were planned with. A verification may run in parallel, and files can
  * disappear.
  */
-async function isAsSeen(vault: Vault, restsOn: readonly PolicyBackup[]): Promise<boolean> {
-  for (const { id, check, missing } of restsOn) {
+async function areUnchanged(vault: Vault, required: readonly PolicyBackup[]): Promise<boolean> {
+  for (const { id, check, missing } of required) {
     const backup = await vault.get(id);
-    const now = backup && policyBackup(backup);
+    const now = backup && toPolicyBackup(backup);
     if (now?.check !== check || now.missing !== missing) return false;
   }
   return true;
@@ -190,31 +201,34 @@ export async function prune(
 ): Promise<PruneResult> {
   const { vault, platform, plan } = parts;
   const run = async (c: RunContext, lock: VaultLock) => {
-    const read: Read = new Map();
-    let now = await lookClosely(parts, c, read);
-    const removed = await removeEach(goingOf(now.plan, plan), c, async ({ id }) => {
-      if (!(await isAsSeen(vault, now.restsOn))) now = await lookClosely(parts, c, read);
-      if (!now.going.has(id)) return false;
+    const verified: VerifiedById = new Map();
+    let now = await evaluateAndVerify(parts, c, verified);
+    const removed = await removeEach(itemsToDelete(now.plan, plan), c, async ({ id }) => {
+      if (!(await areUnchanged(vault, now.required)))
+        now = await evaluateAndVerify(parts, c, verified);
+      if (!now.toDelete.has(id)) return false;
       if (lock.signal.aborted) throw lock.signal.reason;
-      let isGoing = true;
+      let isDeleted = true;
       if (platform)
         await removeOnPlatform(platform, now.refs?.find((ref) => ref.id === id) ?? { id }, c);
-      else await vault.remove(id, undefined, (manifest) => (isGoing = mayGo(manifest)));
-      return isGoing;
+      else await vault.remove(id, undefined, (manifest) => (isDeleted = mayDelete(manifest)));
+      return isDeleted;
     });
     const { stopped } = now.plan;
-    return { removed, frees: bytesOf(removed), ...defined({ stopped }) };
+    return { removed, frees: totalBytes(removed), ...defined({ stopped }) };
   };
-  return lockedOn(parts, 'prune', context, (locked, lock) => record(locked, (c) => run(c, lock)));
+  return withStorageLock(parts, 'prune', context, (locked, lock) =>
+    record(locked, (c) => run(c, lock)),
+  );
 }
 
 /** The backup may have been pinned or found damaged since the plan was made. */
-function mayGo({ pin, verification }: Manifest): boolean {
+function mayDelete({ pin, verification }: Manifest): boolean {
   return pin !== true && verification?.result !== 'damaged';
 }
 
 /** Returns the backups to delete, oldest first. If the user saw a plan, they must be in that plan too. */
-export function goingOf(now: PrunePlan, shown: PrunePlan | undefined): PruneItem[] {
+export function itemsToDelete(now: PrunePlan, shown: PrunePlan | undefined): PruneItem[] {
   const named = shown && new Set(shown.items.flatMap(({ keep, id }) => (keep ? [] : [id])));
   return now.items.filter(({ keep, id }) => !keep && named?.has(id) !== false).reverse();
 }
@@ -225,14 +239,15 @@ export function goingOf(now: PrunePlan, shown: PrunePlan | undefined): PruneItem
  * @param remove returns false if the backup is kept after all
  */
 async function removeEach(
-  going: readonly PruneItem[],
+  toDelete: readonly PruneItem[],
   context: RunContext,
   remove: (item: PruneItem) => Promise<boolean>,
 ): Promise<PruneItem[]> {
   const removed: PruneItem[] = [];
-  for (const [done, item] of going.entries()) {
-    if (context.signal.aborted) throw endedBy(context.signal.reason, removed.length, going.length);
-    context.progress({ phase: 'Deleting backups', done, total: going.length });
+  for (const [done, item] of toDelete.entries()) {
+    if (context.signal.aborted)
+      throw partialPruneError(context.signal.reason, removed.length, toDelete.length);
+    context.progress({ phase: 'Deleting backups', done, total: toDelete.length });
     try {
       if (!(await remove(item))) {
         context.log.info(`Kept ${item.file}: the backups have changed since the plan was made.`);
@@ -241,39 +256,39 @@ async function removeEach(
     } catch (error) {
       // Another process may have deleted the backup already, which is fine.
       if (toErrorInfo(error).code !== 'core.unknownBackup') {
-        throw endedBy(error, removed.length, going.length);
+        throw partialPruneError(error, removed.length, toDelete.length);
       }
     }
     context.log.info(`Deleted ${item.file}: ${item.why}.`);
     removed.push(item);
   }
-  if (going.length > 0) {
-    context.progress({ phase: 'Deleting backups', done: going.length, total: going.length });
+  if (toDelete.length > 0) {
+    context.progress({ phase: 'Deleting backups', done: toDelete.length, total: toDelete.length });
   }
   return removed;
 }
 
 /** Whether a guard keeps backups that would otherwise be deleted. */
-export function isHeldUp({ items }: Pick<PrunePlan, 'items'>): boolean {
+export function isStoppedByGuard({ items }: Pick<PrunePlan, 'items'>): boolean {
   return items.some(({ holds }) => holds.includes('guard'));
 }
 
 /** Turns a guard's stop into an error. */
-export function pruneStopped({ text, next }: RetentionStop): ClusterBackupError {
+export function pruneStoppedError({ text, next }: RetentionStop): ClusterBackupError {
   return coreErrors.pruneStopped({ message: text, next });
 }
 
 /** Adds to an error how many backups were deleted before it. */
-function endedBy(error: unknown, done: number, of: number): Error {
+function partialPruneError(error: unknown, done: number, of: number): Error {
   const [some, all] = [done, of].map((count) => count.toLocaleString('en'));
-  const told = `${done === 0 ? 'None' : some} of ${all} backups ${done > 1 ? 'were' : 'was'} deleted. The others were kept.`;
+  const summary = `${done === 0 ? 'None' : some} of ${all} backups ${done > 1 ? 'were' : 'was'} deleted. The others were kept.`;
   if (isCancellation(error)) {
     const next = 'Prune again when you are ready, to delete the rest.';
-    return coreErrors.cancelled({ message: `Cancelled. ${told}`, next, cause: error });
+    return coreErrors.cancelled({ message: `Cancelled. ${summary}`, next, cause: error });
   }
-  return reworded(error, ({ message }) => ({ message: `${message} ${told}` }));
+  return rewordError(error, ({ message }) => ({ message: `${message} ${summary}` }));
 }
 
-export function bytesOf(items: readonly PruneItem[]): number {
+export function totalBytes(items: readonly PruneItem[]): number {
   return items.reduce((sum, { bytes }) => sum + bytes, 0);
 }

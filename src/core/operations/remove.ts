@@ -3,16 +3,16 @@ import { coreErrors } from '../errors';
 import type { Backup, HostedBackup, HostedRef } from '../model';
 import type { PlanLine, RemovePlan } from '../plan';
 import { warning } from '../planLines';
-import { policyBackup } from '../policy/policyBackup';
+import { toPolicyBackup } from '../policy/policyBackup';
 import type { RunContext, VaultLock } from '../ports';
-import { beforeDeletion } from '../retention/guards';
-import type { ClusterParts, Side } from './context';
-import { hostedOf } from './context';
-import { refuseOther } from './planGuards';
-import { lockedFor } from './resume';
+import { deletionWarnings } from '../retention/guards';
+import type { ClusterParts, BackupStorage } from './context';
+import { hostedBackupsOf } from './context';
+import { assertPlanUnchanged } from './planGuards';
+import { withClusterLock } from './resume';
 
 /** Whether a backup is in a vault, and not on the platform. */
-export function isStored(backup: Backup | HostedBackup): backup is Backup {
+export function isInVault(backup: Backup | HostedBackup): backup is Backup {
   return 'manifest' in backup;
 }
 
@@ -22,16 +22,16 @@ export function isStored(backup: Backup | HostedBackup): backup is Backup {
  * @param all all backups of their cluster
  */
 export function planRemoval(
-  going: readonly Backup[],
+  toDelete: readonly Backup[],
   all: readonly Backup[],
   now: Date,
 ): RemovePlan<Backup>[] {
-  const ids = new Set(going.map(({ manifest }) => manifest.id));
-  const left = all.filter(({ manifest }) => !ids.has(manifest.id)).map(policyBackup);
-  return going.map((backup) => {
+  const ids = new Set(toDelete.map(({ manifest }) => manifest.id));
+  const remaining = all.filter(({ manifest }) => !ids.has(manifest.id)).map(toPolicyBackup);
+  return toDelete.map((backup) => {
     const { id, cluster } = backup.manifest;
-    if (left.length > 0) {
-      return { backup, items: beforeDeletion(id, [...left, policyBackup(backup)], now) };
+    if (remaining.length > 0) {
+      return { backup, items: deletionWarnings(id, [...remaining, toPolicyBackup(backup)], now) };
     }
     const title = `This is the last backup of cluster "${cluster}" in the vault`;
     const none = warning('vault.noneLeft', title);
@@ -45,29 +45,34 @@ export function planRemoval(
  * @param discard disposes of a file, e.g. into the system's trash. Default: delete permanently
  * @throws `vault.locked`, `vault.notRemoved`, and the errors of `removeOnPlatform`
  */
-export async function remove(
-  side: Side,
+export async function deleteBackup(
+  storage: BackupStorage,
   { backup, items }: RemovePlan,
   context: RunContext,
   discard?: (path: string) => Promise<void>,
 ): Promise<void> {
-  if (!isStored(backup)) refuseBlockedRemoval({ backup, items });
-  await lockedOn(side, 'delete', context, (c) => {
-    if (isStored(backup)) return side.vault.remove(backup.manifest.id, discard);
-    if (side.platform === undefined) throw new Error(`Whose platform keeps ${backup.name}?`);
+  if (!isInVault(backup)) assertRemovable({ backup, items });
+  await withStorageLock(storage, 'delete', context, (c) => {
+    if (isInVault(backup)) return storage.vault.remove(backup.manifest.id, discard);
+    if (storage.platform === undefined) throw new Error(`Whose platform keeps ${backup.name}?`);
     c.progress({ phase: 'Checking the plan' });
-    return removeOnPlatform(side.platform, backup, c, items);
+    return removeOnPlatform(storage.platform, backup, c, items);
   });
 }
 
 /** Like `withClusterLock`. For backups in a vault, the cluster is not contacted. */
-export function lockedOn<T>(
-  { vault, cluster, platform }: Side,
+export function withStorageLock<T>(
+  { vault, cluster, platform }: BackupStorage,
   purpose: string,
   context: RunContext,
   run: (context: RunContext, lock: VaultLock) => Promise<T>,
 ): Promise<T> {
-  return lockedFor({ vault, name: cluster, adapter: platform?.adapter }, purpose, context, run);
+  return withClusterLock(
+    { vault, name: cluster, adapter: platform?.adapter },
+    purpose,
+    context,
+    run,
+  );
 }
 
 /**
@@ -82,14 +87,15 @@ export async function removeOnPlatform(
   context: RunContext,
   confirmed?: readonly PlanLine[],
 ): Promise<void> {
-  const now = await hostedOf(parts, 'planRemove').planRemove({ id, group }, context);
-  if (confirmed !== undefined) refuseOther({ cluster: parts.name, items: confirmed }, now.items);
-  refuseBlockedRemoval(now);
-  await hostedOf(parts, 'remove').remove({ id, group }, context);
+  const now = await hostedBackupsOf(parts, 'planRemove').planRemove({ id, group }, context);
+  if (confirmed !== undefined)
+    assertPlanUnchanged({ cluster: parts.name, items: confirmed }, now.items);
+  assertRemovable(now);
+  await hostedBackupsOf(parts, 'remove').remove({ id, group }, context);
 }
 
 /** @throws `core.notRemovable` if the plan has blockers */
-export function refuseBlockedRemoval({ backup, items }: RemovePlan<HostedBackup>): void {
+export function assertRemovable({ backup, items }: RemovePlan<HostedBackup>): void {
   const blockers = items.filter(({ severity }) => severity === 'blocker');
   if (blockers.length === 0) return;
   throw coreErrors.notRemovable({

@@ -1,25 +1,30 @@
 import { Readable } from 'node:stream';
 import { defined } from '../defined';
 import type { ClusterBackupError } from '../errors';
-import { coreErrors, throwIfCancelled, toErrorInfo, reworded } from '../errors';
-import { lacksText } from '../model';
+import { coreErrors, throwIfCancelled, toErrorInfo, rewordError } from '../errors';
+import { missingObjectsText } from '../model';
 import type { Backup, BackupChoices, HostedRef, MadeBackup } from '../model';
-import { isHosted } from '../plan';
+import { isHostedPlan } from '../plan';
 import type { RestorePlan } from '../plan';
 import { isItemised, restoresFromVault } from '../ports';
-import type { RunContext, Vault, WholeAdapter, WholeRequest, Progress } from '../ports';
+import type { RunContext, Vault, WholeAdapter, WholeRestoreRequest, Progress } from '../ports';
 import { backUpLocked } from './backup';
 import type { ClusterParts } from './context';
-import { readyOnPlatform } from './hostedRestore';
-import { readyItems } from './itemisedRestore';
-import type { CheckedStream, ReadyRestore, RestoreOptions, RestoreResult } from './itemisedRestore';
-import { refuseBlocked, refuseForeign, refuseOther } from './planGuards';
-import { notRestored, planFingerprint } from './planRestore';
-import { lockedFor } from './resume';
+import { prepareHostedRestore } from './hostedRestore';
+import { prepareItemisedRestore } from './itemisedRestore';
+import type {
+  VerifiedStream,
+  PreparedRestore,
+  RestoreOptions,
+  RestoreResult,
+} from './itemisedRestore';
+import { assertRestorable, assertSameCluster, assertPlanUnchanged } from './planGuards';
+import { notRestorableFromVaultError, planFingerprint } from './planRestore';
+import { withClusterLock } from './resume';
 import { openPlain } from './source';
 import type { StoredSource } from './source';
 import { verifySource } from './verifySource';
-import { isUnwritable, whereWritable } from './whereWritable';
+import { isUnwritable, writeIfPossible } from './whereWritable';
 
 /**
  * Carries out a confirmed plan under the cluster's lock: plans again, makes the safety backup, and restores.
@@ -34,34 +39,34 @@ export async function restore(
   context: RunContext,
 ): Promise<RestoreResult> {
   const { plan } = options;
-  refuseForeign(plan, parts.name);
-  refuseBlocked(plan);
-  return lockedFor(parts, 'restore', context, async (locked) => {
+  assertSameCluster(plan, parts.name);
+  assertRestorable(plan);
+  return withClusterLock(parts, 'restore', context, async (locked) => {
     locked.progress({ phase: 'Checking the plan' });
-    const ready = await planAgain(source, parts, options, locked);
-    if (!plan.safetyBackup) return ready.run(undefined);
-    const { id, previous } = await safetyBackup(parts, ready.safety, locked);
-    return { ...(await ready.run(previous)), safetyBackup: id };
+    const prepared = await prepareRestore(source, parts, options, locked);
+    if (!plan.safetyBackup) return prepared.run(undefined);
+    const { id, previous } = await makeSafetyBackupOrFail(parts, prepared.safety, locked);
+    return { ...(await prepared.run(previous)), safetyBackup: id };
   });
 }
 
 /** Plans again for the kind of restore: on the platform, object by object, or as a whole. */
-function planAgain(
+function prepareRestore(
   source: StoredSource | HostedRef,
   parts: ClusterParts,
   { plan, ...given }: RestoreOptions,
   context: RunContext,
-): Promise<ReadyRestore> {
-  if (isHosted(plan)) return readyOnPlatform(parts, plan, context);
+): Promise<PreparedRestore> {
+  if (isHostedPlan(plan)) return prepareHostedRestore(parts, plan, context);
   const { adapter } = parts;
-  if (!('open' in source) || !restoresFromVault(adapter)) throw notRestored(parts);
+  if (!('open' in source) || !restoresFromVault(adapter)) throw notRestorableFromVaultError(parts);
   const options = { ...given, plan };
   if (!isItemised(adapter, plan.choices))
-    return readyWhole(source, { ...parts, adapter }, options, context);
-  return readyItems(source, { ...parts, adapter }, options, context, () =>
+    return prepareWholeRestore(source, { ...parts, adapter }, options, context);
+  return prepareItemisedRestore(source, { ...parts, adapter }, options, context, () =>
     adapter.comparesContent === true
-      ? plainStream(source, parts, context)
-      : checkedStream(source, parts, plan, context),
+      ? openPlainStream(source, parts, context)
+      : openVerifiedStream(source, parts, plan, context),
   );
 }
 
@@ -70,25 +75,25 @@ function planAgain(
  * sent only after that, so the cluster never gets a complete message with damaged content. Afterwards the cluster must
  * match the snapshot.
  */
-async function readyWhole(
+async function prepareWholeRestore(
   source: StoredSource,
   parts: ClusterParts & { adapter: WholeAdapter },
   { plan, payloads = {}, checkSecrets = {} }: RestoreOptions<RestorePlan>,
   context: RunContext,
-): Promise<ReadyRestore> {
+): Promise<PreparedRestore> {
   const { adapter } = parts;
-  const request: WholeRequest = {
+  const request: WholeRestoreRequest = {
     content: plan.content,
     manifest: source.backup?.manifest ?? source.manifest,
     choices: plan.choices ?? {},
     payloads,
   };
   const { items, removesFirst } = await adapter.planRestore(request, context);
-  refuseBlocked(plan, items);
-  refuseOther(plan, items);
-  const run: ReadyRestore['run'] = async (previous) => {
-    if (removesFirst === true) await readOnceMore(source, parts, plan, context);
-    const { stream, close } = await checkedStream(source, parts, plan, context);
+  assertRestorable(plan, items);
+  assertPlanUnchanged(plan, items);
+  const run: PreparedRestore['run'] = async (previous) => {
+    if (removesFirst === true) await assertSourceUnchanged(source, parts, plan, context);
+    const { stream, close } = await openVerifiedStream(source, parts, plan, context);
     try {
       await adapter.restore({ ...request, stream, size: plan.content.contentBytes }, context);
     } finally {
@@ -108,17 +113,21 @@ async function readyWhole(
 }
 
 /** Makes the safety backup. Returns its ID, and a sentence that names it. */
-async function safetyBackup(parts: ClusterParts, choices: BackupChoices, context: RunContext) {
-  const { backup, hosted } = await makeSafetyBackup(parts, choices, context).catch(
+async function makeSafetyBackupOrFail(
+  parts: ClusterParts,
+  choices: BackupChoices,
+  context: RunContext,
+) {
+  const { backup, hosted } = await backUpWithFallback(parts, choices, context).catch(
     (error: unknown) => {
-      throw isUnwritable(error) ? noSafetyBackup(error) : error;
+      throw isUnwritable(error) ? safetyBackupError(error) : error;
     },
   );
   const incomplete = backup?.manifest.incomplete;
   if (incomplete !== undefined) {
     // The missing objects may be the ones that are about to be replaced.
     throw coreErrors.notRestorable({
-      message: `The safety backup is incomplete, so nothing was changed. ${lacksText(incomplete)}`,
+      message: `The safety backup is incomplete, so nothing was changed. ${missingObjectsText(incomplete)}`,
       next: 'Stop the programs that use the missing data and restore again, or restore without a safety backup.',
     });
   }
@@ -129,15 +138,15 @@ async function safetyBackup(parts: ClusterParts, choices: BackupChoices, context
 }
 
 /** Suggests restoring without a safety backup, for users who can't wait and have no other vault. */
-function noSafetyBackup(cause: unknown): ClusterBackupError {
-  return reworded(cause, ({ message, next }) => ({
+function safetyBackupError(cause: unknown): ClusterBackupError {
+  return rewordError(cause, ({ message, next }) => ({
     message: `The safety backup failed, so nothing was changed. ${message}`,
     next: `${next} Or restore without a safety backup. You then cannot get back what the cluster contains now.`,
   }));
 }
 
 /** Errors after which the cluster has at least some of the backup's content. */
-const PARTLY = ['core.restoreIncomplete', 'core.checkAfterRestore'];
+const PARTIAL_RESTORE_CODES = ['core.restoreIncomplete', 'core.checkAfterRestore'];
 
 /**
  * Runs a restore and records it in the backup's manifest, so that the backup is not pruned. An incomplete restore is
@@ -145,30 +154,30 @@ const PARTLY = ['core.restoreIncomplete', 'core.checkAfterRestore'];
  *
  * @param vault the vault that contains the backup
  */
-export async function notingRestore<T>(
+export async function withRestoreRecorded<T>(
   backup: Backup | undefined,
   vault: Pick<Vault, 'update'>,
   context: RunContext,
   restoring: () => Promise<T>,
 ): Promise<T> {
-  const note = async (): Promise<void> => {
+  const record = async (): Promise<void> => {
     if (backup === undefined) return;
     const { id, file } = backup.manifest;
     const restored = context.clock.now().toISOString();
-    const without = `The restore could not be recorded in the vault. To keep ${file}, pin it.`;
+    const consequence = `The restore could not be recorded in the vault. To keep ${file}, pin it.`;
     try {
-      const noting = vault.update(id, (manifest) => ({ ...manifest, restored }));
-      await whereWritable(noting, without, context.log);
+      const saving = vault.update(id, (manifest) => ({ ...manifest, restored }));
+      await writeIfPossible(saving, consequence, context.log);
     } catch (error) {
-      context.log.warn(`${toErrorInfo(error).message} ${without}`);
+      context.log.warn(`${toErrorInfo(error).message} ${consequence}`);
     }
   };
   try {
     const result = await restoring();
-    await note();
+    await record();
     return result;
   } catch (error) {
-    if (PARTLY.includes(toErrorInfo(error).code)) await note();
+    if (PARTIAL_RESTORE_CODES.includes(toErrorInfo(error).code)) await record();
     throw error;
   }
 }
@@ -177,7 +186,7 @@ export async function notingRestore<T>(
  * Backs up the cluster's current state. If no mode is given and the cluster refuses the first, the next mode is used: a
  * degraded cluster refuses a consistent backup, and a restore is often its fix.
  */
-async function makeSafetyBackup(
+async function backUpWithFallback(
   parts: ClusterParts,
   choices: BackupChoices,
   context: RunContext,
@@ -186,8 +195,9 @@ async function makeSafetyBackup(
   const modes = parts.definition.capabilities.modes.filter(({ hosted }) => hosted !== true);
   const [first, second] = choices.mode === undefined ? modes.map(({ id }) => id) : [choices.mode];
   // Expired keys must not block a restore. The plan has warned about them.
-  const { encryption: usual } = parts;
-  const encryption = usual.kind === 'openpgp' ? { ...usual, evenExpired: true } : usual;
+  const { encryption: configured } = parts;
+  const encryption =
+    configured.kind === 'openpgp' ? { ...configured, evenExpired: true } : configured;
   const progress: Progress = (u) => context.progress({ ...u, phase: `Safety backup: ${u.phase}` });
   const inMode = (mode: string | undefined) =>
     backUpLocked(
@@ -206,7 +216,7 @@ async function makeSafetyBackup(
 }
 
 /** Verifies the whole backup again, before existing data is deleted to make room for it. */
-async function readOnceMore(
+async function assertSourceUnchanged(
   source: StoredSource,
   parts: ClusterParts,
   plan: RestorePlan,
@@ -225,21 +235,21 @@ async function readOnceMore(
  * Streams the backup's plain bytes. The stream ends only if they match the plan. Their format was verified when the
  * plan was made.
  */
-async function checkedStream(
+async function openVerifiedStream(
   source: StoredSource,
   parts: ClusterParts,
   plan: RestorePlan,
   context: RunContext,
-): Promise<CheckedStream> {
+): Promise<VerifiedStream> {
   const plain = await openPlain(source, parts.encryptor, parts.decryption, context, 'Restoring');
 
-  async function* checked(): AsyncGenerator<Uint8Array> {
+  async function* verifiedChunks(): AsyncGenerator<Uint8Array> {
     // Hold back one chunk, so that the last one is sent only after the comparison.
-    let held: Uint8Array | undefined;
+    let lastChunk: Uint8Array | undefined;
     for await (const chunk of plain.stream as AsyncIterable<Uint8Array>) {
       throwIfCancelled(context.signal);
-      if (held !== undefined) yield held;
-      held = chunk;
+      if (lastChunk !== undefined) yield lastChunk;
+      lastChunk = chunk;
     }
     if (planFingerprint(plain.storedSha256(), plan.content, parts) !== plan.fingerprint) {
       throw coreErrors.planChanged({
@@ -247,11 +257,11 @@ async function checkedStream(
       });
     }
     throwIfCancelled(context.signal);
-    if (held !== undefined) yield held;
+    if (lastChunk !== undefined) yield lastChunk;
   }
 
   // Keep the buffer small: long-lived buffers cause full collections in V8.
-  const stream = Readable.from(checked(), { objectMode: false, highWaterMark: 1 << 18 });
+  const stream = Readable.from(verifiedChunks(), { objectMode: false, highWaterMark: 1 << 18 });
   const close = (): void => {
     stream.destroy();
     plain.stream.destroy();
@@ -260,11 +270,11 @@ async function checkedStream(
 }
 
 /** For an adapter that compares the content itself. */
-async function plainStream(
+async function openPlainStream(
   source: StoredSource,
   { encryptor, decryption }: ClusterParts,
   context: RunContext,
-): Promise<CheckedStream> {
+): Promise<VerifiedStream> {
   const { stream } = await openPlain(source, encryptor, decryption, context, 'Restoring', false);
   return { stream, close: () => stream.destroy() };
 }

@@ -3,27 +3,30 @@ import type { ErrorInfo } from '../errors';
 import type { Manifest } from '../model';
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { RunContext, Vault } from '../ports';
-import { lastGood } from '../retention/guards';
+import { lastGoodIndexes } from '../retention/guards';
 import { VERSION } from '../version';
-import { damagedAt, damageOf } from './verifySource';
+import { damagedVerification, findStoredDamage } from './verifySource';
 
 /** The maximum age of a verification that a prune may rely on. */
-const OLD = 7 * 86_400_000;
+const MAX_VERIFICATION_AGE_MS = 7 * 86_400_000;
 
 /**
  * Returns the backups that must be intact before others are deleted: the newest one, and those you would restore from.
  *
  * @param backups newest first
  */
-export function restsOn(backups: readonly PolicyBackup[], now: number): PolicyBackup[] {
+export function requiredBackups(backups: readonly PolicyBackup[], now: number): PolicyBackup[] {
   const byAge = backups.filter(({ created }) => created <= now).reverse();
-  const indexes = new Set([byAge.length - 1, ...lastGood(byAge, now)]);
+  const indexes = new Set([byAge.length - 1, ...lastGoodIndexes(byAge, now)]);
   return [...indexes].flatMap((index) => byAge[index] ?? []);
 }
 
 /** Whether a backup's last verification is too old, or was made with a wrong clock. */
-export function isLongUnread({ checked = -Infinity, check }: PolicyBackup, now: number): boolean {
-  return check !== 'damaged' && Math.abs(now - checked) > OLD;
+export function needsVerification(
+  { checked = -Infinity, check }: PolicyBackup,
+  now: number,
+): boolean {
+  return check !== 'damaged' && Math.abs(now - checked) > MAX_VERIFICATION_AGE_MS;
 }
 
 /**
@@ -32,15 +35,19 @@ export function isLongUnread({ checked = -Infinity, check }: PolicyBackup, now: 
  * @returns whether the file matches its manifest
  * @throws if the file can't be read
  */
-export async function isAsWritten(vault: Vault, id: string, context: RunContext): Promise<boolean> {
+export async function matchesManifest(
+  vault: Vault,
+  id: string,
+  context: RunContext,
+): Promise<boolean> {
   const backup = await vault.get(id);
   if (backup === undefined) return false;
   const { file: name, bytes: size } = backup.manifest;
   const source = { name, size, backup, open: () => vault.read(backup) };
-  const damage = await damageOf(source, 'Verifying the backup that will be kept', context);
+  const damage = await findStoredDamage(source, 'Verifying the backup that will be kept', context);
   const at = context.clock.now().toISOString();
   try {
-    await vault.update(id, (manifest) => noted(manifest, at, damage));
+    await vault.update(id, (manifest) => withChecksumResult(manifest, at, damage));
   } catch (error) {
     context.log.warn(
       `The result of the verification could not be saved: ${toErrorInfo(error).message}`,
@@ -50,9 +57,13 @@ export async function isAsWritten(vault: Vault, id: string, context: RunContext)
 }
 
 /** An unchanged file keeps its previous result with a new date. A backup that was never decrypted stays unverified. */
-function noted(manifest: Manifest, at: string, damage: ErrorInfo | undefined): Manifest {
+function withChecksumResult(
+  manifest: Manifest,
+  at: string,
+  damage: ErrorInfo | undefined,
+): Manifest {
   const { verification } = manifest;
-  if (damage !== undefined) return { ...manifest, verification: damagedAt(at, damage) };
+  if (damage !== undefined) return { ...manifest, verification: damagedVerification(at, damage) };
   if (verification === undefined) return manifest;
   return { ...manifest, verification: { ...verification, at, by: VERSION } };
 }

@@ -1,6 +1,6 @@
 import type { Adapter, RunContext, VaultLock } from '../ports';
 import type { ClusterParts } from './context';
-import { lockWhereWritable, holding } from './whereWritable';
+import { lockIfPossible, runWithLock } from './whereWritable';
 
 /**
  * Finishes the work of an interrupted run, e.g. restarts services that it had stopped. The caller has the cluster's
@@ -12,11 +12,11 @@ export async function finishInterrupted(
   { adapter, name }: Pick<ClusterParts, 'adapter' | 'name'>,
   context: RunContext,
 ): Promise<string[]> {
-  const left = (await adapter.interrupted?.()) ?? [];
-  if (left.length === 0 || adapter.resume === undefined) return [];
+  const leftover = (await adapter.interrupted?.()) ?? [];
+  if (leftover.length === 0 || adapter.resume === undefined) return [];
   context.progress({ phase: 'Completing an interrupted run' });
   context.log.warn(
-    `Cluster "${name}": an earlier run was interrupted and left: ${left.join('; ')}.`,
+    `Cluster "${name}": an earlier run was interrupted and left: ${leftover.join('; ')}.`,
   );
   const done = await adapter.resume(context);
   for (const line of done) context.log.info(line);
@@ -27,11 +27,12 @@ export async function finishInterrupted(
  * Removes what a killed backup left in the vault. The caller must have the cluster's lock, because that process may
  * have been killed only a moment ago.
  */
-export async function clearKilled(
+export async function cleanUpKilledBackup(
   { vault, name }: Pick<ClusterParts, 'vault' | 'name'>,
   { log }: Pick<RunContext, 'log'>,
 ): Promise<void> {
-  for (const left of await vault.recover(name)) log.info(`Cleaned up after a crash: ${left}.`);
+  for (const leftover of await vault.cleanUp(name))
+    log.info(`Cleaned up after a crash: ${leftover}.`);
 }
 
 /**
@@ -43,19 +44,19 @@ export async function resumeInterrupted(
 ): Promise<string[]> {
   if (((await parts.adapter.interrupted?.()) ?? []).length === 0) return [];
   const purpose = 'complete an interrupted run';
-  const lock = await lockWhereWritable(parts.vault, parts.name, purpose, context.log);
-  return holding(lock, context, (c) => finishInterrupted(parts, c));
+  const lock = await lockIfPossible(parts.vault, parts.name, purpose, context.log);
+  return runWithLock(lock, context, (c) => finishInterrupted(parts, c));
 }
 
 /** Runs work under the cluster's lock. If an adapter is given, an interrupted run is finished first. */
-export async function lockedFor<T>(
+export async function withClusterLock<T>(
   { vault, name, adapter }: Pick<ClusterParts, 'vault' | 'name'> & { adapter: Adapter | undefined },
   purpose: string,
   context: RunContext,
   run: (context: RunContext, lock: VaultLock) => Promise<T>,
 ): Promise<T> {
-  const lock = await lockWhereWritable(vault, name, purpose, context.log);
-  return holding(lock, context, async (c) => {
+  const lock = await lockIfPossible(vault, name, purpose, context.log);
+  return runWithLock(lock, context, async (c) => {
     if (adapter !== undefined) await finishInterrupted({ adapter, name }, c);
     return run(c, lock);
   });

@@ -2,8 +2,8 @@ import { coreErrors } from '../errors';
 import type { HostedRetention, RunContext } from '../ports';
 import type { RetentionPlan, RetentionSettings } from '../retention/settings';
 import type { ClusterParts } from './context';
-import { lockedFor } from './resume';
-import { refuseOther } from './planGuards';
+import { withClusterLock } from './resume';
+import { assertPlanUnchanged } from './planGuards';
 
 /**
  * Plans a confirmed change of the retention again, and sends it once.
@@ -16,12 +16,12 @@ export function writeRetention(
   plan: RetentionPlan,
   context: RunContext,
 ): Promise<RetentionSettings> {
-  return lockedFor(parts, 'retention', context, async (c) => {
+  return withClusterLock(parts, 'retention', context, async (c) => {
     c.progress({ phase: 'Checking the plan' });
-    const retention = retentionOf(parts);
+    const retention = hostedRetentionOf(parts);
     const now = await retention.plan(plan.change, c);
-    refuseOther({ cluster: parts.name, items: plan.items }, now.items);
-    refuseBlockedRetention(now);
+    assertPlanUnchanged({ cluster: parts.name, items: plan.items }, now.items);
+    assertValidRetention(now);
     if (now.fingerprint !== plan.fingerprint || now.request !== plan.request) {
       throw coreErrors.planChanged({
         message: `The retention settings of "${parts.name}" have changed since the plan was made. Nothing was sent.`,
@@ -33,7 +33,7 @@ export function writeRetention(
 }
 
 /** @throws `core.badRetention` if the plan has blockers */
-export function refuseBlockedRetention({ change, items }: RetentionPlan): void {
+export function assertValidRetention({ change, items }: RetentionPlan): void {
   const blockers = items.filter(({ severity }) => severity === 'blocker');
   if (blockers.length === 0) return;
   const reasons = blockers.map(({ title }) => title).join('; ');
@@ -46,7 +46,7 @@ export function refuseBlockedRetention({ change, items }: RetentionPlan): void {
  * Returns the platform's retention settings.
  * @throws `core.unsupported`
  */
-export function retentionOf({ adapter, definition }: ClusterParts): HostedRetention {
+export function hostedRetentionOf({ adapter, definition }: ClusterParts): HostedRetention {
   if (adapter.retention !== undefined) return adapter.retention();
   throw coreErrors.unsupported({
     message: `${definition.title} has no retention settings that can be read or changed.`,

@@ -1,23 +1,23 @@
-import { announces } from '../backupQuestions';
+import { needsBackupPlan } from '../backupQuestions';
 import { coreErrors, toErrorInfo, hasCode } from '../errors';
-import { lacksText } from '../model';
+import { missingObjectsText } from '../model';
 import type { Backup, BackupChoices } from '../model';
 import { hostedPolicyBackup, isHostedMode, scheduledLabel } from '../policy/hosted';
-import { policyBackup } from '../policy/policyBackup';
+import { toPolicyBackup } from '../policy/policyBackup';
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { RunContext, Vault } from '../ports';
-import type { ServedMoment } from '../ports/vault';
+import type { LastScheduled } from '../ports/vault';
 import { destructiveLines } from '../restoreChoices';
-import { nextCheck } from '../schedule/checks';
-import type { CheckRhythm } from '../schedule/checks';
-import { hadItsBackup } from '../schedule/planned';
-import { backUpLocked, blockedBackup, checkRequest, planBackup } from './backup';
-import type { ClusterParts, Side } from './context';
-import { hostedOf, sideOf } from './context';
-import { newestOpens } from './newestOpens';
-import { clearKilled, finishInterrupted } from './resume';
+import { nextToVerify } from '../schedule/checks';
+import type { VerifySchedule } from '../schedule/checks';
+import { wasBackedUp } from '../schedule/planned';
+import { backUpLocked, backupBlockerError, toBackupRequest, planBackup } from './backup';
+import type { ClusterParts, BackupStorage } from './context';
+import { hostedBackupsOf, backupStorageOf } from './context';
+import { assertPassphraseOpensNewest } from './newestOpens';
+import { cleanUpKilledBackup, finishInterrupted } from './resume';
 import type { CheckResult } from './verify';
-import { holding } from './whereWritable';
+import { runWithLock } from './whereWritable';
 
 /** A run of a schedule. */
 export interface ScheduledRun extends Pick<BackupChoices, 'mode' | 'scope'> {
@@ -50,17 +50,17 @@ export async function scheduledBackup(
   record: RecordRun,
   context: RunContext,
 ): Promise<{ id: string } | undefined> {
-  refusePlatformSchedule(parts);
-  const request = checkRequest(parts, run);
-  return holding(
+  assertNoPlatformSchedule(parts);
+  const request = toBackupRequest(parts, run);
+  return runWithLock(
     await parts.vault.lock(parts.name, 'scheduled backup'),
     context,
     async (locked) => {
-      await clearKilled(parts, context);
-      const backups = await policyBackups(sideOf(parts, request.mode), locked);
+      await cleanUpKilledBackup(parts, context);
+      const backups = await listPolicyBackups(backupStorageOf(parts, request.mode), locked);
       const now = context.clock.now().getTime();
       const since = Date.parse(run.since);
-      const made = begunSince(backups, since, now);
+      const made = findStartedSince(backups, since, now);
       if (made !== undefined) {
         context.log.debug(
           `Cluster "${parts.name}": the backup ${made.id} was already started after ${run.since}.`,
@@ -69,8 +69,8 @@ export async function scheduledBackup(
       }
       // If no usable backup is left, make another one even for a time that already had its backup.
       if (
-        backups.some(isGood) &&
-        hadItsBackup(await parts.vault.lastServed(parts.name), since, now)
+        backups.some(isUsableAndComplete) &&
+        wasBackedUp(await parts.vault.readLastScheduled(parts.name), since, now)
       ) {
         context.log.debug(
           `Cluster "${parts.name}": the backup for ${run.since} was made and has been deleted since.`,
@@ -80,28 +80,28 @@ export async function scheduledBackup(
       const backup = await record(locked, async (c) => {
         await run.before?.(c.signal);
         await finishInterrupted(parts, c);
-        await newestOpens(parts);
-        await refuseUnattended(parts, request, c);
-        return { id: await make(parts, run, c) };
+        await assertPassphraseOpensNewest(parts);
+        await assertCanRunUnattended(parts, request, c);
+        return { id: await makeScheduledBackup(parts, run, c) };
       });
-      await note(parts, { moment: since, at: now }, context);
+      await recordScheduledTime(parts, { moment: since, at: now }, context);
       return backup;
     },
   );
 }
 
 /** Lists the backups of a cluster in the form that policies use. */
-export async function policyBackups(
-  { vault, cluster, platform }: Side,
+export async function listPolicyBackups(
+  { vault, cluster, platform }: BackupStorage,
   context: RunContext,
 ): Promise<PolicyBackup[]> {
-  if (platform === undefined) return (await vault.list(cluster)).map(policyBackup);
-  const { backups } = await hostedOf(platform).list(context);
+  if (platform === undefined) return (await vault.list(cluster)).map(toPolicyBackup);
+  const { backups } = await hostedBackupsOf(platform).list(context);
   return backups.flatMap((backup) => hostedPolicyBackup(backup) ?? []);
 }
 
 /** @throws `core.unsupported` if the platform makes backups on its own schedule */
-function refusePlatformSchedule({ definition }: ClusterParts): void {
+function assertNoPlatformSchedule({ definition }: ClusterParts): void {
   if (definition.capabilities.retention !== true) return;
   throw coreErrors.unsupported({
     message: `${definition.title} makes and deletes its backups according to its own schedules.`,
@@ -110,24 +110,24 @@ function refusePlatformSchedule({ definition }: ClusterParts): void {
 }
 
 /** @throws `core.backupBlocked` if the backup has a blocker or needs confirmation */
-async function refuseUnattended(
+async function assertCanRunUnattended(
   parts: ClusterParts,
   request: BackupChoices,
   context: RunContext,
 ): Promise<void> {
-  if (!announces(parts.definition.capabilities, request.mode)) return;
+  if (!needsBackupPlan(parts.definition.capabilities, request.mode)) return;
   const plan = await planBackup(parts, request, context);
-  const blocked = blockedBackup(parts.name, plan);
+  const blocked = backupBlockerError(parts.name, plan);
   if (blocked !== undefined) throw coreErrors.backupBlocked(blocked);
-  const lost = destructiveLines(plan.items).map(({ title }) => title);
-  if (lost.length === 0) return;
+  const destructiveTitles = destructiveLines(plan.items).map(({ title }) => title);
+  if (destructiveTitles.length === 0) return;
   throw coreErrors.backupBlocked({
-    message: `A backup of "${parts.name}" needs confirmation, so it can't run automatically: ${lost.join('; ')}.`,
+    message: `A backup of "${parts.name}" needs confirmation, so it can't run automatically: ${destructiveTitles.join('; ')}.`,
     next: 'Make this backup by hand, or choose another mode in the policy.',
   });
 }
 
-async function make(
+async function makeScheduledBackup(
   parts: ClusterParts,
   { schedule, mode, scope }: ScheduledRun,
   context: RunContext,
@@ -145,12 +145,12 @@ async function make(
     return hosted.id;
   }
   const { id, file, bytes, incomplete } = backup.manifest;
-  const lacks = incomplete === undefined ? '' : `, INCOMPLETE. ${lacksText(incomplete)}`;
+  const lacks = incomplete === undefined ? '' : `, INCOMPLETE. ${missingObjectsText(incomplete)}`;
   context.log.info(`${parts.name}: made ${file} (${bytes} bytes, id ${id})${lacks}`);
   return id;
 }
 
-function begunSince(
+function findStartedSince(
   backups: readonly PolicyBackup[],
   since: number,
   now: number,
@@ -160,25 +160,29 @@ function begunSince(
   );
 }
 
-const isGood = ({ missing, failed, check, incomplete }: PolicyBackup) =>
+const isUsableAndComplete = ({ missing, failed, check, incomplete }: PolicyBackup) =>
   !missing && !failed && check !== 'damaged' && incomplete === undefined;
 
 /** Only logs a failure. At worst it costs one extra backup, and only if this one is deleted. */
-async function note({ vault, name }: ClusterParts, served: ServedMoment, { log }: RunContext) {
+async function recordScheduledTime(
+  { vault, name }: ClusterParts,
+  scheduled: LastScheduled,
+  { log }: RunContext,
+) {
   try {
-    await vault.noteServed(name, served);
+    await vault.writeLastScheduled(name, scheduled);
   } catch (error) {
     const { message, code } = toErrorInfo(error);
     log.warn(`Cluster "${name}": the new backup could not be recorded: ${message} [${code}]`);
   }
 }
 
-export interface CheckRun {
+export interface VerificationRun {
   vault: Vault;
   cluster: string;
   id: string;
   /** If set, a backup that is no longer due is skipped, because another agent has verified it. */
-  rhythm?: CheckRhythm | undefined;
+  schedule?: VerifySchedule | undefined;
 }
 
 /**
@@ -188,8 +192,8 @@ export interface CheckRun {
  * @param check verifies the backup and saves the result; called under the lock
  * @returns undefined if another process is verifying or has verified the backup, or if it was deleted
  */
-export async function scheduledCheck(
-  { vault, cluster, id, rhythm }: CheckRun,
+export async function scheduledVerification(
+  { vault, cluster, id, schedule }: VerificationRun,
   check: (backup: Backup, context: RunContext) => Promise<CheckResult>,
   context: RunContext,
 ): Promise<CheckResult | undefined> {
@@ -201,19 +205,19 @@ export async function scheduledCheck(
     context.log.debug(`Cluster "${cluster}": another process is verifying its backups.`);
     return undefined;
   }
-  return holding(lock, context, async (locked) => {
+  return runWithLock(lock, context, async (locked) => {
     const backup = await vault.get(id);
     if (backup === undefined) return undefined;
     const isDue =
-      rhythm === undefined ||
-      nextCheck(rhythm, [policyBackup(backup)], context.clock.now()) !== undefined;
+      schedule === undefined ||
+      nextToVerify(schedule, [toPolicyBackup(backup)], context.clock.now()) !== undefined;
     if (!isDue) return undefined;
     try {
       const checked = await check(backup, locked);
       const { result, of } = checked.verification;
-      const what = of === 'stored' ? 'the stored file is' : 'it is';
-      const found = `${what} ${result === 'ok' ? 'intact' : 'DAMAGED'}`;
-      context.log.info(`${cluster}: verified ${backup.manifest.file} (id ${id}): ${found}`);
+      const subject = of === 'stored' ? 'the stored file is' : 'it is';
+      const outcome = `${subject} ${result === 'ok' ? 'intact' : 'DAMAGED'}`;
+      context.log.info(`${cluster}: verified ${backup.manifest.file} (id ${id}): ${outcome}`);
       return checked;
     } catch (error) {
       if (context.signal.aborted || (await vault.get(id)) !== undefined) throw error;

@@ -43,7 +43,7 @@ export async function openPlain(
   secrets: DecryptionSecrets,
   context: RunContext,
   phase: string,
-  summed = true,
+  shouldHash = true,
 ): Promise<PlainSource> {
   const stored = await source.open();
   const hash = createHash('sha256');
@@ -59,10 +59,10 @@ export async function openPlain(
   }
   const encryption = await encryptor.detect(Buffer.concat(head));
 
-  async function* counted(): AsyncGenerator<Uint8Array> {
+  async function* countedChunks(): AsyncGenerator<Uint8Array> {
     const take = (chunk: Uint8Array) => {
       throwIfCancelled(context.signal);
-      if (summed) hash.update(chunk);
+      if (shouldHash) hash.update(chunk);
       bytes += chunk.length;
       context.progress({ phase, done: bytes, total: source.size, unit: 'bytes' });
       return chunk;
@@ -80,7 +80,7 @@ export async function openPlain(
   }
 
   // A generator that was never read does not run its `finally`.
-  const counting = Readable.from(counted()).once('close', () => stored.destroy());
+  const counting = Readable.from(countedChunks()).once('close', () => stored.destroy());
   let stream = counting;
   if (encryption.kind !== 'none') {
     try {

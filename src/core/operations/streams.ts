@@ -13,7 +13,7 @@ export async function pipeToWriter(
   stream: Readable,
   writer: VaultWriter,
   signal: AbortSignal,
-  written?: (chunk: Uint8Array) => void,
+  onWritten?: (chunk: Uint8Array) => void,
 ): Promise<void> {
   const stop = () => stream.destroy();
   signal.addEventListener('abort', stop, { once: true });
@@ -21,7 +21,7 @@ export async function pipeToWriter(
     for await (const chunk of stream as AsyncIterable<Uint8Array>) {
       throwIfCancelled(signal);
       await writer.write(chunk);
-      written?.(chunk);
+      onWritten?.(chunk);
     }
     throwIfCancelled(signal);
   } catch (error) {
@@ -37,14 +37,14 @@ export async function pipeToWriter(
  * How many chunks, usually of 64 KB, are read ahead. Keep it small: long-lived buffers cause full collections in V8,
  * which took a third of a backup's time.
  */
-const AHEAD_PIECES = 4;
+const READ_AHEAD_CHUNKS = 4;
 
 /**
  * Reads ahead, so that the network and the processing do not wait for each other. Chunks are not joined, because that
  * would copy them. The result fails if the source fails, and destroying it destroys the source.
  */
 export function readAhead(source: Readable): Readable {
-  const ahead = new PassThrough({ objectMode: true, highWaterMark: AHEAD_PIECES });
+  const ahead = new PassThrough({ objectMode: true, highWaterMark: READ_AHEAD_CHUNKS });
   // Errors reach the reader of `ahead`.
   pipeline(source, ahead, () => undefined);
   return ahead;
@@ -65,8 +65,8 @@ const realPacer: Pacer = {
 };
 
 /** Each second's bytes are split into at least this many chunks, so that a low rate does not come in bursts. */
-const PIECES_A_SECOND = 4;
-const SMALLEST_PIECE = 4096;
+const MIN_CHUNKS_PER_SECOND = 4;
+const MIN_CHUNK_BYTES = 4096;
 
 /**
  * Limits the rate at which a source is read, and with it the load on the disk. A reader that was slower for a while
@@ -74,32 +74,35 @@ const SMALLEST_PIECE = 4096;
  *
  * @param rate bytes per second
  */
-export function paced(
+export function throttleSource(
   source: StoredSource,
   rate: number,
   signal: AbortSignal,
   pacer: Pacer = realPacer,
 ): StoredSource {
-  return { ...source, open: async () => slowed(await source.open(), { rate, signal, pacer }) };
+  return {
+    ...source,
+    open: async () => throttleStream(await source.open(), { rate, signal, pacer }),
+  };
 }
 
-function slowed(
+function throttleStream(
   stream: Readable,
   { rate, signal, pacer }: { rate: number; signal: AbortSignal; pacer: Pacer },
 ): Readable {
-  const most = Math.max(SMALLEST_PIECE, Math.floor(rate / PIECES_A_SECOND));
-  async function* pieces(): AsyncGenerator<Uint8Array> {
+  const maxBytes = Math.max(MIN_CHUNK_BYTES, Math.floor(rate / MIN_CHUNKS_PER_SECOND));
+  async function* throttledChunks(): AsyncGenerator<Uint8Array> {
     // The earliest time for the next chunk.
-    let free = pacer.now();
+    let nextAt = pacer.now();
     try {
       for await (const chunk of stream as AsyncIterable<Uint8Array>) {
-        for (let from = 0; from < chunk.length; from += most) {
+        for (let from = 0; from < chunk.length; from += maxBytes) {
           const now = pacer.now();
-          if (free > now) await pacer.sleep(free - now, signal);
+          if (nextAt > now) await pacer.sleep(nextAt - now, signal);
           throwIfCancelled(signal);
-          const piece = chunk.subarray(from, from + most);
-          free = Math.max(free, pacer.now()) + (piece.length / rate) * 1000;
-          yield piece;
+          const slice = chunk.subarray(from, from + maxBytes);
+          nextAt = Math.max(nextAt, pacer.now()) + (slice.length / rate) * 1000;
+          yield slice;
         }
       }
     } finally {
@@ -107,6 +110,6 @@ function slowed(
     }
   }
   // Don't read ahead of the consumer.
-  const slow = Readable.from(pieces(), { highWaterMark: 1 });
+  const slow = Readable.from(throttledChunks(), { highWaterMark: 1 });
   return slow.once('close', () => stream.destroy());
 }

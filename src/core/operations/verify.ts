@@ -3,11 +3,11 @@ import type { ErrorInfo } from '../errors';
 import type { Backup, Verification } from '../model';
 import type { DecryptionSecrets, Encryptor, RunContext, SnapshotFormat, Vault } from '../ports';
 import { VERSION } from '../version';
-import { adoptFile } from './adopt';
+import { importFile } from './adopt';
 import type { StoredSource } from './source';
 import { isUnwritable } from './whereWritable';
 import type { VerifyResult } from './verifySource';
-import { verifySource, damageOf, damagedAt } from './verifySource';
+import { verifySource, findStoredDamage, damagedVerification } from './verifySource';
 
 /** A verification, with the error if it found damage. */
 export interface CheckResult {
@@ -18,27 +18,27 @@ export interface CheckResult {
 /** Stored bytes of a backup in a vault. */
 type BackupSource = StoredSource & { backup: Backup };
 
-interface CheckParts {
+interface VerifyParts {
   vault: Vault;
   format: SnapshotFormat;
   encryptor: Encryptor;
   decryption: DecryptionSecrets;
 }
 
-const UNOPENED = ['core.needsPassphrase', 'core.needsKey', 'openpgp.wrongPassphrase'];
+const MISSING_SECRET_CODES = ['core.needsPassphrase', 'core.needsKey', 'openpgp.wrongPassphrase'];
 
 /** Whether the backup just can't be decrypted here. Its stored bytes can still be verified. */
-function isUnopened(error: unknown): boolean {
-  return isClusterBackupError(error) && UNOPENED.includes(error.code);
+function isMissingSecret(error: unknown): boolean {
+  return isClusterBackupError(error) && MISSING_SECRET_CODES.includes(error.code);
 }
 
 /** Verifies a backup in a vault, and saves the result in its manifest if possible. */
 export async function verifyBackup(
   stored: BackupSource,
-  parts: CheckParts,
+  parts: VerifyParts,
   context: RunContext,
 ): Promise<VerifyResult> {
-  const source = await takenUp(stored, parts, context);
+  const source = await reimportIfOverwritten(stored, parts, context);
   const result = await verifySource(source, parts, context);
   try {
     await parts.vault.update(source.backup.manifest.id, (manifest) => ({
@@ -59,19 +59,21 @@ export async function verifyBackup(
 }
 
 /** Imports a file again if it was overwritten, so that its current contents are verified. */
-async function takenUp(
+async function reimportIfOverwritten(
   source: BackupSource,
-  { vault, ...parts }: CheckParts,
+  { vault, ...parts }: VerifyParts,
   context: RunContext,
 ): Promise<BackupSource> {
   const { manifest, path } = source.backup;
   if (manifest.origin.kind !== 'adopted') return source;
-  const stray = (await vault.strays()).find(({ former }) => former?.id === manifest.id);
-  if (stray === undefined) return source;
+  const unmanaged = (await vault.findUnmanagedFiles()).find(
+    ({ previous }) => previous?.id === manifest.id,
+  );
+  if (unmanaged === undefined) return source;
   const { backup: _, ...file } = source;
   const { cluster, system } = manifest;
-  const adoption = { ...parts, cluster, system: system.kind, former: manifest };
-  const backup = await adoptFile(file, path, vault, adoption, context);
+  const importOptions = { ...parts, cluster, system: system.kind, previous: manifest };
+  const backup = await importFile(file, path, vault, importOptions, context);
   return { ...source, size: backup.manifest.bytes, backup };
 }
 
@@ -79,22 +81,22 @@ async function takenUp(
  * Verifies a backup on schedule, or only its checksum if it can't be decrypted here. A result that can't be saved is an
  * error, because the backup would be read again and again. If damage was found, that is the error.
  */
-export async function checkBackup(
+export async function verifyUnattended(
   stored: BackupSource,
-  parts: CheckParts,
+  parts: VerifyParts,
   context: RunContext,
 ): Promise<CheckResult> {
-  const source = await takenUp(stored, parts, context);
+  const source = await reimportIfOverwritten(stored, parts, context);
   try {
     const result = await verifyBackup(source, parts, context);
     if (result.notKept !== undefined) throw fromErrorInfo(result.error ?? result.notKept);
     return result;
   } catch (error) {
-    if (!isUnopened(error)) throw error;
+    if (!isMissingSecret(error)) throw error;
     context.log.info(
       `${toErrorInfo(error).message} Only the checksum of the stored file is verified.`,
     );
-    return verifyStored(source, parts.vault, context);
+    return verifyChecksumOnly(source, parts.vault, context);
   }
 }
 
@@ -102,34 +104,38 @@ export async function checkBackup(
  * Verifies only the checksum and size of a backup's file, and saves the result in its manifest. Damage that was found
  * inside it earlier remains, because the bytes are unchanged.
  */
-async function verifyStored(
+async function verifyChecksumOnly(
   source: BackupSource,
   vault: Vault,
   context: RunContext,
 ): Promise<CheckResult> {
   const { id } = source.backup.manifest;
-  const damage = await damageOf(source, 'Verifying the checksum', context);
+  const damage = await findStoredDamage(source, 'Verifying the checksum', context);
   const at = context.clock.now().toISOString();
-  const keeping = vault.update(id, (before) => ({
+  const saving = vault.update(id, (before) => ({
     ...before,
-    verification: damage === undefined ? unchanged(before.verification, at) : damagedAt(at, damage),
+    verification:
+      damage === undefined
+        ? resultForUnchangedFile(before.verification, at)
+        : damagedVerification(at, damage),
   }));
-  const { manifest } = await keeping.catch((error: unknown) => {
+  const { manifest } = await saving.catch((error: unknown) => {
     throw damage === undefined ? error : fromErrorInfo(damage);
   });
-  const { verification = unchanged(undefined, at) } = manifest;
+  const { verification = resultForUnchangedFile(undefined, at) } = manifest;
   if (verification.result === 'ok') return { verification };
-  return { verification, error: damage ?? foundBefore(source.name, verification) };
+  return { verification, error: damage ?? earlierDamageError(source.name, verification) };
 }
 
 /** Returns the result for an unchanged file, which keeps any damage that was found inside it. */
-function unchanged(before: Verification | undefined, at: string): Verification {
-  const isInside = before?.result === 'damaged' && before.code?.startsWith('verify.') !== true;
-  if (isInside) return { ...before, at, by: VERSION };
+function resultForUnchangedFile(before: Verification | undefined, at: string): Verification {
+  const hadInnerDamage =
+    before?.result === 'damaged' && before.code?.startsWith('verify.') !== true;
+  if (hadInnerDamage) return { ...before, at, by: VERSION };
   return { at, by: VERSION, result: 'ok', of: 'stored' };
 }
 
-function foundBefore(name: string, { code, message }: Verification): ErrorInfo {
+function earlierDamageError(name: string, { code, message }: Verification): ErrorInfo {
   return {
     code: code ?? 'verify.storedHash',
     category: 'refused',

@@ -9,7 +9,7 @@ import type {
   SnapshotFormat,
   SnapshotReport,
 } from '../ports';
-import { giveBack } from '../lentBlocks';
+import { releaseBuffer } from '../lentBlocks';
 import { VERSION } from '../version';
 import { openPlain } from './source';
 import type { StoredSource } from './source';
@@ -59,10 +59,10 @@ export async function verifySource(
       for await (const chunk of plain.stream as AsyncIterable<Uint8Array>) {
         throwIfCancelled(context.signal);
         await checker.push(chunk);
-        if (parts.format.borrows === true) giveBack(chunk);
+        if (parts.format.borrows === true) releaseBuffer(chunk);
       }
       report = await checker.finish();
-      checkStored(source, plain.storedSha256(), plain.storedBytes());
+      assertMatchesManifest(source, plain.storedSha256(), plain.storedBytes());
     } catch (error) {
       throwIfCancelled(context.signal);
       if (!isDamage(error)) throw error;
@@ -94,7 +94,7 @@ export async function verifySource(
  *
  * @throws `verify.storedSize`, `verify.storedHash`
  */
-export function checkStored(
+export function assertMatchesManifest(
   source: Pick<StoredSource, 'name' | 'backup'>,
   sha256: string,
   bytes: number,
@@ -116,7 +116,7 @@ export function checkStored(
  * @returns the damage, if any
  * @throws if the file can't be read
  */
-export async function damageOf(
+export async function findStoredDamage(
   source: StoredSource,
   phase: string,
   { signal, progress }: RunContext,
@@ -135,7 +135,7 @@ export async function damageOf(
     stream.destroy();
   }
   try {
-    checkStored(source, hash.digest('hex'), done);
+    assertMatchesManifest(source, hash.digest('hex'), done);
     return undefined;
   } catch (error) {
     return toErrorInfo(error);
@@ -143,7 +143,7 @@ export async function damageOf(
 }
 
 /** Returns the manifest's entry for damage that `findStoredDamage` found. */
-export function damagedAt(at: string, { code, message }: ErrorInfo): Verification {
+export function damagedVerification(at: string, { code, message }: ErrorInfo): Verification {
   return { at, by: VERSION, result: 'damaged', of: 'stored', code, message };
 }
 

@@ -3,14 +3,15 @@ import { isClusterBackupError, toErrorInfo } from '../errors';
 import type { Log, Vault, VaultLock, RunContext } from '../ports';
 
 /** The error reasons that mean that a vault can't be written now. */
-const UNWRITABLE = ['diskFull', 'quota', 'notWritable', 'ioFailed', 'notMounted'];
+const UNWRITABLE_REASONS = ['diskFull', 'quota', 'notWritable', 'ioFailed', 'notMounted'];
 /** How long to wait for a share that does not respond. */
-const PATIENCE_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 
 /** Whether the error only means that a vault is full, read-only or unreachable. */
 export function isUnwritable(error: unknown): boolean {
   return (
-    isClusterBackupError(error) && UNWRITABLE.some((reason) => error.code === `vault.${reason}`)
+    isClusterBackupError(error) &&
+    UNWRITABLE_REASONS.some((reason) => error.code === `vault.${reason}`)
   );
 }
 
@@ -20,24 +21,24 @@ export function isUnwritable(error: unknown): boolean {
  * @param consequence a sentence for the warning
  * @returns undefined if nothing was written
  */
-export async function whereWritable<T>(
+export async function writeIfPossible<T>(
   writing: Promise<T>,
-  without: string,
+  consequence: string,
   log: Log,
-  patience = PATIENCE_MS,
+  timeoutMs = TIMEOUT_MS,
 ): Promise<T | undefined> {
   const over = new AbortController();
-  const late = delay(patience, undefined, { signal: over.signal, ref: false }).then(
+  const timeout = delay(timeoutMs, undefined, { signal: over.signal, ref: false }).then(
     () => 'late' as const,
     () => 'late' as const,
   );
   try {
-    const first = await Promise.race([writing.then((value) => ({ value })), late]);
+    const first = await Promise.race([writing.then((value) => ({ value })), timeout]);
     if (first !== 'late') return first.value;
-    log.warn(`The vault does not respond. ${without}`);
+    log.warn(`The vault does not respond. ${consequence}`);
   } catch (error) {
     if (!isUnwritable(error)) throw error;
-    log.warn(`${toErrorInfo(error).message} ${without}`);
+    log.warn(`${toErrorInfo(error).message} ${consequence}`);
   } finally {
     over.abort();
   }
@@ -50,16 +51,16 @@ export async function whereWritable<T>(
  *
  * @throws `vault.locked`
  */
-export async function lockWhereWritable(
+export async function lockIfPossible(
   vault: Pick<Vault, 'lock'>,
   cluster: string,
   purpose: string,
   log: Log,
-  patience = PATIENCE_MS,
+  timeoutMs = TIMEOUT_MS,
 ): Promise<VaultLock> {
   const unlocked = `"${cluster}" could not be locked, so other processes can change its backups at the same time.`;
   const locking = vault.lock(cluster, purpose);
-  const lock = await whereWritable(locking, unlocked, log, patience);
+  const lock = await writeIfPossible(locking, unlocked, log, timeoutMs);
   const lost = new AbortController();
   if (lock === undefined) {
     // Release the lock if it arrives after the timeout.
@@ -77,18 +78,18 @@ export async function lockWhereWritable(
     signal: lost.signal,
     async release() {
       lock.signal.removeEventListener('abort', onLost);
-      await whereWritable(
+      await writeIfPossible(
         lock.release(),
         'The lock is released automatically within seconds.',
         log,
-        patience,
+        timeoutMs,
       );
     },
   };
 }
 
 /** Runs work that is cancelled if the lock is lost, and then releases the lock. */
-export async function holding<T>(
+export async function runWithLock<T>(
   lock: VaultLock,
   context: RunContext,
   work: (context: RunContext) => Promise<T>,

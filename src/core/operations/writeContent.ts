@@ -3,7 +3,7 @@ import { PassThrough, Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { defined } from '../defined';
 import { coreErrors, throwIfCancelled } from '../errors';
-import { giveBack } from '../lentBlocks';
+import { releaseBuffer } from '../lentBlocks';
 import { AS_STORED } from '../ports';
 import type {
   BackupSource,
@@ -16,7 +16,7 @@ import type { ClusterParts } from './context';
 import { pipeToWriter, readAhead } from './streams';
 
 /** What is known about a backup once its bytes are in the vault. */
-export interface Written {
+export interface WrittenContent {
   report: SnapshotReport;
   /** SHA-256 of the plain content. */
   content: string;
@@ -24,35 +24,35 @@ export interface Written {
 }
 
 /** By this time the request has been sent, and the cluster is making its snapshot. */
-const ASKED_BY_THEN_MS = 400;
+const REQUEST_HEAD_START_MS = 400;
 /** How far writing may be ahead of verifying. */
-const AHEAD_BYTES = 1 << 20;
+const MAX_AHEAD_BYTES = 1 << 20;
 
 /** Verifies the incoming bytes, encrypts them as configured, and writes them. The caller commits. */
 export async function writePlain(
   parts: ClusterParts,
-  asked: Promise<BackupSource>,
+  pendingSource: Promise<BackupSource>,
   writer: VaultWriter,
   context: RunContext,
-): Promise<Written> {
+): Promise<WrittenContent> {
   const { encryptor, encryption } = parts;
   const checker = parts.format.checker();
   // Unencrypted content has the checksum of the stored file, so it needs no second hash.
   const content = encryption.kind === 'none' ? undefined : createHash('sha256');
   let report: SnapshotReport | undefined;
-  let arrived = 0;
+  let receivedBytes = 0;
 
   // The stream ends only after the verification, so that a damaged backup never looks complete.
-  async function* checked(): AsyncGenerator<Uint8Array> {
-    const source = await asked;
+  async function* verifiedChunks(): AsyncGenerator<Uint8Array> {
+    const source = await pendingSource;
     for await (const chunk of readAhead(source.stream) as AsyncIterable<Uint8Array>) {
       throwIfCancelled(context.signal);
-      arrived += chunk.length;
+      receivedBytes += chunk.length;
       // Another thread unpacks while this one hashes.
-      const taken = source.report === undefined ? checker.push(chunk) : undefined;
+      const pushed = source.report === undefined ? checker.push(chunk) : undefined;
       content?.update(chunk);
-      await taken;
-      context.progress(progressOf(source, arrived));
+      await pushed;
+      context.progress(progressOf(source, receivedBytes));
       yield chunk;
     }
     throwIfCancelled(context.signal);
@@ -60,14 +60,14 @@ export async function writePlain(
   }
 
   try {
-    const plain = Readable.from(checked());
+    const plain = Readable.from(verifiedChunks());
     let keyIds: string[] = [];
     if (encryption.kind === 'none') {
-      const written = parts.format.borrows === true ? giveBack : undefined;
-      await pipeToWriter(plain, writer, context.signal, written);
+      const onWritten = parts.format.borrows === true ? releaseBuffer : undefined;
+      await pipeToWriter(plain, writer, context.signal, onWritten);
     } else {
       // Deriving a key blocks the processor for a moment, so let the request to the cluster go out first.
-      await Promise.race([asked.catch(() => undefined), sleep(ASKED_BY_THEN_MS)]);
+      await Promise.race([pendingSource.catch(() => undefined), sleep(REQUEST_HEAD_START_MS)]);
       const encrypted = await encryptor.encrypt(plain, encryption);
       keyIds = encrypted.keyIds;
       await pipeToWriter(encrypted.stream, writer, context.signal);
@@ -86,26 +86,26 @@ export async function writePlain(
  *
  * @throws `core.needsPassphrase`, `openpgp.*`, `snapshot.*`
  */
-export async function writeSealed(
+export async function writePreEncrypted(
   parts: ClusterParts,
   source: BackupSource,
   writer: VaultWriter,
   context: RunContext,
-): Promise<Written> {
+): Promise<WrittenContent> {
   const checker = parts.format.checker();
   const content = createHash('sha256');
-  const message = new PassThrough({ highWaterMark: AHEAD_BYTES });
+  const message = new PassThrough({ highWaterMark: MAX_AHEAD_BYTES });
   // The decryption may end before everything is written. `reading` reports its errors.
   message.on('error', () => undefined);
-  let room = (): void => undefined;
-  for (const event of ['drain', 'close']) message.on(event, () => room());
+  let onDrain = (): void => undefined;
+  for (const event of ['drain', 'close']) message.on(event, () => onDrain());
   const read = async (): Promise<SnapshotReport> => {
     try {
       const plain = await parts.encryptor.decrypt(message, parts.decryption);
       for await (const chunk of plain as AsyncIterable<Uint8Array>) {
-        const taken = checker.push(chunk);
+        const pushed = checker.push(chunk);
         content.update(chunk);
-        await taken;
+        await pushed;
       }
       return await checker.finish();
     } finally {
@@ -122,20 +122,20 @@ export async function writeSealed(
     }),
   ]);
   reading.catch(() => undefined);
-  let arrived = 0;
-  async function* copied(): AsyncGenerator<Uint8Array> {
+  let receivedBytes = 0;
+  async function* teedChunks(): AsyncGenerator<Uint8Array> {
     for await (const chunk of readAhead(source.stream) as AsyncIterable<Uint8Array>) {
       throwIfCancelled(context.signal);
-      arrived += chunk.length;
+      receivedBytes += chunk.length;
       if (!message.destroyed && !message.write(chunk)) {
         await new Promise<void>((resolve) => {
-          room = resolve;
+          onDrain = resolve;
           if (message.destroyed || !message.writableNeedDrain) resolve();
         });
       }
       // The message is destroyed early only if it can't be decrypted or is damaged.
       if (message.destroyed) await reading;
-      context.progress(progressOf(source, arrived));
+      context.progress(progressOf(source, receivedBytes));
       yield chunk;
     }
     throwIfCancelled(context.signal);
@@ -149,7 +149,7 @@ export async function writeSealed(
   };
   context.signal.addEventListener('abort', stop, { once: true });
   try {
-    await pipeToWriter(Readable.from(copied()), writer, context.signal);
+    await pipeToWriter(Readable.from(teedChunks()), writer, context.signal);
     return { report: await reading, content: content.digest('hex'), keyIds: [] };
   } finally {
     context.signal.removeEventListener('abort', stop);

@@ -9,7 +9,7 @@ export const COPY_GRACE_MS = 6 * 3_600_000;
  * Returns the locations that lack the newest usable backup, which every policy keeps. Backups on a platform are
  * ignored, because they can't be copied.
  */
-export function placesWithoutNewest(
+export function locationsWithoutNewest(
   copies: readonly CopyTarget[] | undefined,
   backups: readonly PolicyBackup[],
   now: Date,

@@ -1,7 +1,7 @@
 import type { CopyTarget, VaultRetention } from '../config/policy';
 import { forecastVault, presentInVault, storageOver } from '../retention/forecastVault';
-import { isSound } from '../retention/guards';
-import type { Rhythm } from '../schedule/moments';
+import { isUsable } from '../retention/guards';
+import type { ScheduleSettings } from '../schedule/moments';
 import type { PolicyBackup } from './policyBackup';
 
 /** The current and future copies at a location, according to the vault's records. */
@@ -22,20 +22,20 @@ export interface CopyForecast {
  */
 export function forecastCopies(
   copies: readonly CopyTarget[],
-  policy: VaultRetention & Rhythm,
+  policy: VaultRetention & ScheduleSettings,
   backups: readonly PolicyBackup[],
   { from, until, key }: { from: Date; until: Date; key: string },
 ): CopyForecast[] {
   return copies.map(({ to, keep }) => {
     const copied = backups.flatMap((one): PolicyBackup[] => {
-      if (isSound(one)) return [one];
+      if (isUsable(one)) return [one];
       // A copy is not affected by damage to, or loss of, the vault's file.
       return one.copies?.includes(to) === true ? [{ ...one, missing: false, check: 'ok' }] : [];
     });
-    const there = forecastVault(policy, copied, from, until, { key, keep }).backups;
-    const now = presentInVault(there, from).filter(({ existing }) => existing);
+    const forecasted = forecastVault(policy, copied, from, until, { key, keep }).backups;
+    const now = presentInVault(forecasted, from).filter(({ existing }) => existing);
     const bytes = now.reduce((sum, one) => sum + one.bytes, 0);
-    const most = storageOver(there, { from, until }).highest.bytes;
+    const most = storageOver(forecasted, { from, until }).highest.bytes;
     return { to, own: keep !== undefined, count: now.length, bytes, most };
   });
 }

@@ -1,6 +1,6 @@
 import { defined } from '../defined';
 import type { EditedPolicy } from '../config/policyText';
-import { decide } from '../retention/decide';
+import { decideRetention } from '../retention/decide';
 import type { RetentionStop } from '../retention/guards';
 import type { VaultRetention } from '../config/policy';
 import type { PolicyBackup } from './policyBackup';
@@ -17,16 +17,16 @@ export function effectivePolicy({
 }
 
 /** Returns the backups that a policy would delete now, including those that only a guard keeps. */
-export function goingNow(
+export function prunableNow(
   policy: VaultRetention | undefined,
   backups: readonly PolicyBackup[],
   now: Date,
 ): { ids: Set<string>; why: Map<string, string>; stopped?: RetentionStop } {
-  const { decisions, stopped } = decide(policy, backups, now);
-  const going = decisions.filter(({ keep, holds }) => !keep || holds.includes('guard'));
+  const { decisions, stopped } = decideRetention(policy, backups, now);
+  const prunable = decisions.filter(({ keep, holds }) => !keep || holds.includes('guard'));
   return {
-    ids: new Set(going.map(({ id }) => id)),
-    why: new Map(going.map(({ id, why }) => [id, why])),
+    ids: new Set(prunable.map(({ id }) => id)),
+    why: new Map(prunable.map(({ id, why }) => [id, why])),
     ...defined({ stopped }),
   };
 }

@@ -1,6 +1,6 @@
 import type { HostedBackup } from '../model';
 import type { SystemDefinition } from '../ports';
-import { decide } from '../retention/decide';
+import { decideRetention } from '../retention/decide';
 import type { RetentionDecisions } from '../retention/decide';
 import type { VaultRetention } from '../config/policy';
 import type { PolicyBackup } from './policyBackup';
@@ -28,7 +28,7 @@ export function whyNotCopied(
 }
 
 /** Returns why we can't delete backups on a platform, or undefined if we can. */
-export function whyNothingGoesThere({ title, capabilities }: SystemDefinition): string | undefined {
+export function whyNotPrunable({ title, capabilities }: SystemDefinition): string | undefined {
   const { hosted, retention } = capabilities;
   if (retention === true) return 'the platform deletes it according to its own settings';
   if (hosted?.remove !== true) return `${title} does not let other programs delete its backups`;
@@ -36,7 +36,7 @@ export function whyNothingGoesThere({ title, capabilities }: SystemDefinition): 
 }
 
 /** Platforms store only a name for us, so it encodes the schedule: `auto-<interval>-<UTC yymmddhhmmss>`. */
-const SCHEDULED = /(?:^|-)auto-([1-9]\d{0,3}[smhdwMy])-((?:\d\d){6})(?=$|[-.])/;
+const SCHEDULED_LABEL = /(?:^|-)auto-([1-9]\d{0,3}[smhdwMy])-((?:\d\d){6})(?=$|[-.])/;
 
 /** Returns the label for a scheduled backup on a platform. It is valid for every cluster type. */
 export function scheduledLabel(schedule: string, now: Date): string {
@@ -45,8 +45,10 @@ export function scheduledLabel(schedule: string, now: Date): string {
 }
 
 /** Returns which of our schedules made a backup, and when by the agent's clock. Undefined if none did. */
-export function scheduledBy({ name }: HostedBackup): { schedule: string; at: number } | undefined {
-  const [, schedule, time] = SCHEDULED.exec(name) ?? [];
+export function parseScheduledLabel({
+  name,
+}: HostedBackup): { schedule: string; at: number } | undefined {
+  const [, schedule, time] = SCHEDULED_LABEL.exec(name) ?? [];
   if (schedule === undefined || time === undefined) return undefined;
   const [year, month, day, hour, minute, second] = time.match(/\d\d/g) ?? [];
   const at = Date.parse(`20${year}-${month}-${day}T${hour}:${minute}:${second}.999Z`);
@@ -59,7 +61,7 @@ export function scheduledBy({ name }: HostedBackup): { schedule: string; at: num
  */
 export function hostedPolicyBackup(backup: HostedBackup): PolicyBackup | undefined {
   const { id, automated, state, bytes = 0, group, mode } = backup;
-  const ours = scheduledBy(backup);
+  const ours = parseScheduledLabel(backup);
   const created = ours?.at ?? Date.parse(backup.created ?? backup.finished ?? '');
   if (Number.isNaN(created)) return undefined;
   return {
@@ -90,32 +92,39 @@ export function decideHosted(
   backups: readonly HostedBackup[],
   now: Date,
 ): RetentionDecisions {
-  const fixed = whyNothingGoesThere(definition);
-  const ours = fixed === undefined ? backups.filter((one) => scheduledBy(one) !== undefined) : [];
-  const judged = ours.flatMap((backup) => hostedPolicyBackup(backup) ?? []);
-  const { decisions, stopped } = decide({ ...policy, manualCount: undefined }, judged, now);
+  const notPrunableReason = whyNotPrunable(definition);
+  const ours =
+    notPrunableReason === undefined
+      ? backups.filter((one) => parseScheduledLabel(one) !== undefined)
+      : [];
+  const candidates = ours.flatMap((backup) => hostedPolicyBackup(backup) ?? []);
+  const { decisions, stopped } = decideRetention(
+    { ...policy, manualCount: undefined },
+    candidates,
+    now,
+  );
   const byId = new Map(decisions.map((decision) => [decision.id, decision]));
-  const newestReady = judged
+  const newestReady = candidates
     .filter(({ check }) => check === 'ok')
     .reduce((latest, { created }) => Math.max(latest, created), -Infinity);
-  const told = backups.map((backup) => {
+  const allDecisions = backups.map((backup) => {
     const { id, state } = backup;
-    const found = byId.get(id);
-    if (found === undefined) {
+    const decision = byId.get(id);
+    if (decision === undefined) {
       return {
         id,
         keep: true,
         holds: ['manual'],
-        why: fixed ?? 'not made by a schedule of Cluster Backup',
+        why: notPrunableReason ?? 'not made by a schedule of Cluster Backup',
       };
     }
     if (state === 'failed' && stopped === undefined && timeOf(backup) < newestReady) {
       return { id, keep: false, holds: [], why: 'it failed, and a newer backup is ready' };
     }
-    if (found.keep || state === 'ready') return found;
+    if (decision.keep || state === 'ready') return decision;
     return { id, keep: true, holds: ['unready'], why: 'the platform is working on it' };
   });
-  return stopped === undefined ? { decisions: told } : { decisions: told, stopped };
+  return stopped === undefined ? { decisions: allDecisions } : { decisions: allDecisions, stopped };
 }
 
 function timeOf(backup: HostedBackup): number {

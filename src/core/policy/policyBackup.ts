@@ -37,7 +37,7 @@ export interface PolicyBackup {
 }
 
 /** Converts a backup in a vault for policies. */
-export function policyBackup({ manifest, state }: Backup): PolicyBackup {
+export function toPolicyBackup({ manifest, state }: Backup): PolicyBackup {
   const { id, created, origin, pin, restored, verification, bytes } = manifest;
   const { format, mode, scope, incomplete, encryption } = manifest;
   return {
@@ -45,10 +45,10 @@ export function policyBackup({ manifest, state }: Backup): PolicyBackup {
     created: Date.parse(created),
     scheduled: origin.kind === 'schedule',
     ...(origin.kind === 'safety' && { safety: true }),
-    ...(isPart(scope) && { part: true }),
+    ...(isPartialScope(scope) && { part: true }),
     pinned: pin === true,
     ...(restored !== undefined && { restored: Date.parse(restored) }),
-    check: checkOf(manifest),
+    check: verificationStateOf(manifest),
     ...(verification !== undefined && { checked: Date.parse(verification.at) }),
     missing: state === 'missing',
     ...defined({ incomplete }),
@@ -62,13 +62,13 @@ export function policyBackup({ manifest, state }: Backup): PolicyBackup {
 }
 
 /** A matching checksum adds no knowledge about the contents: a file that was never decrypted stays unverified. */
-function checkOf({ verification, sha256 }: Backup['manifest']): PolicyBackup['check'] {
+function verificationStateOf({ verification, sha256 }: Backup['manifest']): PolicyBackup['check'] {
   if (verification === undefined) return 'none';
   const { result, of } = verification;
   return result === 'ok' && of === 'stored' && sha256.content === undefined ? 'none' : result;
 }
 
 /** Whether the scope deliberately leaves something out. */
-export function isPart(scope: Backup['manifest']['scope']): boolean {
+export function isPartialScope(scope: Backup['manifest']['scope']): boolean {
   return (scope?.only ?? []).length > 0 || (scope?.parts !== undefined && scope.whole !== true);
 }

@@ -1,11 +1,11 @@
-import { policyFaults } from '../config/policy';
+import { policyErrors } from '../config/policy';
 import { configErrors } from '../config/configErrors';
 import { editPolicy, parsePolicy, readPolicy } from '../config/policyText';
 import type { EditedPolicy } from '../config/policyText';
 import type { PlanLine } from '../plan';
 import type { SystemDefinition } from '../ports';
-import { policyProblems, retentionOf } from '../retention/settings';
-import { effectivePolicy, goingNow } from './effective';
+import { policyProblems, retentionPolicyOf } from '../retention/settings';
+import { effectivePolicy, prunableNow } from './effective';
 import type { PolicyBackup } from './policyBackup';
 
 /** A change of a cluster's policy, before it is written. */
@@ -42,13 +42,13 @@ export function planPolicy(
   parsePolicy(edited, 'The new policy');
   const written = readPolicy(text, cluster);
   const policy = effectivePolicy({ inherited: written.inherited, own: edited }) ?? {};
-  const [fault] = policyFaults(policy, system);
+  const [fault] = policyErrors(policy, system);
   if (fault !== undefined) throw configErrors.invalid({ message: fault.message });
   const after = editPolicy(text, cluster, edited);
-  const already = goingNow(effectivePolicy(written), backups ?? [], now).ids;
-  const { ids, stopped } = goingNow(policy, backups ?? [], now);
+  const already = prunableNow(effectivePolicy(written), backups ?? [], now).ids;
+  const { ids, stopped } = prunableNow(policy, backups ?? [], now);
   const goes = [...ids].filter((id) => !already.has(id));
-  const items = policyProblems(retentionOf(policy), 'vault')
+  const items = policyProblems(retentionPolicyOf(policy), 'vault')
     .filter(({ severity }) => severity === 'warning')
     .map((one): PlanLine => ({
       severity: 'warning',

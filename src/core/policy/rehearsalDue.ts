@@ -3,7 +3,7 @@ import { addInterval, parseInterval } from '../retention/interval';
 import type { PolicyBackup } from './policyBackup';
 
 /** A rehearsal is due after this fraction of its interval, so that it does not become overdue while it runs. */
-const DUE_FROM = 3 / 4;
+const DUE_FRACTION = 3 / 4;
 
 /** The state of a cluster's restore rehearsals. */
 export interface RehearsalState {
@@ -17,11 +17,11 @@ export interface RehearsalState {
 
 /** @returns undefined if no rehearsals are configured, or there is no backup to rehearse */
 export function rehearsalState(
-  drill: PolicyConfig['drill'],
+  rehearsal: PolicyConfig['drill'],
   backups: readonly PolicyBackup[],
   now: Date,
 ): RehearsalState | undefined {
-  const every = drill && parseInterval(drill.every, 'vault');
+  const every = rehearsal && parseInterval(rehearsal.every, 'vault');
   if (every === undefined) return undefined;
   const time = now.getTime();
   const past = backups
@@ -38,13 +38,13 @@ export function rehearsalState(
   const last = past
     .filter((one) => at(one) <= time)
     .reduce((a, b) => (at(b) > at(a) ? b : a), newest);
-  const isNone = at(last) === -Infinity || at(last) > time;
-  const since = isNone ? (past.at(-1)?.created ?? time) : at(last);
-  const whole = addInterval(new Date(since), every).getTime() - since;
+  const wasNeverRehearsed = at(last) === -Infinity || at(last) > time;
+  const since = wasNeverRehearsed ? (past.at(-1)?.created ?? time) : at(last);
+  const intervalMs = addInterval(new Date(since), every).getTime() - since;
   return {
     newest,
-    isDue: isNone || since + whole * DUE_FROM <= time,
-    isOverdue: since + whole < time,
-    ...(!isNone && { last }),
+    isDue: wasNeverRehearsed || since + intervalMs * DUE_FRACTION <= time,
+    isOverdue: since + intervalMs < time,
+    ...(!wasNeverRehearsed && { last }),
   };
 }

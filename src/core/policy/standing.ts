@@ -1,19 +1,19 @@
 import { defined } from '../defined';
 import type { PolicyConfig } from '../config/policy';
 import type { ErrorInfo } from '../errors';
-import { lacksText } from '../model';
-import { decide } from '../retention/decide';
-import { rhythmText } from '../retention/interval';
-import { isCheckOverdue } from '../schedule/checks';
-import { dueOf } from '../schedule/planned';
-import type { Due } from '../schedule/planned';
-import { placeText } from '../copyAddress';
-import { COPY_GRACE_MS, placesWithoutNewest } from './copyDue';
+import { missingObjectsText } from '../model';
+import { decideRetention } from '../retention/decide';
+import { formatIntervalText } from '../retention/interval';
+import { isVerificationOverdue } from '../schedule/checks';
+import { backupDueOf } from '../schedule/planned';
+import type { BackupDue } from '../schedule/planned';
+import { locationText } from '../copyAddress';
+import { COPY_GRACE_MS, locationsWithoutNewest } from './copyDue';
 import { rehearsalState } from './rehearsalDue';
 import type { PolicyBackup } from './policyBackup';
 
 /** A problem with a cluster's backups. */
-export interface StandingLine {
+export interface PolicyStatusLine {
   severity: 'warning' | 'bad';
   /** Stable: `noBackup`, `missed`, `damaged`, `missing`, `incomplete`, `checkOverdue`, `notCopied`, `rehearsalFailed`, `rehearsalOverdue`, `unverified`, `pruneStopped`, `failed`. */
   code: string;
@@ -24,11 +24,11 @@ export interface StandingLine {
 }
 
 /** The status of a cluster's backups, for the tree, the status bar, metrics and notifications. */
-export interface Standing {
+export interface PolicyStatus {
   /** `none`: there is no policy, so nothing can be missed. */
   state: 'good' | 'warning' | 'bad' | 'none';
   /** Worst first. */
-  lines: StandingLine[];
+  lines: PolicyStatusLine[];
   /** When the newest complete, verified backup was made, in milliseconds since 1970. */
   newest?: number;
   /** When the next backup is scheduled. */
@@ -51,31 +51,31 @@ export interface LastRun {
  *
  * @param key see `backupDueOf`
  */
-export function standingOf(
+export function policyStatusOf(
   policy: PolicyConfig | undefined,
   key: string,
   backups: readonly PolicyBackup[],
   now: Date,
   run: LastRun = {},
-): Standing {
+): PolicyStatus {
   if (policy === undefined) return { state: 'none', lines: [] };
   const past = backups
     .filter(({ created }) => created <= now.getTime())
     .sort((a, b) => b.created - a.created);
-  const due = dueOf(policy, key, past, now);
+  const due = backupDueOf(policy, key, past, now);
   const verified = past.find(isLastGood);
   const lines = [
     ...runLines(due, past, verified, run),
     ...fileLines(past),
     ...incompleteLines(past),
-    ...checkLines(policy, past, now),
+    ...verificationLines(policy, past, now),
     ...copyLines(policy, past, now),
     ...rehearsalLines(policy, past, now),
     ...pruneLines(policy, backups, now),
   ].sort((a, b) => rank(a) - rank(b));
-  const isAsked = due !== undefined || policy.verify !== undefined;
+  const hasSchedule = due !== undefined || policy.verify !== undefined;
   return {
-    state: lines[0]?.severity ?? (isAsked ? 'good' : 'none'),
+    state: lines[0]?.severity ?? (hasSchedule ? 'good' : 'none'),
     lines,
     ...defined({ newest: verified?.created, next: due?.next.getTime() }),
   };
@@ -87,23 +87,23 @@ function isLastGood({ check, missing, incomplete }: PolicyBackup): boolean {
 }
 
 /** Only for the newest backup. Older ones were reported when they were made. */
-function incompleteLines([newest]: readonly PolicyBackup[]): StandingLine[] {
+function incompleteLines([newest]: readonly PolicyBackup[]): PolicyStatusLine[] {
   if (newest?.incomplete === undefined) return [];
   const { id, created, incomplete } = newest;
-  const text = `The newest backup, made ${new Date(created).toISOString()}, is incomplete. ${lacksText(incomplete)}`;
+  const text = `The newest backup, made ${new Date(created).toISOString()}, is incomplete. ${missingObjectsText(incomplete)}`;
   const next = 'Find the reason in its notes, fix it, and back up again.';
   return [{ severity: 'warning', code: 'incomplete', text, next, id }];
 }
 
-const rank = ({ severity }: StandingLine) => (severity === 'bad' ? 0 : 1);
+const rank = ({ severity }: PolicyStatusLine) => (severity === 'bad' ? 0 : 1);
 
 function runLines(
-  due: Due | undefined,
+  due: BackupDue | undefined,
   past: readonly PolicyBackup[],
   verified: PolicyBackup | undefined,
   { failure, running = false }: LastRun,
-): StandingLine[] {
-  const lines: StandingLine[] = [];
+): PolicyStatusLine[] {
+  const lines: PolicyStatusLine[] = [];
   if (failure !== undefined) {
     const text = `The last run failed: ${failure.message}`;
     lines.push({ severity: 'bad', code: 'failed', text, next: failure.next });
@@ -136,8 +136,8 @@ function runLines(
 }
 
 /** One line for each damaged or missing backup. It is bad if that is the newest. */
-function fileLines(past: readonly PolicyBackup[]): StandingLine[] {
-  return past.flatMap(({ id, check, missing, created }, index): StandingLine[] => {
+function fileLines(past: readonly PolicyBackup[]): PolicyStatusLine[] {
+  return past.flatMap(({ id, check, missing, created }, index): PolicyStatusLine[] => {
     if (check !== 'damaged' && !missing) return [];
     const severity = index === 0 ? 'bad' : 'warning';
     const which = `The${index === 0 ? ' newest' : ''} backup made ${new Date(created).toISOString()}`;
@@ -152,15 +152,15 @@ function fileLines(past: readonly PolicyBackup[]): StandingLine[] {
   });
 }
 
-function checkLines(
+function verificationLines(
   { schedules, verify }: PolicyConfig,
   past: readonly PolicyBackup[],
   now: Date,
-): StandingLine[] {
-  const lines: StandingLine[] = [];
+): PolicyStatusLine[] {
+  const lines: PolicyStatusLine[] = [];
   const [newest] = past;
-  const asks = verify !== undefined || (schedules ?? []).length > 0;
-  if (asks && newest?.check === 'none' && !newest.missing) {
+  const needsVerification = verify !== undefined || (schedules ?? []).length > 0;
+  if (needsVerification && newest?.check === 'none' && !newest.missing) {
     lines.push({
       severity: 'warning',
       code: 'unverified',
@@ -170,13 +170,13 @@ function checkLines(
     });
   }
   const overdue =
-    verify === undefined ? [] : past.filter((backup) => isCheckOverdue(verify, backup, now));
+    verify === undefined ? [] : past.filter((backup) => isVerificationOverdue(verify, backup, now));
   const [first] = overdue;
   if (verify !== undefined && first !== undefined) {
     lines.push({
       severity: 'warning',
       code: 'checkOverdue',
-      text: `${overdue.length === 1 ? '1 backup was' : `${overdue.length} backups were`} not verified in time. The policy requires it ${rhythmText(verify.every)}.`,
+      text: `${overdue.length === 1 ? '1 backup was' : `${overdue.length} backups were`} not verified in time. The policy requires it ${formatIntervalText(verify.every)}.`,
       next: 'Make sure that an agent is running, or verify the backups now.',
       ...(overdue.length === 1 && { id: first.id }),
     });
@@ -189,22 +189,25 @@ function copyLines(
   { copies }: PolicyConfig,
   past: readonly PolicyBackup[],
   now: Date,
-): StandingLine[] {
-  return placesWithoutNewest(copies, past, now).flatMap(({ to, newest, last }): StandingLine[] => {
-    const since = past.findLast(({ created }) => created > (last?.created ?? -Infinity)) ?? newest;
-    if (now.getTime() - since.created < COPY_GRACE_MS) return [];
-    const made = last && new Date(last.created).toISOString();
-    const text = `${placeText(to)} has ${made === undefined ? 'no copy of a backup' : `no copy of a backup newer than ${made}`}.`;
-    const next = 'Run "cluster-backup copy", and fix the problem it reports.';
-    return [{ severity: 'warning', code: 'notCopied', text, next, id: newest.id }];
-  });
+): PolicyStatusLine[] {
+  return locationsWithoutNewest(copies, past, now).flatMap(
+    ({ to, newest, last }): PolicyStatusLine[] => {
+      const since =
+        past.findLast(({ created }) => created > (last?.created ?? -Infinity)) ?? newest;
+      if (now.getTime() - since.created < COPY_GRACE_MS) return [];
+      const made = last && new Date(last.created).toISOString();
+      const text = `${locationText(to)} has ${made === undefined ? 'no copy of a backup' : `no copy of a backup newer than ${made}`}.`;
+      const next = 'Run "cluster-backup copy", and fix the problem it reports.';
+      return [{ severity: 'warning', code: 'notCopied', text, next, id: newest.id }];
+    },
+  );
 }
 
 function rehearsalLines(
   { drill }: PolicyConfig,
   past: readonly PolicyBackup[],
   now: Date,
-): StandingLine[] {
+): PolicyStatusLine[] {
   const state = rehearsalState(drill, past, now);
   if (state === undefined || drill === undefined) return [];
   const { last, isOverdue } = state;
@@ -215,7 +218,7 @@ function rehearsalLines(
     return [{ severity: 'bad', code: 'rehearsalFailed', text, next, id: last.id }];
   }
   if (!isOverdue) return [];
-  const text = `A restore rehearsal is overdue. The configuration requires one ${rhythmText(drill.every)}.`;
+  const text = `A restore rehearsal is overdue. The configuration requires one ${formatIntervalText(drill.every)}.`;
   const next = 'Make sure that an agent is running, or run "cluster-backup rehearse".';
   return [{ severity: 'warning', code: 'rehearsalOverdue', text, next }];
 }
@@ -225,8 +228,8 @@ function pruneLines(
   policy: PolicyConfig,
   backups: readonly PolicyBackup[],
   now: Date,
-): StandingLine[] {
-  const { stopped } = decide(policy, backups, now);
+): PolicyStatusLine[] {
+  const { stopped } = decideRetention(policy, backups, now);
   if (stopped?.code !== 'newestSmaller') return [];
   return [{ severity: 'warning', code: 'pruneStopped', text: stopped.text, next: stopped.next }];
 }

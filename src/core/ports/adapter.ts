@@ -8,7 +8,7 @@ import type {
   RestoreChoices,
   ChangeResult,
 } from '../model';
-import type { Looks, PlannedChange, RestorePlanItem } from '../plan';
+import type { CachedReads, PlannedChange, RestorePlanItem } from '../plan';
 import type { Recovery } from '../recovery';
 import type { BackupPlan, BackupRequest, BackupSource } from './backup';
 import type { HostedBackups, HostedRetention } from './hosted';
@@ -70,7 +70,7 @@ export interface AdapterBase {
 }
 
 /** The input for restoring a whole snapshot. */
-export interface WholeRequest {
+export interface WholeRestoreRequest {
   content: SnapshotReport;
   /** Undefined for a file that is not in a vault. */
   manifest?: Manifest | undefined;
@@ -81,7 +81,7 @@ export interface WholeRequest {
 }
 
 /** The system's own part of a plan. */
-export interface WholePlan {
+export interface WholeRestorePlan {
   items: RestorePlanItem[];
   /** Set if no safety backup can be made, with the reason. */
   noSafetyBackup?: string;
@@ -93,13 +93,13 @@ export interface WholePlan {
 export interface WholeAdapter extends AdapterBase {
   backup: NonNullable<AdapterBase['backup']>;
   /** The system's own lines of a restore plan: versions, record types, CA, tokens. */
-  planRestore(request: WholeRequest, context: RunContext): Promise<WholePlan>;
+  planRestore(request: WholeRestoreRequest, context: RunContext): Promise<WholeRestorePlan>;
   /**
    * Sends a verified snapshot to the cluster. It is never retried automatically.
    * @param size the bytes of the stream, if known
    */
   restore(
-    request: WholeRequest & { stream: Readable; size: number | undefined },
+    request: WholeRestoreRequest & { stream: Readable; size: number | undefined },
     context: RunContext,
   ): Promise<void>;
   /**
@@ -107,7 +107,7 @@ export interface WholeAdapter extends AdapterBase {
    * @param secrets replace the cluster's secrets if the restore brought back other tokens
    */
   checkRestored(
-    request: WholeRequest,
+    request: WholeRestoreRequest,
     secrets: Readonly<Record<string, string>>,
     context: RunContext,
   ): Promise<RestoreCheck[]>;
@@ -131,7 +131,7 @@ export interface ItemisedPlan {
   /** The scope of a safety backup that can undo all chosen changes. */
   safety?: BackupScope;
   /** Reads that a plan with other choices can reuse. */
-  looks?: Looks;
+  looks?: CachedReads;
 }
 
 /** An adapter of a system that is restored object by object. */
@@ -145,7 +145,7 @@ export interface ItemisedAdapter extends AdapterBase {
    *   without them
    */
   planChanges(
-    request: ItemisedRequest & { open: () => Promise<Readable>; looks?: Looks | undefined },
+    request: ItemisedRequest & { open: () => Promise<Readable>; looks?: CachedReads | undefined },
     context: RunContext,
   ): Promise<ItemisedPlan>;
   /**

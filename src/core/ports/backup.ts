@@ -54,7 +54,7 @@ export interface BackupSource {
    * Applies the system's own validity rule, if the bytes alone are not enough. It throws an error of area `snapshot`,
    * and may add to `notes`.
    */
-  judge?(report: SnapshotReport): void;
+  validate?(report: SnapshotReport): void;
 }
 
 /** What is known of a backup before it starts. Plain data. */

@@ -12,9 +12,9 @@ export interface Contents {
    * the object with that path.
    */
   list(path: string, query: ContentsListQuery): ContentsPage;
-  find(path: string): Thing | undefined;
+  find(path: string): ContentsObject | undefined;
   /** Iterates over all objects in path order, starting at a path. */
-  walk(from?: string): AsyncIterable<Thing, undefined>;
+  walk(from?: string): AsyncIterable<ContentsObject, undefined>;
   /** The files in the backup, if it has any. `ContentsObject.contains` does not search them. */
   readonly files?: StoredFiles;
   /**
@@ -30,7 +30,7 @@ export interface StoredFiles {
   readonly size: number;
   /** In stored order. */
   list(): Iterable<StoredFile>;
-  readonly read: PlainBytes;
+  readonly read: ReadPlainRanges;
 }
 
 export interface StoredFile {
@@ -40,14 +40,14 @@ export interface StoredFile {
   /** A sparse file is stored without its holes, and can't be read directly. */
   readonly sparse: boolean;
   /** A hard link to the file before it in the list. */
-  readonly isFurtherName: boolean;
+  readonly isHardLink: boolean;
   /** False if a later object has the same path. */
   isCurrent(): boolean;
   /**
    * Returns the ranges of the backup that fill a buffer.
    * @param at the position in the file
    */
-  stretches(at: number, into: Buffer): Stretch[];
+  ranges(at: number, into: Buffer): ReadRange[];
 }
 
 export interface ContentsQuery {
@@ -88,11 +88,11 @@ export interface ContentsEntry {
   /** Part of the content is masked unless secrets are requested. */
   secret?: boolean;
   facts?: Content['facts'];
-  changed?: NonNullable<Thing['changed']>;
+  changed?: NonNullable<ContentsObject['changed']>;
 }
 
 /** One object of the tree. Its properties are computed on demand. */
-export interface Thing {
+export interface ContentsObject {
   readonly path: string;
   readonly kind: string;
   /** Bytes of its content. */
@@ -108,7 +108,7 @@ export interface Thing {
    * Whether the content contains these bytes.
    * @param secrets also searches masked secrets
    */
-  holds(bytes: Buffer, secrets: boolean): boolean;
+  contains(bytes: Buffer, secrets: boolean): boolean;
   /** @param secrets turns masking off */
   content(secrets: boolean): Promise<Content>;
   /**
@@ -125,13 +125,13 @@ export interface Content {
   bytes: Buffer;
   /** Secrets in it were masked. */
   masked?: boolean;
-  facts: Thing['facts'];
+  facts: ContentsObject['facts'];
 }
 
 /**
  * Temporary storage for plain bytes outside memory. It is encrypted, limited in size, and disappears with the process.
  */
-export interface Scratch {
+export interface EncryptedTempFile {
   /**
    * Appends synchronously. Don't call it after `append`, whose bytes may still be pending.
    * @throws `contents.noScratch`
@@ -155,7 +155,7 @@ export interface ContentsReader extends SnapshotChecker {
 }
 
 /** A buffer to fill with the backup's plain bytes, starting at `from`. */
-export interface Stretch {
+export interface ReadRange {
   from: number;
   into: Buffer;
 }
@@ -165,7 +165,7 @@ export interface Stretch {
  *
  * @param through for progress and cancellation, if nearly all of the backup is read
  */
-export type PlainBytes = (
-  stretches: Iterable<Stretch> | AsyncIterable<Stretch>,
+export type ReadPlainRanges = (
+  ranges: Iterable<ReadRange> | AsyncIterable<ReadRange>,
   through?: Pick<RunContext, 'signal' | 'progress'>,
 ) => Promise<void>;

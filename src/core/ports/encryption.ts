@@ -24,7 +24,7 @@ export type EncryptionRequest =
 export interface DecryptionSecrets {
   passphrase?: string;
   /** Previous passphrases, which are tried if `passphrase` does not work. */
-  formerPassphrases?: string[];
+  previousPassphrases?: string[];
   /** Private keys, and the passphrase that opens them. */
   privateKeys?: KeySource[];
   keyPassphrase?: string;

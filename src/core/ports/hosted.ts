@@ -34,7 +34,7 @@ export interface HostedBackups {
    */
   rehearsal?(ref: HostedRef | undefined, context: RunContext): Promise<HostedRehearsal>;
   /** Deletes a rehearsal's environment with its contents, and nothing else. */
-  removeRehearsal?(place: string, context: RunContext): Promise<void>;
+  removeRehearsal?(environment: string, context: RunContext): Promise<void>;
   /** Plans the deletion of a backup. Capability `hosted.remove`. */
   planRemove?(ref: HostedRef, context: RunContext): Promise<RemovePlan<HostedBackup>>;
   /** Deletes a backup and waits until that has finished. Capability `hosted.remove`. */

@@ -1,7 +1,7 @@
 import type * as z from 'zod';
 import type { RestoreChoices } from '../model';
 import type { Adapter } from './adapter';
-import type { Contents, Scratch } from './contents';
+import type { Contents, EncryptedTempFile } from './contents';
 import type { RunContext } from './run';
 import type { SnapshotReport, FileKind } from './snapshot';
 import type { SnapshotFormat } from './format';
@@ -192,7 +192,7 @@ export interface FoundCluster {
 }
 
 /** Shell commands for the user to run. */
-export interface HandStep {
+export interface ManualStep {
   title: string;
   commands: string;
   /** What the commands do not do, or what to do if they fail. */
@@ -200,7 +200,7 @@ export interface HandStep {
 }
 
 /** The input for a restore without this program. */
-export interface HandRestore {
+export interface ManualRestore {
   /** Name of the decrypted backup. */
   plain: string;
   /** The cluster's entry, parsed by its schema. */
@@ -211,13 +211,13 @@ export interface HandRestore {
 }
 
 /** An empty system to rehearse a restore in. */
-export interface ScratchSystem {
+export interface RehearsalSystem {
   /** Connects only to this system. */
   connected: ConnectedCluster;
   /** "a Consul of its own on this machine". */
   title: string;
   /** Kinds of objects that the system changes by itself, which are not compared. */
-  moving: readonly string[];
+  volatileKinds: readonly string[];
   /** The rounds of the restore, if the system can't contain everything at once. Default: one round with everything. */
   rounds?: readonly RestoreChoices[];
   /** Codes of blockers that are never accepted, because the restore would affect something outside this system. */
@@ -226,7 +226,7 @@ export interface ScratchSystem {
    * Maps a path in the backup to its path in this system, or to undefined if the object can't be identical there.
    * Default: the same path.
    */
-  placeOf?: (path: string) => string | undefined;
+  mapPath?: (path: string) => string | undefined;
   /** Environment variables for the connection. */
   env?: Readonly<Record<string, string | undefined>>;
   /** Removes the system completely. */
@@ -234,13 +234,13 @@ export interface ScratchSystem {
 }
 
 /** The configured host for rehearsals, and the real cluster, which must not be that host. */
-export interface ScratchPlace {
+export interface RehearsalHost {
   host: string;
   cluster: ConnectedCluster;
 }
 
 /** @param options `folder` is empty, and removed afterwards */
-export type StartScratch = (
+export type StartRehearsalSystem = (
   options: {
     folder: string;
     env: Readonly<Record<string, string | undefined>>;
@@ -250,10 +250,10 @@ export type StartScratch = (
     /** The version of the system that was backed up. */
     version?: string | undefined;
     /** Default: a system is started on this machine. */
-    on?: ScratchPlace | undefined;
+    on?: RehearsalHost | undefined;
   },
   context: RunContext,
-) => Promise<ScratchSystem>;
+) => Promise<RehearsalSystem>;
 
 /** The light part of an adapter: loaded at start, imports nothing heavy. */
 export interface SystemDefinition {
@@ -300,19 +300,19 @@ export interface SystemDefinition {
    * Returns the commands that restore a decrypted backup without this program, for the recovery sheet. Absent if the
    * platform stores the backups. Each command names its cluster, because most tools use another one by default.
    */
-  byHand?(restore: HandRestore): HandStep[];
+  manualRestoreSteps?(restore: ManualRestore): ManualStep[];
   /** Loads the function that starts a temporary system for a rehearsal. Absent if none can be started. */
-  scratch?(): Promise<StartScratch>;
+  loadRehearsal?(): Promise<StartRehearsalSystem>;
   /** Advice for the user if the vault has backups whose restore can't be rehearsed. */
-  unrehearsed?: string;
+  noRehearsalAdvice?: string;
   /** The schema of `drill.host`, if a rehearsal can run on another machine. */
-  scratchHost?: z.ZodType<string | undefined>;
+  rehearsalHostSchema?: z.ZodType<string | undefined>;
   /** Loads the heavy part. */
   load(): Promise<AdapterFactory>;
 }
 
 /** Where an adapter may store data that must survive a crash. */
-export interface AdapterPlaces {
+export interface AdapterFolders {
   /** The absolute folder for this user's state. It is created on first use. */
   state: string;
   /** Absolute folder of the cluster's vault. */
@@ -321,11 +321,11 @@ export interface AdapterPlaces {
    * Opens a temporary file for plain bytes.
    * @throws `contents.noScratch`
    */
-  scratch?: () => Scratch;
+  openTempFile?: () => EncryptedTempFile;
 }
 
 export type AdapterFactory<A extends Adapter = Adapter> = (
   cluster: ConnectedCluster,
   env: Readonly<Record<string, string | undefined>>,
-  places: AdapterPlaces,
+  folders: AdapterFolders,
 ) => A;

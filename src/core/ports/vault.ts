@@ -68,7 +68,7 @@ export interface Vault {
   remove(
     id: string,
     discard?: (path: string) => Promise<void>,
-    still?: (manifest: Manifest) => boolean,
+    shouldRemove?: (manifest: Manifest) => boolean,
   ): Promise<void>;
   /**
    * Allows one writer per cluster. Throws `vault.locked` with the lock's owner and start time.
@@ -86,29 +86,31 @@ export interface Vault {
    * Writes nothing.
    * @throws if the vault can't be written now: `vault.diskFull`, `vault.notWritable` …
    */
-  mustBeWritable(): Promise<void>;
+  assertWritable(): Promise<void>;
   /** Returns the last scheduled time that got a backup, even if that backup was deleted since. Undefined if unknown. */
-  lastServed(cluster: string): Promise<ServedMoment | undefined>;
+  readLastScheduled(cluster: string): Promise<LastScheduled | undefined>;
   /** Replaces that record atomically. The caller has the cluster's lock. */
-  noteServed(cluster: string, served: ServedMoment): Promise<void>;
+  writeLastScheduled(cluster: string, lastScheduled: LastScheduled): Promise<void>;
   /**
    * Finds files without a manifest that no process is writing, and imported files that were overwritten, with their
    * previous manifest. The caller imports them.
    */
-  strays(): Promise<{ path: string; cluster: string | undefined; former?: Manifest }[]>;
+  findUnmanagedFiles(): Promise<
+    { path: string; cluster: string | undefined; previous?: Manifest }[]
+  >;
   /**
    * Writes a manifest next to an unmanaged file.
    * @param previousId the backup whose manifest is replaced
    */
-  adopt(path: string, manifest: Omit<Manifest, 'file'>, former?: string): Promise<Backup>;
+  importFile(path: string, manifest: Omit<Manifest, 'file'>, previousId?: string): Promise<Backup>;
   /** Removes the leftovers of crashed writers, for one cluster or all, and returns what it removed. */
-  recover(cluster?: string): Promise<string[]>;
+  cleanUp(cluster?: string): Promise<string[]>;
   /** Calls the listener (debounced) when any process changes the folder. */
   watch(listener: () => void): { dispose(): void };
 }
 
 /** The last scheduled time that got a backup. Times are in milliseconds since 1970. */
-export interface ServedMoment {
+export interface LastScheduled {
   moment: number;
   /** When that backup started, by the clock at that time. */
   at: number;

@@ -1,15 +1,22 @@
 import { defined } from '../defined';
 import type { PolicyBackup } from '../policy/policyBackup';
-import { isWhole, lastRestored } from './guards';
-import type { Whose } from './interval';
-import { KINDS, kindOf } from './kinds';
-import { beyondBut } from './limits';
-import { ROLE, STILL_HELD, byHandEndedBy, reasonsOf, soundSchedules, termsOf } from './rule';
-import type { SoundSchedule } from './rule';
+import { isCompleteBackup, lastRestoredIndex } from './guards';
+import type { StorageKind } from './interval';
+import { BACKUP_KINDS, backupKindIndex } from './kinds';
+import { overLimitExcept } from './limits';
+import {
+  ROLE,
+  STILL_KEPT,
+  manualReplacementOf,
+  deletionReasonsOf,
+  validSchedules,
+  applySchedule,
+} from './rule';
+import type { ValidSchedule } from './rule';
 import type { RetentionPolicy } from './settings';
 
 /** A reason why a backup is kept. Times are in milliseconds since 1970. */
-interface Hold {
+interface KeepReason {
   /** The schedule's interval, or `manual` for a manual backup. */
   by: string;
   /** When the reason ends, which is when the replacing backup is made. Absent if none is. */
@@ -17,7 +24,7 @@ interface Hold {
   /** Why the reason ends. */
   why?: string;
   /** The backup is the newest of its interval only until another is made in the same interval. */
-  passing?: boolean;
+  isTemporary?: boolean;
 }
 
 /** The facts that decide how long a backup is kept. */
@@ -32,7 +39,7 @@ interface KeptBackup extends Pick<PolicyBackup, 'safety' | 'part' | 'incomplete'
 /** The calendar that a policy uses. */
 interface PolicyCalendar {
   /** Platforms use UTC, and support neither seconds nor minutes. Default: platform. */
-  whose?: Whose | undefined;
+  storage?: StorageKind | undefined;
   /** Default: UTC. */
   zone?: string | undefined;
 }
@@ -44,36 +51,36 @@ interface PolicyCalendar {
  *
  * @param backups all that were made, oldest first, including those that are deleted by the end
  */
-function holdsOf(
+function keepReasonsOf(
   policy: RetentionPolicy,
   backups: readonly KeptBackup[],
   calendar: PolicyCalendar = {},
-): Hold[][] {
-  const holds: Hold[][] = backups.map(() => []);
-  const kinds = KINDS.map((): number[] => []);
+): KeepReason[][] {
+  const holds: KeepReason[][] = backups.map(() => []);
+  const kinds = BACKUP_KINDS.map((): number[] => []);
   backups.forEach((backup, index) =>
-    kinds[kindOf({ ...backup, scheduled: backup.automated })]?.push(index),
+    kinds[backupKindIndex({ ...backup, scheduled: backup.automated })]?.push(index),
   );
   kinds.forEach((indexes, kind) => {
-    if (KINDS[kind]?.scheduled !== true) return;
+    if (BACKUP_KINDS[kind]?.scheduled !== true) return;
     const scheduled = indexes.map((index) => backups[index] as KeptBackup);
-    for (const schedule of soundSchedules(policy, calendar.whose)) {
-      holdsOfSchedule(schedule, scheduled, calendar.zone).forEach((hold, at) =>
+    for (const schedule of validSchedules(policy, calendar.storage)) {
+      keepReasonsOfSchedule(schedule, scheduled, calendar.zone).forEach((hold, at) =>
         holds[indexes[at] ?? 0]?.push(hold),
       );
     }
-    if (calendar.whose === 'vault' && policy.schedules.length === 0) {
+    if (calendar.storage === 'vault' && policy.schedules.length === 0) {
       for (const index of indexes) holds[index]?.push({ by: 'scheduled' });
     }
   });
   backups.forEach(({ pinned }, index) => pinned === true && holds[index]?.push({ by: 'pin' }));
   kinds.forEach((indexes, kind) => {
-    const { scheduled, text = '' } = KINDS[kind] ?? {};
+    const { scheduled, text = '' } = BACKUP_KINDS[kind] ?? {};
     if (scheduled === true) return;
     const counted = indexes.filter((index) => backups[index]?.pinned !== true);
     const { manualCount: kept = Infinity } = policy;
     counted.forEach((index, at) => {
-      const until = backups[counted[byHandEndedBy(at, counted.length, kept)] ?? -1]?.made;
+      const until = backups[counted[manualReplacementOf(at, counted.length, kept)] ?? -1]?.made;
       const why =
         kept === 0 ? `backups ${text} are not kept` : `limit of ${kept} for backups ${text}`;
       holds[index]?.push(until === undefined ? { by: 'manual' } : { by: 'manual', until, why });
@@ -83,27 +90,27 @@ function holdsOf(
 }
 
 /** @param backups the scheduled backups of one kind, oldest first */
-function holdsOfSchedule(
-  schedule: SoundSchedule,
+function keepReasonsOfSchedule(
+  schedule: ValidSchedule,
   backups: readonly KeptBackup[],
   zone: string | undefined,
-): Hold[] {
+): KeepReason[] {
   const by = schedule.interval;
   const times = backups.map(({ made }) => made);
-  const lacks = (at: number) => backups[at]?.incomplete !== undefined;
-  const { endedBy, roles } = termsOf(times, schedule, zone, lacks);
-  const reasons = reasonsOf(schedule).map((halves) => halves.join(''));
+  const isIncomplete = (at: number) => backups[at]?.incomplete !== undefined;
+  const { endedBy, roles } = applySchedule(times, schedule, zone, isIncomplete);
+  const reasons = deletionReasonsOf(schedule).map((halves) => halves.join(''));
   return times.map((_, at) => {
-    const until = times[endedBy[at] ?? STILL_HELD];
-    const role = roles[at] ?? ROLE.stands;
+    const until = times[endedBy[at] ?? STILL_KEPT];
+    const role = roles[at] ?? ROLE.representative;
     if (until === undefined) return { by };
     const hold = { by, until, why: reasons[role] ?? '' };
-    return role === ROLE.stands ? hold : { ...hold, passing: true };
+    return role === ROLE.representative ? hold : { ...hold, isTemporary: true };
   });
 }
 
 /** An existing or future backup, before its lifetime is known. */
-export interface Entry extends KeptBackup {
+export interface ForecastEntry extends KeptBackup {
   id: string;
   existing: boolean;
   /** The backup's own expiry date, in milliseconds since 1970. */
@@ -113,16 +120,16 @@ export interface Entry extends KeptBackup {
 }
 
 /** The period of a forecast, in milliseconds since 1970. */
-export interface Span {
+export interface ForecastPeriod {
   from: number;
   until: number;
 }
 
 /** When and why a backup is deleted. `at` is Infinity if it is kept. */
-interface End {
+interface Deletion {
   at: number;
   why: string;
-  holds: Hold[];
+  holds: KeepReason[];
 }
 
 /**
@@ -131,19 +138,21 @@ interface End {
  * @param backups oldest first
  * @param isGuarded always keeps the newest complete backup and the last restored one
  */
-export function courseOf(
+export function computeLifetimes(
   policy: RetentionPolicy,
-  backups: readonly Entry[],
-  span: Span,
+  backups: readonly ForecastEntry[],
+  span: ForecastPeriod,
   { isGuarded = false, ...calendar }: PolicyCalendar & { isGuarded?: boolean } = {},
 ): ForecastBackup[] {
-  const all = holdsOf(policy, backups, calendar);
+  const all = keepReasonsOf(policy, backups, calendar);
   const guards = isGuarded ? guardsOf(backups) : [];
-  for (const { index, by, until } of guards) guard(all[index] ?? [], by, until);
-  const ends = all.map((holds, index) => endOf(backups[index] as Entry, holds, span.from));
+  for (const { index, by, until } of guards) addGuardReason(all[index] ?? [], by, until);
+  const ends = all.map((holds, index) =>
+    deletionOf(backups[index] as ForecastEntry, holds, span.from),
+  );
   const { maxBackups } = policy;
-  if (maxBackups !== undefined) capTotal(maxBackups, { backups, ends, guards }, span.from);
-  return backups.map((backup, index) => told(backup, ends[index] as End, span));
+  if (maxBackups !== undefined) applyMaxBackups(maxBackups, { backups, ends, guards }, span.from);
+  return backups.map((backup, index) => toForecastBackup(backup, ends[index] as Deletion, span));
 }
 
 /** Keeps a backup regardless of the policy. */
@@ -158,29 +167,38 @@ interface Guard {
  * Guards the newest complete backup until the next one is made, or the newest backup while none is complete. The last
  * restored backup is guarded permanently.
  */
-function guardsOf(backups: readonly Entry[]): Guard[] {
+function guardsOf(backups: readonly ForecastEntry[]): Guard[] {
   const guards: Guard[] = [];
   let last: Guard | undefined;
   backups.forEach((backup, index) => {
-    if (!isWhole(backup) && last !== undefined && isWhole(backups[last.index] ?? {})) return;
+    if (
+      !isCompleteBackup(backup) &&
+      last !== undefined &&
+      isCompleteBackup(backups[last.index] ?? {})
+    )
+      return;
     if (last !== undefined) last.until = backup.made;
     last = { index, by: 'newestVerified', until: Infinity };
     guards.push(last);
   });
-  const index = lastRestored(backups);
+  const index = lastRestoredIndex(backups);
   return index < 0 ? guards : [...guards, { index, by: 'restored', until: Infinity }];
 }
 
-function guard(holds: Hold[], by: string, until: number): void {
+function addGuardReason(holds: KeepReason[], by: string, until: number): void {
   if (holds.some((hold) => (hold.until ?? Infinity) >= until)) return;
   const why = holds.at(-1)?.why;
-  holds.push({ by, passing: true, ...(until !== Infinity && { until }), ...defined({ why }) });
+  holds.push({ by, isTemporary: true, ...(until !== Infinity && { until }), ...defined({ why }) });
 }
 
 /** Returns when a backup's last reason to be kept ends, or when it expires if that is earlier. */
-function endOf({ made, automated, expires = Infinity }: Entry, holds: Hold[], from: number): End {
+function deletionOf(
+  { made, automated, expires = Infinity }: ForecastEntry,
+  holds: KeepReason[],
+  from: number,
+): Deletion {
   const start = Math.max(made, from);
-  const latest = holds.reduce<Hold | undefined>(
+  const latest = holds.reduce<KeepReason | undefined>(
     (last, hold) =>
       last === undefined || (hold.until ?? Infinity) > (last.until ?? Infinity) ? hold : last,
     undefined,
@@ -189,18 +207,22 @@ function endOf({ made, automated, expires = Infinity }: Entry, holds: Hold[], fr
   if (expires < released) {
     return { at: Math.max(expires, start), why: 'it has an expiry date', holds };
   }
-  const nothing = automated ? 'no schedule keeps it' : 'manual backups are not kept';
-  return { at: released, why: latest?.why ?? nothing, holds };
+  const defaultReason = automated ? 'no schedule keeps it' : 'manual backups are not kept';
+  return { at: released, why: latest?.why ?? defaultReason, holds };
 }
 
 /** Deletes the oldest backups earlier whenever a new one exceeds the limit. */
-function capTotal(
+function applyMaxBackups(
   max: number,
-  { backups, ends, guards }: { backups: readonly Entry[]; ends: End[]; guards: readonly Guard[] },
+  {
+    backups,
+    ends,
+    guards,
+  }: { backups: readonly ForecastEntry[]; ends: Deletion[]; guards: readonly Guard[] },
   from: number,
 ): void {
   const why = `limit of ${max} backups in total`;
-  const goes = Float64Array.from(ends, ({ at }) => at);
+  const deletedAt = Float64Array.from(ends, ({ at }) => at);
   const guardedUntil = new Float64Array(backups.length);
   for (const { index, until } of guards) {
     guardedUntil[index] = Math.max(guardedUntil[index] ?? 0, until);
@@ -211,21 +233,23 @@ function capTotal(
     // The backups that exist at the start of the forecast are counted together.
     if (live.length <= max || (backups[index + 1]?.made ?? Infinity) <= from) return;
     const now = Math.max(made, from);
-    live = live.filter((other) => (goes[other] as number) > now);
-    const over = new Set(beyondBut(live, max, (other) => (guardedUntil[other] as number) > now));
+    live = live.filter((other) => (deletedAt[other] as number) > now);
+    const over = new Set(
+      overLimitExcept(live, max, (other) => (guardedUntil[other] as number) > now),
+    );
     if (over.size === 0) return;
     for (const other of over) ends[other] = { at: now, why, holds: ends[other]?.holds ?? [] };
     live = live.filter((other) => !over.has(other));
   });
 }
 
-function told(
-  { id, made, automated, existing }: Entry,
-  { at, why, holds }: End,
-  { from, until }: Span,
+function toForecastBackup(
+  { id, made, automated, existing }: ForecastEntry,
+  { at, why, holds }: Deletion,
+  { from, until }: ForecastPeriod,
 ): ForecastBackup {
   const date = (time: number) => (time > until ? undefined : new Date(Math.max(time, from)));
-  const lasting = holds.filter(({ passing }) => passing !== true);
+  const lasting = holds.filter(({ isTemporary: passing }) => passing !== true);
   return {
     id,
     made: new Date(made),

@@ -1,9 +1,9 @@
 import type { VaultRetention } from '../config/policy';
 import type { PolicyBackup } from '../policy/policyBackup';
-import { dateWords } from './decideWords';
-import { stopOf } from './guards';
-import { judge } from './judge';
-import type { Held } from './judge';
+import { createDateFormatter } from './decideWords';
+import { pruneStopOf } from './guards';
+import { applyPolicy } from './judge';
+import type { KeepReasons } from './judge';
 import { sortedByAge } from './order';
 import type { RetentionStop } from './guards';
 
@@ -46,29 +46,29 @@ export interface RetentionDecisions {
  * @returns decisions in the order of `backups`, which does not affect them; equal times are ordered by ID
  * @throws RangeError if the policy's time zone is invalid
  */
-export function decide(
-  given: VaultRetention | undefined,
+export function decideRetention(
+  configured: VaultRetention | undefined,
   backups: readonly PolicyBackup[],
   now: Date,
 ): RetentionDecisions {
-  const policy = given ?? {};
+  const policy = configured ?? {};
   const time = now.getTime();
-  const words = dateWords(now, policy.timeZone);
+  const dates = createDateFormatter(now, policy.timeZone);
   const sorted = sortedByAge(backups);
-  const { places, byAge } = sorted;
-  const { held, goesBy } = judge(policy, sorted, { time, words });
-  const stopped = isSilent(policy)
+  const { positions, byAge } = sorted;
+  const { held, deletionReason } = applyPolicy(policy, sorted, { time, dates });
+  const stopped = hasNoLimits(policy)
     ? NO_POLICY
     : held.includes(undefined)
-      ? stopOf(
+      ? pruneStopOf(
           policy,
           byAge.slice(0, byAge.findLastIndex(({ created }) => created <= time) + 1),
-          words,
+          dates,
         )
       : undefined;
   const decisions = backups.map(({ id }, index) => {
-    const at = places[index] as number;
-    return told(id, held[at] ?? goesBy(at), stopped);
+    const at = positions[index] as number;
+    return toDecision(id, held[at] ?? deletionReason(at), stopped);
   });
   return stopped === undefined ? { decisions } : { decisions, stopped };
 }
@@ -80,22 +80,27 @@ const NO_POLICY: RetentionStop = {
 };
 
 /** Shared arrays, because allocating one for each of a hundred thousand backups is slow. */
-const NOTHING: readonly string[] = Object.freeze([]);
-const GUARD: readonly string[] = Object.freeze(['guard']);
+const NO_REASONS: readonly string[] = Object.freeze([]);
+const GUARD_REASONS: readonly string[] = Object.freeze(['guard']);
 
-function isSilent({ schedules = [], manualCount, maxBackups }: VaultRetention): boolean {
+function hasNoLimits({ schedules = [], manualCount, maxBackups }: VaultRetention): boolean {
   return schedules.length === 0 && manualCount === undefined && maxBackups === undefined;
 }
 
 /** @param outcome the reasons to keep the backup, or the reason to delete it */
-function told(
+function toDecision(
   id: string,
-  what: Held | string,
+  outcome: KeepReasons | string,
   stopped: RetentionStop | undefined,
 ): RetentionDecision {
-  if (typeof what !== 'string') {
-    return { id, keep: true, holds: what.holds, why: what.why.join(', ') };
+  if (typeof outcome !== 'string') {
+    return { id, keep: true, holds: outcome.holds, why: outcome.why.join(', ') };
   }
-  if (stopped === undefined) return { id, keep: false, holds: NOTHING, why: what };
-  return { id, keep: true, holds: GUARD, why: `kept for now; would be deleted because: ${what}` };
+  if (stopped === undefined) return { id, keep: false, holds: NO_REASONS, why: outcome };
+  return {
+    id,
+    keep: true,
+    holds: GUARD_REASONS,
+    why: `kept for now; would be deleted because: ${outcome}`,
+  };
 }

@@ -1,7 +1,7 @@
-import { courseOf } from './course';
-import type { Entry, ForecastBackup } from './course';
+import { computeLifetimes } from './course';
+import type { ForecastEntry, ForecastBackup } from './course';
 import { addInterval, compareIntervals } from './interval';
-import { soundSchedules } from './rule';
+import { validSchedules } from './rule';
 import type { RetainedBackup, RetentionPolicy, ExistingBackup } from './settings';
 
 /**
@@ -18,59 +18,61 @@ import type { RetainedBackup, RetentionPolicy, ExistingBackup } from './settings
  * @param until the end of the forecast
  * @returns oldest first
  */
-export function forecast(
+export function forecastBackups(
   policy: RetentionPolicy,
   existing: readonly ExistingBackup[],
   from: Date,
   until: Date,
 ): ForecastBackup[] {
-  const backups = [...existing.map(asEntry), ...coming(policy, existing, from, until)].sort(
+  const backups = [...existing.map(asEntry), ...futureBackups(policy, existing, from, until)].sort(
     (a, b) => a.made - b.made,
   );
-  return courseOf(policy, backups, { from: from.getTime(), until: until.getTime() });
+  return computeLifetimes(policy, backups, { from: from.getTime(), until: until.getTime() });
 }
 
 /** Returns the backups of a forecast that exist at a time. */
-export function present(backups: readonly ForecastBackup[], at: Date): ForecastBackup[] {
+export function presentAt(backups: readonly ForecastBackup[], at: Date): ForecastBackup[] {
   return backups.filter(({ made, until }) => made <= at && (until === undefined || at < until));
 }
 
 /** Returns the reasons to keep a backup at a time. Every schedule keeps the newest backup until the next is made. */
-export function heldAt({ holds }: ForecastBackup, at: Date): string[] {
+export function keepReasonsAt({ holds }: ForecastBackup, at: Date): string[] {
   return holds.filter(({ until }) => until === undefined || at < until).map(({ by }) => by);
 }
 
-function asEntry({ id, created, automated, expires }: ExistingBackup): Entry {
-  const entry: Entry = { id, made: Date.parse(created), automated, existing: true };
+function asEntry({ id, created, automated, expires }: ExistingBackup): ForecastEntry {
+  const entry: ForecastEntry = { id, made: Date.parse(created), automated, existing: true };
   return expires === undefined ? entry : { ...entry, expires: Date.parse(expires) };
 }
 
 /** The automated backups that will be made. */
-function coming(
+function futureBackups(
   policy: RetentionPolicy,
   existing: readonly ExistingBackup[],
   from: Date,
   until: Date,
-): Entry[] {
-  const [finest] = soundSchedules(policy).sort((a, b) => compareIntervals(a.rhythm, b.rhythm));
-  if (finest === undefined) return [];
+): ForecastEntry[] {
+  const [shortest] = validSchedules(policy).sort((a, b) =>
+    compareIntervals(a.parsedInterval, b.parsedInterval),
+  );
+  if (shortest === undefined) return [];
   const newest = existing
     .filter(({ automated }) => automated)
     .reduce((time, { created }) => Math.max(time, Date.parse(created)), -Infinity);
   const isFirst = newest === -Infinity;
   const anchor = isFirst ? from : new Date(newest);
-  const made: Entry[] = [];
+  const made: ForecastEntry[] = [];
   for (let times = isFirst ? 0 : 1; ; times += 1) {
-    const date = addInterval(anchor, finest.rhythm, times);
+    const date = addInterval(anchor, shortest.parsedInterval, times);
     if (!(date <= until)) return made;
     if (date < from) continue;
-    const id = `${finest.interval}@${date.getTime()}`;
+    const id = `${shortest.interval}@${date.getTime()}`;
     made.push({ id, made: date.getTime(), automated: true, existing: false });
   }
 }
 
 /** A backup that a policy change deletes earlier. */
-export interface SoonerBackup {
+export interface EarlierDeletion {
   backup: RetainedBackup;
   /** The deletion time under the old policy. Undefined if that is after the forecast. */
   before: Date | undefined;
@@ -93,14 +95,14 @@ export function byGroup<T extends { group?: string }>(backups: readonly T[]): Ma
  *
  * @param time the period of the forecast
  */
-export function goingSooner(
+export function earlierDeletions(
   policies: { before: RetentionPolicy; after: RetentionPolicy },
   existing: readonly RetainedBackup[],
   time: { from: Date; until: Date },
-): SoonerBackup[] {
+): EarlierDeletion[] {
   return [...byGroup(existing).values()].flatMap((backups) => {
-    const before = endsOf(policies.before, backups, time);
-    const after = endsOf(policies.after, backups, time);
+    const before = forecastById(policies.before, backups, time);
+    const after = forecastById(policies.after, backups, time);
     return backups.flatMap((backup) => {
       const [then, now] = [before.get(backup.id)?.until, after.get(backup.id)];
       if (now?.until === undefined || (then !== undefined && now.until >= then)) return [];
@@ -109,10 +111,10 @@ export function goingSooner(
   });
 }
 
-function endsOf(
+function forecastById(
   policy: RetentionPolicy,
   backups: readonly ExistingBackup[],
   { from, until }: { from: Date; until: Date },
 ) {
-  return new Map(forecast(policy, backups, from, until).map((one) => [one.id, one]));
+  return new Map(forecastBackups(policy, backups, from, until).map((one) => [one.id, one]));
 }

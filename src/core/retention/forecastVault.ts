@@ -1,17 +1,17 @@
 import type { PolicyBackup } from '../policy/policyBackup';
-import type { Rhythm } from '../schedule/moments';
-import { momentsOf } from '../schedule/moments';
-import { dueOf } from '../schedule/planned';
-import { courseOf } from './course';
-import type { Entry, Span, ForecastBackup } from './course';
+import type { ScheduleSettings } from '../schedule/moments';
+import { scheduledTimesFor } from '../schedule/moments';
+import { backupDueOf } from '../schedule/planned';
+import { computeLifetimes } from './course';
+import type { ForecastEntry, ForecastPeriod, ForecastBackup } from './course';
 
 import type { VaultRetention } from '../config/policy';
-import { isSound } from './guards';
+import { isUsable } from './guards';
 import { olderFirst } from './order';
-import { retentionOf } from './settings';
+import { retentionPolicyOf } from './settings';
 
 /** The size of future backups is the mean of this many recent ones. */
-const SAMPLES = 10;
+const SIZE_SAMPLES = 10;
 
 /** An existing or future backup in a vault, with its lifetime. */
 export interface VaultForecastBackup extends ForecastBackup {
@@ -21,7 +21,7 @@ export interface VaultForecastBackup extends ForecastBackup {
 }
 
 /** The estimated size of future backups. */
-export interface SizeGuess {
+export interface SizeEstimate {
   bytes: number;
   /** The basis of the mean: the newest usable `scheduled` backups, `all` usable ones, or `none`. */
   of: 'scheduled' | 'all' | 'none';
@@ -32,7 +32,7 @@ export interface SizeGuess {
 export interface VaultForecast {
   /** Oldest first. */
   backups: VaultForecastBackup[];
-  size: SizeGuess;
+  size: SizeEstimate;
 }
 
 /**
@@ -45,33 +45,36 @@ export interface VaultForecast {
  * @param options `key` is for the jitter, see `backupDueOf`; `keep` overrides the policy's retention
  */
 export function forecastVault(
-  policy: VaultRetention & Rhythm,
+  policy: VaultRetention & ScheduleSettings,
   backups: readonly PolicyBackup[],
   now: Date,
   until: Date,
   { key = '', keep = policy }: { key?: string; keep?: VaultRetention | undefined } = {},
 ): VaultForecast {
-  const size = sizeOfComing(backups);
-  const span: Span = { from: now.getTime(), until: until.getTime() };
-  const coming = momentsToCome(policy, backups, { key, now, until });
-  const counted = [...backups.filter(isSound), ...coming.map((one) => asComing(one, size.bytes))];
+  const size = estimateBackupSize(backups);
+  const span: ForecastPeriod = { from: now.getTime(), until: until.getTime() };
+  const future = futureBackupTimes(policy, backups, { key, now, until });
+  const counted = [
+    ...backups.filter(isUsable),
+    ...future.map((one) => toFutureBackup(one, size.bytes)),
+  ];
   counted.sort(olderFirst);
-  const isComing = new Set(coming.map(({ id }) => id));
-  const options = { whose: 'vault', zone: keep.timeZone, isGuarded: true } as const;
-  const entries = counted.map(({ created, scheduled, ...backup }): Entry => ({
+  const futureIds = new Set(future.map(({ id }) => id));
+  const options = { storage: 'vault', zone: keep.timeZone, isGuarded: true } as const;
+  const entries = counted.map(({ created, scheduled, ...backup }): ForecastEntry => ({
     ...backup,
     made: created,
     automated: scheduled,
-    existing: !isComing.has(backup.id),
+    existing: !futureIds.has(backup.id),
   }));
-  const course = courseOf(retentionOf(keep), entries, span, options);
-  const told = course.map((one, at): VaultForecastBackup => {
+  const lifetimes = computeLifetimes(retentionPolicyOf(keep), entries, span, options);
+  const forecasted = lifetimes.map((one, at): VaultForecastBackup => {
     const { bytes, pinned, created } = counted[at] as PolicyBackup;
     const isAhead = one.existing && created > span.from;
-    return { ...one, bytes, pinned, ...(isAhead && waiting(one)) };
+    return { ...one, bytes, pinned, ...(isAhead && withFutureReason(one)) };
   });
-  const aside = backups.filter((backup) => !isSound(backup)).map(asAside);
-  const all = [...told, ...aside].sort((a, b) => a.made.getTime() - b.made.getTime());
+  const aside = backups.filter((backup) => !isUsable(backup)).map(toSetAside);
+  const all = [...forecasted, ...aside].sort((a, b) => a.made.getTime() - b.made.getTime());
   return { backups: all, size };
 }
 
@@ -117,43 +120,47 @@ export function storageOver(
 }
 
 /** Estimates the size of future backups from the existing ones. */
-export function sizeOfComing(backups: readonly PolicyBackup[]): SizeGuess {
-  const sound = backups.filter(isSound);
-  const scheduled = sound.filter((backup) => backup.scheduled).sort(olderFirst);
-  const samples = scheduled.length > 0 ? scheduled.slice(-SAMPLES) : sound;
+export function estimateBackupSize(backups: readonly PolicyBackup[]): SizeEstimate {
+  const usable = backups.filter(isUsable);
+  const scheduled = usable.filter((backup) => backup.scheduled).sort(olderFirst);
+  const samples = scheduled.length > 0 ? scheduled.slice(-SIZE_SAMPLES) : usable;
   const count = samples.length;
   if (count === 0) return { bytes: 0, of: 'none', count };
   const bytes = Math.round(samples.reduce((sum, one) => sum + one.bytes, 0) / count);
   return { bytes, of: scheduled.length > 0 ? 'scheduled' : 'all', count };
 }
 
-interface Coming {
+interface FutureBackup {
   id: string;
   at: number;
 }
 
 /** Returns the times of future backups: now if one is due, then each scheduled time. */
-function momentsToCome(
-  policy: VaultRetention & Rhythm,
+function futureBackupTimes(
+  policy: VaultRetention & ScheduleSettings,
   backups: readonly PolicyBackup[],
   { key, now, until }: { key: string; now: Date; until: Date },
-): Coming[] {
-  const moments = momentsOf(policy, key);
-  if (moments === undefined) return [];
-  const times = dueOf(policy, key, backups, now)?.due === true ? [now.getTime()] : [];
-  for (let at = moments.after(now.getTime()); at <= until.getTime(); at = moments.after(at)) {
+): FutureBackup[] {
+  const scheduledTimes = scheduledTimesFor(policy, key);
+  if (scheduledTimes === undefined) return [];
+  const times = backupDueOf(policy, key, backups, now)?.due === true ? [now.getTime()] : [];
+  for (
+    let at = scheduledTimes.after(now.getTime());
+    at <= until.getTime();
+    at = scheduledTimes.after(at)
+  ) {
     times.push(at);
   }
-  return times.map((at) => ({ id: `${moments.schedule}@${at}`, at }));
+  return times.map((at) => ({ id: `${scheduledTimes.schedule}@${at}`, at }));
 }
 
-function asComing({ id, at }: Coming, bytes: number): PolicyBackup {
+function toFutureBackup({ id, at }: FutureBackup, bytes: number): PolicyBackup {
   const made = { created: at, scheduled: true, pinned: false, missing: false } as const;
   return { id, ...made, check: 'ok', bytes, alike: '' };
 }
 
 /** A damaged or missing backup is kept until a user deletes it. */
-function asAside({ id, created, scheduled, pinned, missing, bytes }: PolicyBackup) {
+function toSetAside({ id, created, scheduled, pinned, missing, bytes }: PolicyBackup) {
   const by = missing ? 'missing' : 'damaged';
   return {
     id,
@@ -169,7 +176,7 @@ function asAside({ id, created, scheduled, pinned, missing, bytes }: PolicyBacku
 }
 
 /** A backup with a future date is kept until that date, in addition to its other reasons. */
-function waiting({
+function withFutureReason({
   heldBy,
   holds,
   made,

@@ -1,13 +1,13 @@
 import type { PlanLine } from '../plan';
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { VaultRetention } from '../config/policy';
-import type { DateWords } from './decideWords';
+import type { DateFormatter } from './decideWords';
 
 /** By how many percent the newest backup may be smaller than the previous one, unless the policy sets it. */
-export const SMALLER_BY = 50;
+export const DEFAULT_SMALLER_BY_PERCENT = 50;
 
 /** Whether a backup's file exists and was not found damaged. */
-export function isSound({ missing, check }: PolicyBackup): boolean {
+export function isUsable({ missing, check }: PolicyBackup): boolean {
   return !missing && check !== 'damaged';
 }
 
@@ -17,7 +17,10 @@ export function isVerified({ missing, check }: PolicyBackup): boolean {
 }
 
 /** Whether a backup covers the whole cluster: nothing was deliberately left out, and nothing is missing. */
-export function isWhole({ part, incomplete }: Pick<PolicyBackup, 'part' | 'incomplete'>): boolean {
+export function isCompleteBackup({
+  part,
+  incomplete,
+}: Pick<PolicyBackup, 'part' | 'incomplete'>): boolean {
   return part !== true && incomplete === undefined;
 }
 
@@ -28,16 +31,16 @@ export function isWhole({ part, incomplete }: Pick<PolicyBackup, 'part' | 'incom
  * @param byAge oldest first
  * @param time the current time; later backups are ignored
  */
-export function lastGood(byAge: readonly PolicyBackup[], time: number): number[] {
+export function lastGoodIndexes(byAge: readonly PolicyBackup[], time: number): number[] {
   const newest = (is: (backup: PolicyBackup) => boolean) =>
-    byAge.findLastIndex((backup) => backup.created <= time && isSound(backup) && is(backup));
-  const good = newest((backup) => isVerified(backup) && isWhole(backup));
-  const found = good >= 0 ? [good] : [newest(isVerified), newest(isWhole)];
+    byAge.findLastIndex((backup) => backup.created <= time && isUsable(backup) && is(backup));
+  const good = newest((backup) => isVerified(backup) && isCompleteBackup(backup));
+  const found = good >= 0 ? [good] : [newest(isVerified), newest(isCompleteBackup)];
   return [...new Set(found)].filter((index) => index >= 0);
 }
 
 /** Returns the index of the last restored backup, or -1. */
-export function lastRestored(backups: readonly Pick<PolicyBackup, 'restored'>[]): number {
+export function lastRestoredIndex(backups: readonly Pick<PolicyBackup, 'restored'>[]): number {
   let [last, latest] = [-1, -Infinity];
   for (let index = 0; index < backups.length; index += 1) {
     const time = backups[index]?.restored;
@@ -47,27 +50,27 @@ export function lastRestored(backups: readonly Pick<PolicyBackup, 'restored'>[])
 }
 
 /** A backup, by index, that is kept regardless of the policy. */
-interface Staying {
+interface AlwaysKept {
   index: number;
   by: string;
   why: string;
 }
 
 /** Returns the backups of `lastGoodIndexes`, and the last restored one. */
-export function staying(byAge: readonly PolicyBackup[], time: number): Staying[] {
-  const all = lastGood(byAge, time).map((index): Staying => {
+export function alwaysKept(byAge: readonly PolicyBackup[], time: number): AlwaysKept[] {
+  const all = lastGoodIndexes(byAge, time).map((index): AlwaysKept => {
     const backup = byAge[index] as PolicyBackup;
-    const which = !isWhole(backup)
+    const which = !isCompleteBackup(backup)
       ? 'newest verified backup'
       : isVerified(backup)
         ? 'newest complete and verified backup'
         : 'newest complete backup';
     return { index, by: 'newestVerified', why: `the ${which} is always kept` };
   });
-  const index = lastRestored(byAge);
+  const index = lastRestoredIndex(byAge);
   const restored = byAge[index];
   // A backup that is set aside is kept anyway.
-  if (restored !== undefined && restored.created <= time && isSound(restored)) {
+  if (restored !== undefined && restored.created <= time && isUsable(restored)) {
     all.push({ index, by: 'restored', why: 'the last restored backup is always kept' });
   }
   return all;
@@ -78,14 +81,14 @@ export function staying(byAge: readonly PolicyBackup[], time: number): Staying[]
  *
  * @param backups oldest first, without future dates
  */
-export function stopOf(
-  { smallerBy = SMALLER_BY }: Pick<VaultRetention, 'smallerBy'>,
+export function pruneStopOf(
+  { smallerBy = DEFAULT_SMALLER_BY_PERCENT }: Pick<VaultRetention, 'smallerBy'>,
   backups: readonly PolicyBackup[],
-  words: DateWords,
+  dates: DateFormatter,
 ): RetentionStop | undefined {
   const newest = backups.at(-1);
   if (newest === undefined) return undefined;
-  const made = `The newest backup, made ${words.moment(newest.created)},`;
+  const made = `The newest backup, made ${dates.moment(newest.created)},`;
   const another = 'make another backup';
   if (newest.missing) {
     return {
@@ -108,26 +111,26 @@ export function stopOf(
       next: 'Verify it. If it is intact, prune again.',
     };
   }
-  const before = oneBefore(backups, newest);
+  const before = previousComparable(backups, newest);
   if (before === undefined) return undefined;
   const less = before.bytes - newest.bytes;
   if (less * 100 <= before.bytes * smallerBy) return undefined;
   const percent = Math.floor((less * 100) / before.bytes);
   return {
     code: 'newestSmaller',
-    text: `${made} is ${percent}% smaller than the previous one, made ${words.moment(before.created)}. The limit is ${smallerBy}%.`,
+    text: `${made} is ${percent}% smaller than the previous one, made ${dates.moment(before.created)}. The limit is ${smallerBy}%.`,
     next: `Check whether data is missing from the cluster. If not, ${another}, or set smallerBy higher.`,
   };
 }
 
 /** Returns the previous usable backup of the same kind. */
-function oneBefore(
+function previousComparable(
   backups: readonly PolicyBackup[],
   newest: PolicyBackup,
 ): PolicyBackup | undefined {
   for (let at = backups.length - 2; at >= 0; at -= 1) {
     const backup = backups[at] as PolicyBackup;
-    if (backup.alike === newest.alike && isSound(backup)) return backup;
+    if (backup.alike === newest.alike && isUsable(backup)) return backup;
   }
   return undefined;
 }
@@ -137,17 +140,17 @@ function oneBefore(
  *
  * @param backups all backups of the cluster, in any order
  */
-export function beforeDeletion(
+export function deletionWarnings(
   id: string,
   backups: readonly PolicyBackup[],
   now: Date,
 ): PlanLine[] {
   const warning = (code: string, title: string): PlanLine => ({ severity: 'warning', code, title });
   const isGood = (backup: PolicyBackup) =>
-    backup.created <= now.getTime() && isVerified(backup) && isWhole(backup);
+    backup.created <= now.getTime() && isVerified(backup) && isCompleteBackup(backup);
   const good = backups.filter(isGood);
   const isLast = good.length === 1 && good[0]?.id === id;
-  const isRestored = backups[lastRestored(backups)]?.id === id;
+  const isRestored = backups[lastRestoredIndex(backups)]?.id === id;
   return [
     ...(isLast
       ? [warning('vault.lastWhole', 'This is the last backup of this cluster that can be restored')]

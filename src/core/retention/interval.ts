@@ -1,4 +1,4 @@
-import { momentOf, wallOf } from './zone';
+import { fromWallTime, toWallTime } from './zone';
 
 /** `s` seconds, `m` minutes, `h` hours, `d` days, `w` weeks, `M` months, `y` years. */
 export type IntervalUnit = 's' | 'm' | 'h' | 'd' | 'w' | 'M' | 'y';
@@ -10,9 +10,9 @@ export interface Interval {
 }
 
 /** Where the backups are stored. Platforms support neither seconds nor minutes. */
-export type Whose = 'platform' | 'vault';
+export type StorageKind = 'platform' | 'vault';
 
-const FORM = /^([1-9]\d{0,3})([smhdwMy])$/;
+const INTERVAL_PATTERN = /^([1-9]\d{0,3})([smhdwMy])$/;
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
 export const UNIT_NAMES = {
@@ -25,7 +25,7 @@ export const UNIT_NAMES = {
   y: 'year',
 } as const;
 /** The units with a fixed length, in milliseconds. A day has 24 hours, as in UTC. */
-const FIXED: Partial<Record<IntervalUnit, number>> = {
+const FIXED_UNIT_MS: Partial<Record<IntervalUnit, number>> = {
   s: 1000,
   m: 60_000,
   h: HOUR,
@@ -33,21 +33,27 @@ const FIXED: Partial<Record<IntervalUnit, number>> = {
   w: 7 * DAY,
 };
 /** The mean over 400 calendar years, used only for comparing. */
-const MEAN_MONTH = (146_097 * DAY) / 4800;
+const MEAN_MONTH_MS = (146_097 * DAY) / 4800;
 /** 1 January 1970 was a Thursday; weeks begin on Monday. */
 const DAYS_BEFORE_THURSDAY = 3;
 
 /** Parses `2h` or `1M`. Returns undefined if the text is invalid. */
-export function parseInterval(text: string, whose: Whose = 'platform'): Interval | undefined {
-  const [, number, unit] = FORM.exec(text) ?? [];
+export function parseInterval(
+  text: string,
+  storage: StorageKind = 'platform',
+): Interval | undefined {
+  const [, number, unit] = INTERVAL_PATTERN.exec(text) ?? [];
   if (number === undefined || unit === undefined) return undefined;
-  if (whose === 'platform' && /[sm]/.test(unit)) return undefined;
+  if (storage === 'platform' && /[sm]/.test(unit)) return undefined;
   return { number: Number(number), unit: unit as IntervalUnit };
 }
 
 /** Returns why an interval is invalid, for validation while the user types. */
-export function intervalProblem(text: string, whose: Whose = 'platform'): string | undefined {
-  if (parseInterval(text, whose) !== undefined) return undefined;
+export function intervalProblem(
+  text: string,
+  storage: StorageKind = 'platform',
+): string | undefined {
+  if (parseInterval(text, storage) !== undefined) return undefined;
   if (text.trim() === '') return 'An interval is a number and a unit: 2h, 1d, 1w, 1M or 1y.';
   if (text !== text.trim()) return 'No spaces: 2h, 1d, 1w, 1M or 1y.';
   const [, digits = '', unit = ''] = /^(\d*)(.*)$/s.exec(text) ?? [];
@@ -56,21 +62,21 @@ export function intervalProblem(text: string, whose: Whose = 'platform'): string
   if (digits.startsWith('0')) return 'The number must not start with 0.';
   if (digits.length > 4) return 'The number must be at most 9999.';
   if (unit === '') return 'Add a unit after the number: h, d, w, M or y.';
-  if (unit === 'm' && whose === 'platform')
+  if (unit === 'm' && storage === 'platform')
     return 'For months, write a capital M. Minutes are not supported.';
   if (/^[HDWY]$/.test(unit)) return `Write the unit as a small ${unit.toLowerCase()}.`;
   return 'Use the unit h (hours), d (days), w (weeks), M (months) or y (years).';
 }
 
 /** `every day`, `every 2 weeks`. */
-export function intervalWords({ number, unit }: Interval): string {
+export function formatInterval({ number, unit }: Interval): string {
   return number === 1 ? `every ${UNIT_NAMES[unit]}` : `every ${number} ${UNIT_NAMES[unit]}s`;
 }
 
 /** Parses and formats a vault's interval: `every 2 weeks`. Invalid text is returned unchanged. */
-export function rhythmText(interval: string): string {
+export function formatIntervalText(interval: string): string {
   const parsed = parseInterval(interval, 'vault');
-  return parsed === undefined ? interval : intervalWords(parsed);
+  return parsed === undefined ? interval : formatInterval(parsed);
 }
 
 /**
@@ -78,7 +84,7 @@ export function rhythmText(interval: string): string {
  * use the last day of a shorter month. It always counts from `date`, so that the 31st comes back.
  */
 export function addInterval(date: Date, { number, unit }: Interval, times = 1): Date {
-  const length = FIXED[unit];
+  const length = FIXED_UNIT_MS[unit];
   if (length !== undefined) return new Date(date.getTime() + length * number * times);
   const months = (unit === 'y' ? 12 : 1) * number * times;
   const moved = new Date(date);
@@ -98,7 +104,9 @@ export function addInterval(date: Date, { number, unit }: Interval, times = 1): 
  * @throws RangeError if the zone is invalid
  */
 export function bucketOf(time: number, { number, unit }: Interval, zone?: string): number {
-  return Math.floor(unitsBefore(isOfZone(unit) ? wallOf(time, zone) : time, unit) / number);
+  return Math.floor(
+    unitsBefore(dependsOnZone(unit) ? toWallTime(time, zone) : time, unit) / number,
+  );
 }
 
 /**
@@ -107,14 +115,14 @@ export function bucketOf(time: number, { number, unit }: Interval, zone?: string
  * @param after wall-clock milliseconds to add: a time of day, for intervals of days or longer. The result may then be
  *   later than `time`. A time that the clock skips becomes the moment of the jump
  */
-export function startOfBucket(time: number, rhythm: Interval, zone?: string, after = 0): number {
-  return startOf(bucketOf(time, rhythm, zone), rhythm, zone, after);
+export function startOfBucket(time: number, interval: Interval, zone?: string, after = 0): number {
+  return startOf(bucketOf(time, interval, zone), interval, zone, after);
 }
 
 /** Like `startOfBucket`, for the next interval. Days that a zone skips are left out. */
-export function nextBucket(time: number, rhythm: Interval, zone?: string, after = 0): number {
-  const next = startOf(bucketOf(time, rhythm, zone) + 1, rhythm, zone, 0);
-  return after === 0 ? next : startOfBucket(next, rhythm, zone, after);
+export function nextBucket(time: number, interval: Interval, zone?: string, after = 0): number {
+  const next = startOf(bucketOf(time, interval, zone) + 1, interval, zone, 0);
+  return after === 0 ? next : startOfBucket(next, interval, zone, after);
 }
 
 /** Negative if `a` is shorter. Months and years count with their mean length. */
@@ -123,7 +131,7 @@ export function compareIntervals(a: Interval, b: Interval): number {
 }
 
 /** Whether the start of the unit depends on the time zone. */
-function isOfZone(unit: IntervalUnit): boolean {
+function dependsOnZone(unit: IntervalUnit): boolean {
   return unit === 'd' || unit === 'w' || unit === 'M' || unit === 'y';
 }
 
@@ -135,12 +143,12 @@ function startOf(
   after: number,
 ): number {
   const units = bucket * number;
-  if (!isOfZone(unit)) return units * (FIXED[unit] ?? NaN) + after;
-  return momentOf(wallOfUnit(units, unit) + after, zone);
+  if (!dependsOnZone(unit)) return units * (FIXED_UNIT_MS[unit] ?? NaN) + after;
+  return fromWallTime(wallTimeOfUnit(units, unit) + after, zone);
 }
 
 /** Returns the wall-clock time at which a unit starts, given its number from `unitsBefore`. */
-function wallOfUnit(units: number, unit: IntervalUnit): number {
+function wallTimeOfUnit(units: number, unit: IntervalUnit): number {
   if (unit === 'd') return units * DAY;
   if (unit === 'w') return (units * 7 - DAYS_BEFORE_THURSDAY) * DAY;
   const first = new Date(0);
@@ -161,7 +169,7 @@ function unitsBefore(time: number, unit: IntervalUnit): number {
 }
 
 function meanLength({ number, unit }: Interval): number {
-  return number * (FIXED[unit] ?? (unit === 'y' ? 12 : 1) * MEAN_MONTH);
+  return number * (FIXED_UNIT_MS[unit] ?? (unit === 'y' ? 12 : 1) * MEAN_MONTH_MS);
 }
 
 function daysOfMonth(date: Date): number {

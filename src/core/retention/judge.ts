@@ -1,75 +1,83 @@
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { VaultRetention } from '../config/policy';
-import type { DateWords } from './decideWords';
-import { isSound, staying } from './guards';
-import { KINDS, kindOf } from './kinds';
-import { beyondBut } from './limits';
-import type { Sorted } from './order';
-import { byHandEndedBy, reasonsOf, soundSchedules, STILL_HELD, termsOf } from './rule';
-import type { Reason } from './rule';
+import type { DateFormatter } from './decideWords';
+import { isUsable, alwaysKept } from './guards';
+import { BACKUP_KINDS, backupKindIndex } from './kinds';
+import { overLimitExcept } from './limits';
+import type { SortedBackups } from './order';
+import {
+  manualReplacementOf,
+  deletionReasonsOf,
+  validSchedules,
+  STILL_KEPT,
+  applySchedule,
+} from './rule';
+import type { SplitReason } from './rule';
 
 /** The reasons to keep a backup, as codes and as text. */
-export interface Held {
+export interface KeepReasons {
   holds: string[];
   why: string[];
 }
 
 /** The outcome for each backup, by index. */
-export interface Judgement {
+export interface PolicyOutcome {
   /** Undefined for a backup that is deleted. */
-  held: (Held | undefined)[];
+  held: (KeepReasons | undefined)[];
   /** Returns why a backup is deleted. */
-  goesBy: (index: number) => string;
+  deletionReason: (index: number) => string;
 }
 
 /** Adds a reason to keep the backup at an index. */
-export type Hold = (index: number, by: string, why: string) => void;
+export type AddKeepReason = (index: number, by: string, why: string) => void;
 
 /**
  * Applies the rules described at `decideRetention`, including the guards that keep single backups. Indexes refer to the
  * backups sorted by age.
  */
-export function judge(
+export function applyPolicy(
   policy: VaultRetention,
-  sorted: Sorted,
-  { time, words }: { time: number; words: DateWords },
-): Judgement {
+  sorted: SortedBackups,
+  { time, dates }: { time: number; dates: DateFormatter },
+): PolicyOutcome {
   const { byAge } = sorted;
-  const held = new Array<Held | undefined>(byAge.length).fill(undefined);
-  const hold: Hold = (index, by, why) => {
+  const held = new Array<KeepReasons | undefined>(byAge.length).fill(undefined);
+  const keep: AddKeepReason = (index, by, why) => {
     const one = (held[index] ??= { holds: [], why: [] });
     one.holds.push(by);
     one.why.push(why);
   };
   const of = (index: number) => byAge[index] as PolicyBackup;
-  const { kindsOf, kinds, places, lacking, pins, aside } = byKind(sorted, time);
-  const whyGone = KINDS.map(({ scheduled, text }, kind) => {
+  const { kindsOf, kinds, positions, incomplete, pins, aside } = byKind(sorted, time);
+  const deletionReasons = BACKUP_KINDS.map(({ scheduled, text }, kind) => {
     const { indexes, times } = kinds[kind] as (typeof kinds)[number];
     return scheduled
-      ? judgeScheduled(policy, { indexes, times, lacking, places, words }, hold)
-      : judgeByHand(
+      ? applySchedules(policy, { indexes, times, incomplete, positions, dates }, keep)
+      : applyManualCount(
           policy,
           text,
           indexes.filter((index) => !of(index).pinned),
-          hold,
+          keep,
         );
   });
-  for (const index of pins) hold(index, 'pin', 'pinned');
-  const guarded = staying(byAge, time);
-  for (const { index, by, why } of guarded) if (held[index] === undefined) hold(index, by, why);
+  for (const index of pins) keep(index, 'pin', 'pinned');
+  const guarded = alwaysKept(byAge, time);
+  for (const { index, by, why } of guarded) if (held[index] === undefined) keep(index, by, why);
   const { maxBackups } = policy;
   const isGuarded = (index: number) => guarded.some((one) => one.index === index);
   const over = new Set(
-    maxBackups === undefined ? [] : beyondBut(limitedOf(byAge, held), maxBackups, isGuarded),
+    maxBackups === undefined
+      ? []
+      : overLimitExcept(countedForLimit(byAge, held), maxBackups, isGuarded),
   );
   for (const index of over) held[index] = undefined;
-  for (const index of aside) setAside(index, of(index), { hold, time });
+  for (const index of aside) setAside(index, of(index), { keep, time });
   return {
     held,
-    goesBy: (index) =>
+    deletionReason: (index) =>
       over.has(index)
         ? `limit of ${maxBackups} backups in total`
-        : (whyGone[kindsOf[index] ?? 0]?.(index) ?? ''),
+        : (deletionReasons[kindsOf[index] ?? 0]?.(index) ?? ''),
   };
 }
 
@@ -80,31 +88,31 @@ interface ByKind {
   /** The indexes and start times of the backups of each kind. */
   kinds: { indexes: Uint32Array; times: Float64Array }[];
   /** The position of each backup within its kind. */
-  places: Uint32Array;
+  positions: Uint32Array;
   /** 1 for an incomplete backup. */
-  lacking: Uint8Array;
+  incomplete: Uint8Array;
   pins: number[];
   aside: number[];
 }
 
-const ASIDE = KINDS.length;
+const ASIDE = BACKUP_KINDS.length;
 
-function byKind({ given, places: order }: Sorted, time: number): ByKind {
-  const many = given.length;
-  const kindsOf = new Uint8Array(many);
-  const begun = new Float64Array(many);
-  const lacking = new Uint8Array(many);
-  const counts = new Uint32Array(KINDS.length + 1);
+function byKind({ given, positions: order }: SortedBackups, time: number): ByKind {
+  const total = given.length;
+  const kindsOf = new Uint8Array(total);
+  const startTimes = new Float64Array(total);
+  const lacking = new Uint8Array(total);
+  const counts = new Uint32Array(BACKUP_KINDS.length + 1);
   const pins: number[] = [];
   const aside: number[] = [];
   // Iterate in memory order: any other order is slow for a hundred thousand backups.
-  given.forEach((backup, place) => {
-    const index = order[place] as number;
-    const isAside = backup.created > time || !isSound(backup);
-    const kind = isAside ? ASIDE : kindOf(backup);
+  given.forEach((backup, position) => {
+    const index = order[position] as number;
+    const isAside = backup.created > time || !isUsable(backup);
+    const kind = isAside ? ASIDE : backupKindIndex(backup);
     kindsOf[index] = kind;
     counts[kind] = (counts[kind] as number) + 1;
-    begun[index] = backup.created;
+    startTimes[index] = backup.created;
     if (backup.incomplete !== undefined) lacking[index] = 1;
     if (isAside) aside.push(index);
     else if (backup.pinned) pins.push(index);
@@ -113,25 +121,28 @@ function byKind({ given, places: order }: Sorted, time: number): ByKind {
     indexes: new Uint32Array(count),
     times: new Float64Array(count),
   }));
-  const places = new Uint32Array(many);
+  const places = new Uint32Array(total);
   counts.fill(0);
-  for (let index = 0; index < many; index += 1) {
+  for (let index = 0; index < total; index += 1) {
     const kind = kindsOf[index] as number;
-    const place = counts[kind] as number;
-    counts[kind] = place + 1;
-    places[index] = place;
+    const position = counts[kind] as number;
+    counts[kind] = position + 1;
+    places[index] = position;
     const { indexes, times } = kinds[kind] as (typeof kinds)[number];
-    indexes[place] = index;
-    times[place] = begun[index] as number;
+    indexes[position] = index;
+    times[position] = startTimes[index] as number;
   }
-  return { kindsOf, kinds, places, lacking, pins, aside };
+  return { kindsOf, kinds, positions: places, incomplete: lacking, pins, aside };
 }
 
 /**
  * Returns the backups that `maxBackups` counts, oldest first.
  * @param held the reasons of the backups that are not set aside
  */
-function limitedOf(byAge: readonly PolicyBackup[], held: readonly (Held | undefined)[]): number[] {
+function countedForLimit(
+  byAge: readonly PolicyBackup[],
+  held: readonly (KeepReasons | undefined)[],
+): number[] {
   const limited: number[] = [];
   for (let index = 0; index < held.length; index += 1) {
     if (held[index] !== undefined && byAge[index]?.pinned === false) limited.push(index);
@@ -142,59 +153,59 @@ function limitedOf(byAge: readonly PolicyBackup[], held: readonly (Held | undefi
 function setAside(
   index: number,
   { created, check, missing, pinned }: PolicyBackup,
-  { hold, time }: { hold: Hold; time: number },
+  { keep, time }: { keep: AddKeepReason; time: number },
 ): void {
   const forPerson = 'kept until you delete it';
-  if (pinned) hold(index, 'pin', 'pinned');
-  if (check === 'damaged') hold(index, 'damaged', `damaged: ${forPerson}`);
-  if (missing) hold(index, 'missing', `its file is missing: ${forPerson}`);
-  if (created > time) hold(index, 'future', 'its date is in the future: kept until then');
+  if (pinned) keep(index, 'pin', 'pinned');
+  if (check === 'damaged') keep(index, 'damaged', `damaged: ${forPerson}`);
+  if (missing) keep(index, 'missing', `its file is missing: ${forPerson}`);
+  if (created > time) keep(index, 'future', 'its date is in the future: kept until then');
 }
 
 /** The scheduled backups of one kind that are not set aside. */
-interface Scheduled {
+interface ScheduledBackups {
   /** Oldest first. */
   indexes: Uint32Array;
   /** The start time of each backup. */
   times: Float64Array;
   /** 1 if the backup at an index is incomplete. */
-  lacking: Uint8Array;
+  incomplete: Uint8Array;
   /** The position within `indexes` of the backup at an index. */
-  places: Uint32Array;
-  words: DateWords;
+  positions: Uint32Array;
+  dates: DateFormatter;
 }
 
 /** Returns why the backup at an index is deleted, if there is no reason to keep it. */
-type WhyGone = (index: number) => string;
+type DeletionReason = (index: number) => string;
 
 /** Keeps the backups of one kind according to the schedules, or all if there is no schedule. */
-export function judgeScheduled(
+export function applySchedules(
   { schedules = [], timeZone }: VaultRetention,
-  { indexes, times, lacking, places: orders, words }: Scheduled,
-  hold: Hold,
-): WhyGone {
-  const lacks = (at: number) => lacking[indexes[at] as number] === 1;
-  const sound = soundSchedules({ schedules }, 'vault');
-  if (sound.length === 0) {
-    for (const index of indexes) hold(index, 'scheduled', 'made by a schedule, without a limit');
+  { indexes, times, incomplete, positions: orders, dates }: ScheduledBackups,
+  keep: AddKeepReason,
+): DeletionReason {
+  const isIncomplete = (at: number) => incomplete[indexes[at] as number] === 1;
+  const valid = validSchedules({ schedules }, 'vault');
+  if (valid.length === 0) {
+    for (const index of indexes) keep(index, 'scheduled', 'made by a schedule, without a limit');
   }
-  const judged = sound.map((schedule) => ({
+  const results = valid.map((schedule) => ({
     schedule,
-    terms: termsOf(times, schedule, timeZone, lacks),
+    terms: applySchedule(times, schedule, timeZone, isIncomplete),
   }));
-  for (const { schedule, terms } of judged) {
-    const { interval, count, rhythm } = schedule;
+  for (const { schedule, terms } of results) {
+    const { interval, count, parsedInterval } = schedule;
     for (let at = indexes.length - 1; at >= 0; at -= 1) {
-      if (terms.endedBy[at] !== STILL_HELD) continue;
-      const which = words.interval(times[at] ?? NaN, rhythm);
+      if (terms.endedBy[at] !== STILL_KEPT) continue;
+      const which = dates.interval(times[at] ?? NaN, parsedInterval);
       // The position of this interval among those with a backup, newest first.
       const rank = terms.count - (terms.intervals[at] ?? NaN);
       const why = `newest of ${which} (${interval}, ${rank} of ${count})`;
-      hold(indexes[at] as number, interval, why);
+      keep(indexes[at] as number, interval, why);
     }
   }
-  const reasons = new Reasons(judged.map(({ schedule }) => reasonsOf(schedule)));
-  const roles = judged.map(({ terms }) => terms.roles);
+  const reasons = new ReasonJoiner(results.map(({ schedule }) => deletionReasonsOf(schedule)));
+  const roles = results.map(({ terms }) => terms.roles);
   return (index) => reasons.of(roles, orders[index] ?? 0);
 }
 
@@ -203,18 +214,19 @@ export function judgeScheduled(
  *
  * @param indexes the backups of that kind that are neither set aside nor pinned, oldest first
  */
-export function judgeByHand(
+export function applyManualCount(
   { manualCount }: VaultRetention,
   kind: string,
   indexes: Uint32Array,
-  hold: Hold,
-): WhyGone {
+  keep: AddKeepReason,
+): DeletionReason {
   const ranks = new Map<number, number>();
   indexes.forEach((index, at) => {
     const rank = indexes.length - at;
-    if (manualCount === undefined) hold(index, 'manual', kind);
-    else if (byHandEndedBy(at, indexes.length, manualCount) !== STILL_HELD) ranks.set(index, rank);
-    else hold(index, 'manual', `${kind} (${rank} of ${manualCount})`);
+    if (manualCount === undefined) keep(index, 'manual', kind);
+    else if (manualReplacementOf(at, indexes.length, manualCount) !== STILL_KEPT)
+      ranks.set(index, rank);
+    else keep(index, 'manual', `${kind} (${rank} of ${manualCount})`);
   });
   return (index) => {
     if (manualCount === 0) return `backups ${kind} are not kept`;
@@ -222,19 +234,19 @@ export function judgeByHand(
   };
 }
 
-interface Joined {
+interface JoinedReasons {
   text: string;
   /** The beginning of the last reason. */
   beginning: string;
   /** The cached continuations, by the role in the next schedule. */
-  next: (Joined | undefined)[];
+  next: (JoinedReasons | undefined)[];
 }
 
 /** Joins the reasons of several schedules. Many backups share few combinations, so each is built only once. */
-class Reasons {
-  private readonly none: Joined = { text: '', beginning: '', next: [] };
+class ReasonJoiner {
+  private readonly none: JoinedReasons = { text: '', beginning: '', next: [] };
 
-  constructor(private readonly reasons: readonly (readonly Reason[])[]) {}
+  constructor(private readonly reasons: readonly (readonly SplitReason[])[]) {}
 
   /** @param roles for each schedule, the role of every backup */
   of(roles: readonly Uint8Array[], at: number): string {
@@ -246,8 +258,11 @@ class Reasons {
     return joined.text;
   }
 
-  private join({ text, beginning: before }: Joined, [beginning, rest]: Reason): Joined {
-    const said = beginning === before ? rest : beginning + rest;
-    return { text: text === '' ? said : `${text}, ${said}`, beginning, next: [] };
+  private join(
+    { text, beginning: before }: JoinedReasons,
+    [beginning, rest]: SplitReason,
+  ): JoinedReasons {
+    const addition = beginning === before ? rest : beginning + rest;
+    return { text: text === '' ? addition : `${text}, ${addition}`, beginning, next: [] };
   }
 }

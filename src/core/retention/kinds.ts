@@ -1,13 +1,13 @@
 import type { PolicyBackup } from '../policy/policyBackup';
 
 /** Backups compete only with those of the same scope (whole or partial) and the same origin. */
-export interface Kind {
+export interface BackupKind {
   scheduled: boolean;
   /** Describes the origin. */
   text: string;
 }
 
-export const KINDS: readonly Kind[] = [
+export const BACKUP_KINDS: readonly BackupKind[] = [
   { scheduled: true, text: 'made by a schedule' },
   { scheduled: true, text: 'made by a schedule, of a part' },
   { scheduled: false, text: 'made by hand' },
@@ -17,7 +17,9 @@ export const KINDS: readonly Kind[] = [
 ];
 
 /** Returns a backup's index in `BACKUP_KINDS`. */
-export function kindOf(backup: Pick<PolicyBackup, 'scheduled' | 'safety' | 'part'>): number {
+export function backupKindIndex(
+  backup: Pick<PolicyBackup, 'scheduled' | 'safety' | 'part'>,
+): number {
   const origin = backup.scheduled ? 0 : backup.safety === true ? 4 : 2;
   return backup.part === true ? origin + 1 : origin;
 }

@@ -14,8 +14,8 @@ export interface Displaced<T> {
  * Returns the oldest backups that exceed a limit, whatever their origin.
  * @param backups oldest first
  */
-export function beyond<T>(backups: readonly T[], most: number | undefined): T[] {
-  return backups.slice(0, most === undefined ? 0 : Math.max(0, backups.length - most));
+export function overLimit<T>(backups: readonly T[], max: number | undefined): T[] {
+  return backups.slice(0, max === undefined ? 0 : Math.max(0, backups.length - max));
 }
 
 /**
@@ -23,15 +23,15 @@ export function beyond<T>(backups: readonly T[], most: number | undefined): T[] 
  *
  * @param backups oldest first
  */
-export function beyondBut<T>(
+export function overLimitExcept<T>(
   backups: readonly T[],
-  most: number,
-  stays: (backup: T) => boolean,
+  max: number,
+  isProtected: (backup: T) => boolean,
 ): T[] {
-  if (backups.length <= most) return [];
+  if (backups.length <= max) return [];
   const newest = backups.at(-1);
-  const others = backups.filter((backup) => backup !== newest && !stays(backup));
-  return beyond(others, Math.max(0, most - (backups.length - others.length)));
+  const others = backups.filter((backup) => backup !== newest && !isProtected(backup));
+  return overLimit(others, Math.max(0, max - (backups.length - others.length)));
 }
 
 /**
@@ -42,18 +42,21 @@ export function beyondBut<T>(
  * @param backups the backups of one environment, in any order; one with an invalid time counts as the oldest
  * @returns oldest first
  */
-export function displacedByAnother<T extends Limited>(
+export function displacedByNewBackup<T extends Limited>(
   backups: readonly T[],
   { manualCount, maxBackups }: { [limit in Limit]?: number | undefined },
 ): Displaced<T>[] {
   const time = ({ created }: Limited) => Date.parse(created) || 0;
   const all = [...backups].sort((a, b) => time(a) - time(b));
-  const another = undefined;
-  const byHand = beyond([...all.filter(({ automated }) => !automated), another], manualCount);
-  const left = all.filter((backup) => !byHand.includes(backup));
-  const inAll = beyond([...left, another], maxBackups);
+  const newBackup = undefined;
+  const overManualCount = overLimit(
+    [...all.filter(({ automated }) => !automated), newBackup],
+    manualCount,
+  );
+  const remaining = all.filter((backup) => !overManualCount.includes(backup));
+  const overMaxBackups = overLimit([...remaining, newBackup], maxBackups);
   return all.flatMap((backup): Displaced<T>[] => {
-    if (byHand.includes(backup)) return [{ backup, by: 'manualCount' }];
-    return inAll.includes(backup) ? [{ backup, by: 'maxBackups' }] : [];
+    if (overManualCount.includes(backup)) return [{ backup, by: 'manualCount' }];
+    return overMaxBackups.includes(backup) ? [{ backup, by: 'maxBackups' }] : [];
   });
 }

@@ -13,21 +13,21 @@ export function olderFirst(a: Aged, b: Aged): number {
 }
 
 /** Backups in their given order, and oldest first. */
-export interface Sorted<T extends Aged = PolicyBackup> {
+export interface SortedBackups<T extends Aged = PolicyBackup> {
   given: readonly T[];
   /** The position in `byAge` of each given backup. */
-  places: Uint32Array;
+  positions: Uint32Array;
   byAge: readonly T[];
 }
 
-export function sortedByAge<T extends Aged>(given: readonly T[]): Sorted<T> {
+export function sortedByAge<T extends Aged>(given: readonly T[]): SortedBackups<T> {
   const places = new Uint32Array(given.length);
   indexesByAge(given).forEach((index, at) => (places[index] = at));
   const byAge = new Array<T>(given.length);
   for (let index = 0; index < given.length; index += 1) {
     byAge[places[index] as number] = given[index] as T;
   }
-  return { given, places, byAge };
+  return { given, positions: places, byAge };
 }
 
 /**
@@ -35,34 +35,37 @@ export function sortedByAge<T extends Aged>(given: readonly T[]): Sorted<T> {
  * Otherwise they are sorted as packed numbers, which is several times faster than comparing objects.
  */
 function indexesByAge(backups: readonly Aged[]): Uint32Array {
-  const many = backups.length;
-  const indexes = new Uint32Array(many);
+  const count = backups.length;
+  const indexes = new Uint32Array(count);
   if (isInOrder(backups, 1)) return indexes.map((_, index) => index);
-  if (isInOrder(backups, -1)) return indexes.map((_, index) => many - 1 - index);
-  let [least, most] = [Infinity, -Infinity];
+  if (isInOrder(backups, -1)) return indexes.map((_, index) => count - 1 - index);
+  let [earliest, latest] = [Infinity, -Infinity];
   for (const { created } of backups) {
-    if (created < least) least = created;
-    if (created > most) most = created;
+    if (created < earliest) earliest = created;
+    if (created > latest) latest = created;
   }
   // The time and the index share the 53 bits of an integer.
-  const grain = Math.max(1, Math.ceil((most - least) / (Number.MAX_SAFE_INTEGER / many - 1)));
-  const packed = new Float64Array(many);
-  for (let index = 0; index < many; index += 1) {
+  const resolution = Math.max(
+    1,
+    Math.ceil((latest - earliest) / (Number.MAX_SAFE_INTEGER / count - 1)),
+  );
+  const packed = new Float64Array(count);
+  for (let index = 0; index < count; index += 1) {
     const { created } = backups[index] as Aged;
-    packed[index] = Math.floor((created - least) / grain) * many + index;
+    packed[index] = Math.floor((created - earliest) / resolution) * count + index;
   }
   packed.sort();
   let from = 0;
   let before = NaN;
-  for (let at = 0; at < many; at += 1) {
+  for (let at = 0; at < count; at += 1) {
     const value = packed[at] as number;
-    const moment = Math.floor(value / many);
-    indexes[at] = value - moment * many;
+    const moment = Math.floor(value / count);
+    indexes[at] = value - moment * count;
     if (moment === before) continue;
-    sortAlike(indexes.subarray(from, at), backups);
+    sortTies(indexes.subarray(from, at), backups);
     [from, before] = [at, moment];
   }
-  sortAlike(indexes.subarray(from), backups);
+  sortTies(indexes.subarray(from), backups);
   return indexes;
 }
 
@@ -74,7 +77,7 @@ function isInOrder(backups: readonly Aged[], direction: 1 | -1): boolean {
 }
 
 /** Sorts the backups whose packed times are equal. */
-function sortAlike(indexes: Uint32Array, backups: readonly Aged[]): void {
+function sortTies(indexes: Uint32Array, backups: readonly Aged[]): void {
   if (indexes.length < 2) return;
   indexes.sort((a, b) => olderFirst(backups[a] as Aged, backups[b] as Aged));
 }

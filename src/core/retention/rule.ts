@@ -1,43 +1,44 @@
 import { nextBucket, parseInterval } from './interval';
-import type { Interval, Whose } from './interval';
-import { span } from './decideWords';
+import type { Interval, StorageKind } from './interval';
+import { durationText } from './decideWords';
 import type { RetentionPolicy, RetentionSchedule } from './settings';
 
 // The one rule for a backup among others of its kind. `applyPolicy` uses it for what is kept now, and `keepReasonsOf`
 // for how long.
 
 /** A schedule with a valid interval and count. */
-export interface SoundSchedule extends RetentionSchedule {
-  rhythm: Interval;
+export interface ValidSchedule extends RetentionSchedule {
+  parsedInterval: Interval;
 }
 
 /** Returns the valid schedules of a policy. An invalid one makes and keeps nothing. */
-export function soundSchedules(
+export function validSchedules(
   { schedules }: Pick<RetentionPolicy, 'schedules'>,
-  whose?: Whose,
-): SoundSchedule[] {
+  storage?: StorageKind,
+): ValidSchedule[] {
   return schedules.flatMap((schedule) => {
-    const rhythm = parseInterval(schedule.interval, whose);
-    const isSound = rhythm !== undefined && Number.isInteger(schedule.count) && schedule.count > 0;
-    return isSound ? [{ ...schedule, rhythm }] : [];
+    const parsedInterval = parseInterval(schedule.interval, storage);
+    const isValid =
+      parsedInterval !== undefined && Number.isInteger(schedule.count) && schedule.count > 0;
+    return isValid ? [{ ...schedule, parsedInterval }] : [];
   });
 }
 
 /** The role of a backup in its calendar interval. */
 export const ROLE = {
   /** A newer backup replaces it. */
-  passed: 0,
+  replaced: 0,
   /** It represents the interval: the newest complete backup, or else the newest. */
-  stands: 1,
+  representative: 1,
   /** It is incomplete, and the interval already has a complete backup. */
   incomplete: 2,
 } as const;
 
 /** No backup replaces this one. */
-export const STILL_HELD = -1;
+export const STILL_KEPT = -1;
 
 /** The result of one schedule for each backup, in their order. */
-export interface Terms {
+export interface ScheduleResult {
   /** The index of the backup that replaces each one: its own if it was never kept, or `STILL_KEPT`. */
   endedBy: Int32Array;
   /** A `ROLE` for each backup. */
@@ -56,40 +57,44 @@ export interface Terms {
  * @param times of all backups that were made, oldest first, in milliseconds since 1970
  * @param zone see `bucketOf`
  */
-export function termsOf(
+export function applySchedule(
   times: ArrayLike<number>,
-  { rhythm, count: most }: Pick<SoundSchedule, 'rhythm' | 'count'>,
+  { parsedInterval, count: maxIntervals }: Pick<ValidSchedule, 'parsedInterval' | 'count'>,
   zone: string | undefined,
-  lacks: (at: number) => boolean,
-): Terms {
+  isIncomplete: (at: number) => boolean,
+): ScheduleResult {
   const endedBy = new Int32Array(times.length);
   const roles = new Uint8Array(times.length);
   const intervals = new Uint32Array(times.length);
   /** The backup that represents each interval. */
-  const standing = new Uint32Array(times.length);
+  const representatives = new Uint32Array(times.length);
   let count = 0;
   // Use the calendar once per interval, not once per backup.
   for (let from = 0; from < times.length; count += 1) {
-    const end = firstFrom(times, from, nextBucket(times[from] as number, rhythm, zone));
+    const end = firstIndexFrom(
+      times,
+      from,
+      nextBucket(times[from] as number, parsedInterval, zone),
+    );
     intervals.fill(count, from, end);
     let complete = from;
-    while (complete < end && lacks(complete)) complete += 1;
-    let next: number = STILL_HELD;
+    while (complete < end && isIncomplete(complete)) complete += 1;
+    let next: number = STILL_KEPT;
     for (let at = end - 1; at >= from; at -= 1) {
-      if (at > complete && lacks(at)) {
+      if (at > complete && isIncomplete(at)) {
         endedBy[at] = at;
         roles[at] = ROLE.incomplete;
         continue;
       }
       endedBy[at] = next;
-      if (next === STILL_HELD) {
-        roles[at] = ROLE.stands;
-        standing[count] = at;
+      if (next === STILL_KEPT) {
+        roles[at] = ROLE.representative;
+        representatives[count] = at;
       }
       next = at;
     }
     // An interval counts from its first backup, even before the one that represents it is made.
-    const last = standing[count - most];
+    const last = representatives[count - maxIntervals];
     if (last !== undefined) endedBy[last] = from;
     from = end;
   }
@@ -97,7 +102,7 @@ export function termsOf(
 }
 
 /** Returns the first index after `from` whose time is not before `moment`, by exponential and then binary search. */
-function firstFrom(times: ArrayLike<number>, from: number, moment: number): number {
+function firstIndexFrom(times: ArrayLike<number>, from: number, moment: number): number {
   const isBefore = (at: number) => at < times.length && (times[at] as number) < moment;
   let before = from;
   let step = 1;
@@ -112,14 +117,18 @@ function firstFrom(times: ArrayLike<number>, from: number, moment: number): numb
 }
 
 /** A reason in two parts. The first is shown only once if consecutive schedules share it. */
-export type Reason = readonly [beginning: string, rest: string];
+export type SplitReason = readonly [beginning: string, rest: string];
 
 /** Returns why a schedule deletes a backup, indexed by role. */
-export function reasonsOf({ interval, count, rhythm }: SoundSchedule): readonly Reason[] {
-  const rest = `${span(rhythm)} (${interval})`;
-  const reasons: Reason[] = [];
-  reasons[ROLE.passed] = ['a newer backup in the same ', rest];
-  reasons[ROLE.stands] = ['', `limit of ${count} for ${interval}`];
+export function deletionReasonsOf({
+  interval,
+  count,
+  parsedInterval,
+}: ValidSchedule): readonly SplitReason[] {
+  const rest = `${durationText(parsedInterval)} (${interval})`;
+  const reasons: SplitReason[] = [];
+  reasons[ROLE.replaced] = ['a newer backup in the same ', rest];
+  reasons[ROLE.representative] = ['', `limit of ${count} for ${interval}`];
   reasons[ROLE.incomplete] = ['incomplete, and a complete backup in the same ', rest];
   return reasons;
 }
@@ -130,6 +139,6 @@ export function reasonsOf({ interval, count, rhythm }: SoundSchedule): readonly 
  *
  * @param total the number of unpinned backups of this kind that were made
  */
-export function byHandEndedBy(at: number, many: number, manualCount = Infinity): number {
-  return at + manualCount < many ? at + manualCount : STILL_HELD;
+export function manualReplacementOf(at: number, total: number, manualCount = Infinity): number {
+  return at + manualCount < total ? at + manualCount : STILL_KEPT;
 }

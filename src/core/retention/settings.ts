@@ -1,7 +1,7 @@
 import { defined } from '../defined';
 import type { PlanLine } from '../plan';
 import { intervalProblem } from './interval';
-import type { Whose } from './interval';
+import type { StorageKind } from './interval';
 
 /** The retention settings of a platform. Plain data. */
 export interface RetentionSettings {
@@ -66,7 +66,7 @@ export interface RetentionPolicy {
 }
 
 /** The schedules and limits of a cluster's policy. */
-export function retentionOf(policy: {
+export function retentionPolicyOf(policy: {
   [Field in keyof RetentionPolicy]?: RetentionPolicy[Field] | undefined;
 }): RetentionPolicy {
   const { schedules = [], manualCount, maxBackups } = policy;
@@ -88,10 +88,10 @@ export interface PolicyProblem {
  */
 export function policyProblems(
   policy: RetentionPolicy,
-  whose: Whose = 'platform',
+  storage: StorageKind = 'platform',
 ): PolicyProblem[] {
   const { schedules, manualCount, maxBackups } = policy;
-  const problems = schedules.flatMap((_, index) => scheduleProblems(policy, index, whose));
+  const problems = schedules.flatMap((_, index) => scheduleProblems(policy, index, storage));
   const blocker = (field: string, text: string) =>
     problems.push({ severity: 'blocker', field, text });
   if (manualCount !== undefined && !isCount(manualCount, 0)) {
@@ -108,9 +108,9 @@ export function policyProblems(
     );
     return problems;
   }
-  const wanted = schedules.reduce((sum, { count }) => sum + count, manualCount ?? 0);
-  if (wanted > maxBackups) {
-    const text = `The schedules and manual backups can add up to ${wanted}, but the maximum is ${maxBackups}. The oldest backups are deleted first.`;
+  const totalCount = schedules.reduce((sum, { count }) => sum + count, manualCount ?? 0);
+  if (totalCount > maxBackups) {
+    const text = `The schedules and manual backups can add up to ${totalCount}, but the maximum is ${maxBackups}. The oldest backups are deleted first.`;
     problems.push({ severity: 'warning', field: 'maxBackups', text });
   }
   return problems;
@@ -119,25 +119,28 @@ export function policyProblems(
 function scheduleProblems(
   { schedules }: RetentionPolicy,
   index: number,
-  whose: Whose,
+  storage: StorageKind,
 ): PolicyProblem[] {
   const { interval = '', count = NaN } = schedules[index] ?? {};
   const problems: PolicyProblem[] = [];
-  const tell = (part: string, text: string | undefined) => {
+  const addProblem = (part: string, text: string | undefined) => {
     if (text === undefined) return;
     problems.push({ severity: 'blocker', field: `schedules.${index}.${part}`, text });
   };
-  const isTwice = schedules.findIndex((other) => other.interval === interval) < index;
-  tell(
+  const isDuplicate = schedules.findIndex((other) => other.interval === interval) < index;
+  addProblem(
     'interval',
-    intervalProblem(interval, whose) ?? (isTwice ? `${interval} is used twice.` : undefined),
+    intervalProblem(interval, storage) ?? (isDuplicate ? `${interval} is used twice.` : undefined),
   );
-  tell('count', isCount(count, 1) ? undefined : 'The count must be a whole number, at least 1.');
+  addProblem(
+    'count',
+    isCount(count, 1) ? undefined : 'The count must be a whole number, at least 1.',
+  );
   return problems;
 }
 
-function isCount(value: number, least: number): boolean {
-  return Number.isSafeInteger(value) && value >= least;
+function isCount(value: number, min: number): boolean {
+  return Number.isSafeInteger(value) && value >= min;
 }
 
 export interface ExistingBackup {

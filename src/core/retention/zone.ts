@@ -5,10 +5,10 @@
 
 const DAY = 86_400_000;
 /** How many days are cached for each zone: more than a century. */
-const MOST_DAYS = 50_000;
+const MAX_CACHED_DAYS = 50_000;
 
 /** A new offset, and when it starts. */
-interface Change {
+interface OffsetChange {
   at: number;
   offset: number;
 }
@@ -16,7 +16,7 @@ interface Change {
 /** The offset at the start of a UTC day, and its change during that day. */
 interface ZoneDay {
   offset: number;
-  change: Change | undefined;
+  change: OffsetChange | undefined;
   /** The latest wall-clock time before the clock was set back on the previous day. */
   shownBefore: number;
 }
@@ -46,7 +46,7 @@ export function isTimeZone(name: string): boolean {
  * @param name an Intl name, `Europe/Berlin`. Default: UTC
  * @throws RangeError if the zone is invalid
  */
-export function wallOf(time: number, name?: string): number {
+export function toWallTime(time: number, name?: string): number {
   if (name === undefined || name === 'UTC' || !Number.isFinite(time)) return time;
   const { offset, change, shownBefore } = dayOf(zoneOf(name), Math.floor(time / DAY));
   if (change === undefined || time < change.at) return Math.max(time + offset, shownBefore);
@@ -54,23 +54,23 @@ export function wallOf(time: number, name?: string): number {
 }
 
 /** Returns the first instant at which a zone's clock shows that time, or a later time if the clock skips it. */
-export function momentOf(wall: number, name?: string): number {
+export function fromWallTime(wall: number, name?: string): number {
   if (name === undefined || name === 'UTC' || !Number.isFinite(wall)) return wall;
-  const guess = wall - (wallOf(wall, name) - wall);
-  if (wallOf(guess, name) === wall && wallOf(guess - 1, name) === wall - 1) return guess;
+  const guess = wall - (toWallTime(wall, name) - wall);
+  if (toWallTime(guess, name) === wall && toWallTime(guess - 1, name) === wall - 1) return guess;
   // No zone is further from UTC than that.
   let [before, after] = [wall - 2 * DAY, wall + 2 * DAY];
   while (after - before > 1) {
     const middle = Math.floor((before + after) / 2);
-    if (wallOf(middle, name) >= wall) after = middle;
+    if (toWallTime(middle, name) >= wall) after = middle;
     else before = middle;
   }
   return after;
 }
 
 function zoneOf(name: string): Zone {
-  const known = zones.get(name);
-  if (known !== undefined) return known;
+  const cached = zones.get(name);
+  if (cached !== undefined) return cached;
   const format = new Intl.DateTimeFormat('en-US', {
     timeZone: name,
     hour: 'numeric',
@@ -82,28 +82,28 @@ function zoneOf(name: string): Zone {
 }
 
 function dayOf(zone: Zone, day: number): ZoneDay {
-  const known = zone.days.get(day);
-  if (known !== undefined) return known;
-  const before = changeOf(zone, day - 1);
+  const cached = zone.days.get(day);
+  if (cached !== undefined) return cached;
+  const before = offsetChangeOf(zone, day - 1);
   const found = {
     offset: offsetOfDay(zone, day),
-    change: changeOf(zone, day),
+    change: offsetChangeOf(zone, day),
     shownBefore: before === undefined ? -Infinity : before.at + offsetOfDay(zone, day - 1) - 1,
   };
-  if (zone.days.size >= MOST_DAYS) zone.days.clear();
+  if (zone.days.size >= MAX_CACHED_DAYS) zone.days.clear();
   zone.days.set(day, found);
   return found;
 }
 
 /** How the offset changes within a day. */
-function changeOf(zone: Zone, day: number): Change | undefined {
+function offsetChangeOf(zone: Zone, day: number): OffsetChange | undefined {
   const [offset, next] = [offsetOfDay(zone, day), offsetOfDay(zone, day + 1)];
   if (next === offset) return undefined;
-  return { at: changeWithin(zone, day * DAY, offset), offset: next };
+  return { at: findOffsetChange(zone, day * DAY, offset), offset: next };
 }
 
 /** @returns the first second of the day that has a different offset than its start */
-function changeWithin(zone: Zone, start: number, offset: number): number {
+function findOffsetChange(zone: Zone, start: number, offset: number): number {
   let [before, after] = [0, DAY / 1000];
   while (after - before > 1) {
     const middle = Math.floor((before + after) / 2);
@@ -114,10 +114,10 @@ function changeWithin(zone: Zone, start: number, offset: number): number {
 }
 
 function offsetOfDay(zone: Zone, day: number): number {
-  const known = zone.offsets.get(day);
-  if (known !== undefined) return known;
+  const cached = zone.offsets.get(day);
+  if (cached !== undefined) return cached;
   const offset = offsetAt(zone, day * DAY);
-  if (zone.offsets.size >= MOST_DAYS) zone.offsets.clear();
+  if (zone.offsets.size >= MAX_CACHED_DAYS) zone.offsets.clear();
   zone.offsets.set(day, offset);
   return offset;
 }

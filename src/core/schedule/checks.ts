@@ -3,15 +3,19 @@ import type { PolicyBackup } from '../policy/policyBackup';
 import { addInterval, parseInterval } from '../retention/interval';
 import type { Interval } from '../retention/interval';
 
-const DUE_FROM = 3 / 4;
+const DUE_FRACTION = 3 / 4;
 
-export type CheckRhythm = NonNullable<PolicyConfig['verify']>;
+export type VerifySchedule = NonNullable<PolicyConfig['verify']>;
 
 /** Whether a backup's last verification is older than the policy allows. Missing files can't be verified. */
-export function isCheckOverdue(rhythm: CheckRhythm, backup: PolicyBackup, now: Date): boolean {
-  const every = parseInterval(rhythm.every, 'vault');
+export function isVerificationOverdue(
+  schedule: VerifySchedule,
+  backup: PolicyBackup,
+  now: Date,
+): boolean {
+  const every = parseInterval(schedule.every, 'vault');
   if (every === undefined || backup.missing) return false;
-  const last = lastCheck(backup, now) ?? Math.min(backup.created, now.getTime());
+  const last = lastVerifiedAt(backup, now) ?? Math.min(backup.created, now.getTime());
   return addInterval(new Date(last), every) < now;
 }
 
@@ -19,39 +23,44 @@ export function isCheckOverdue(rhythm: CheckRhythm, backup: PolicyBackup, now: D
  * Returns the backup to verify next, if one is due: first those never verified, then the least recently verified. A
  * backup is due after three quarters of `every`, so that it does not become overdue while the agent works.
  */
-export function nextCheck(
-  rhythm: CheckRhythm,
+export function nextToVerify(
+  schedule: VerifySchedule,
   backups: readonly PolicyBackup[],
   now: Date,
 ): PolicyBackup | undefined {
-  const every = parseInterval(rhythm.every, 'vault');
+  const every = parseInterval(schedule.every, 'vault');
   if (every === undefined) return undefined;
-  const oldest = oldestChecked(backups, now);
+  const oldest = leastRecentlyVerified(backups, now);
   if (oldest === undefined) return undefined;
-  return dueAt(lastCheck(oldest, now) ?? -Infinity, every) <= now.getTime() ? oldest : undefined;
+  return dueAt(lastVerifiedAt(oldest, now) ?? -Infinity, every) <= now.getTime()
+    ? oldest
+    : undefined;
 }
 
 /**
  * Returns when the next verification is due, at the earliest now, in milliseconds since 1970. Infinity if none will be.
  */
-export function nextCheckAt(
-  rhythm: CheckRhythm,
+export function nextVerificationAt(
+  schedule: VerifySchedule,
   backups: readonly PolicyBackup[],
   now: Date,
 ): number {
-  const every = parseInterval(rhythm.every, 'vault');
+  const every = parseInterval(schedule.every, 'vault');
   if (every === undefined) return Infinity;
-  const oldest = oldestChecked(backups, now);
+  const oldest = leastRecentlyVerified(backups, now);
   if (oldest === undefined) return Infinity;
-  return Math.max(dueAt(lastCheck(oldest, now) ?? -Infinity, every), now.getTime());
+  return Math.max(dueAt(lastVerifiedAt(oldest, now) ?? -Infinity, every), now.getTime());
 }
 
-function oldestChecked(backups: readonly PolicyBackup[], now: Date): PolicyBackup | undefined {
+function leastRecentlyVerified(
+  backups: readonly PolicyBackup[],
+  now: Date,
+): PolicyBackup | undefined {
   let oldest: PolicyBackup | undefined;
   let oldestCheck = Infinity;
   for (const backup of backups) {
     if (backup.missing) continue;
-    const check = lastCheck(backup, now) ?? -Infinity;
+    const check = lastVerifiedAt(backup, now) ?? -Infinity;
     const isOlder =
       check < oldestCheck || (check === oldestCheck && backup.created < (oldest?.created ?? 0));
     if (!isOlder) continue;
@@ -63,10 +72,10 @@ function oldestChecked(backups: readonly PolicyBackup[], now: Date): PolicyBacku
 
 function dueAt(last: number, every: Interval): number {
   if (last === -Infinity) return last;
-  return last + (addInterval(new Date(last), every).getTime() - last) * DUE_FROM;
+  return last + (addInterval(new Date(last), every).getTime() - last) * DUE_FRACTION;
 }
 
 /** A verification with a future date was made with a wrong clock. Its real time is unknown, so it does not count. */
-function lastCheck({ checked }: PolicyBackup, now: Date): number | undefined {
+function lastVerifiedAt({ checked }: PolicyBackup, now: Date): number | undefined {
   return checked === undefined || checked > now.getTime() ? undefined : checked;
 }

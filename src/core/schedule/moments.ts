@@ -5,7 +5,7 @@ import {
   parseInterval,
   startOfBucket,
 } from '../retention/interval';
-import { wallOf } from '../retention/zone';
+import { toWallTime } from '../retention/zone';
 import type { PolicyConfig } from '../config/policy';
 
 const SECOND = 1000;
@@ -14,7 +14,7 @@ const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 
 /** The times at which the schedule with the shortest interval runs, in milliseconds since 1970. */
-export interface Moments {
+export interface ScheduledTimes {
   /** The interval as written. */
   schedule: string;
   /** Returns the last scheduled time that is not after `time`. */
@@ -24,39 +24,45 @@ export interface Moments {
 }
 
 /** @param key see `backupDueOf` */
-export function momentsOf(rhythm: Rhythm, key: string): Moments | undefined {
-  const finest = finestOf(rhythm);
-  if (finest === undefined) return undefined;
-  const { interval } = finest;
-  const isOfDays = /[dwMy]/.test(interval.unit);
-  const timeOfDay = isOfDays ? parseTimeOfDay(rhythm.at) : 0;
-  const zone = isOfDays ? rhythm.timeZone : undefined;
-  const jitter = parseInterval(rhythm.jitter ?? '', 'vault');
+export function scheduledTimesFor(
+  settings: ScheduleSettings,
+  key: string,
+): ScheduledTimes | undefined {
+  const shortest = shortestScheduleOf(settings);
+  if (shortest === undefined) return undefined;
+  const { interval } = shortest;
+  const isDailyOrLonger = /[dwMy]/.test(interval.unit);
+  const timeOfDay = isDailyOrLonger ? parseTimeOfDay(settings.at) : 0;
+  const zone = isDailyOrLonger ? settings.timeZone : undefined;
+  const jitter = parseInterval(settings.jitter ?? '', 'vault');
 
   /** Returns the scheduled time of the calendar interval that contains `time`. */
-  const within = (time: number): number => {
+  const scheduledTimeIn = (time: number): number => {
     const start = startOfBucket(time, interval, zone, timeOfDay);
-    const moment = isOfDays ? afterLeap(start, timeOfDay, zone) : start;
+    const moment = isDailyOrLonger ? shiftPastClockJump(start, timeOfDay, zone) : start;
     if (jitter === undefined) return moment;
     // The jitter never leaves the interval, or one interval would get two backups and another none.
     const end = nextBucket(time, interval, zone) - SECOND;
-    const most = Math.min(addInterval(new Date(moment), jitter).getTime(), end) - moment;
-    return moment + Math.floor(partOf(key, moment) * (Math.max(0, most) / SECOND + 1)) * SECOND;
+    const maxJitter = Math.min(addInterval(new Date(moment), jitter).getTime(), end) - moment;
+    return (
+      moment +
+      Math.floor(jitterFraction(key, moment) * (Math.max(0, maxJitter) / SECOND + 1)) * SECOND
+    );
   };
   return {
-    schedule: finest.written,
+    schedule: shortest.written,
     upTo(time) {
-      const moment = within(time);
-      return moment <= time ? moment : within(startOfBucket(time, interval, zone) - 1);
+      const moment = scheduledTimeIn(time);
+      return moment <= time ? moment : scheduledTimeIn(startOfBucket(time, interval, zone) - 1);
     },
     after(time) {
-      const moment = within(time);
-      return moment > time ? moment : within(nextBucket(time, interval, zone));
+      const moment = scheduledTimeIn(time);
+      return moment > time ? moment : scheduledTimeIn(nextBucket(time, interval, zone));
     },
   };
 }
 
-function finestOf({ schedules = [] }: Rhythm) {
+function shortestScheduleOf({ schedules = [] }: ScheduleSettings) {
   return schedules
     .flatMap(({ interval: written }) => {
       const interval = parseInterval(written, 'vault');
@@ -69,12 +75,12 @@ function finestOf({ schedules = [] }: Rhythm) {
  * If the clock skips a time of day, delays it by the length of the jump, so that the skipped times do not all land on
  * the end of the gap.
  */
-function afterLeap(moment: number, timeOfDay: number, zone: string | undefined): number {
-  const shown = wallOf(moment, zone);
+function shiftPastClockJump(moment: number, timeOfDay: number, zone: string | undefined): number {
+  const shown = toWallTime(moment, zone);
   const over = (shown % DAY) - timeOfDay;
   if (over <= 0) return moment;
-  const leap = shown - wallOf(moment - 1, zone) - 1;
-  return moment + leap - over;
+  const jump = shown - toWallTime(moment - 1, zone) - 1;
+  return moment + jump - over;
 }
 
 function parseTimeOfDay(at = '00:00'): number {
@@ -88,7 +94,7 @@ function parseTimeOfDay(at = '00:00'): number {
  *
  * @returns at least 0, less than 1
  */
-export function partOf(key: string, moment: number): number {
+export function jitterFraction(key: string, moment: number): number {
   let hash = 0x811c9dc5;
   for (const char of `${key}\n${moment}`) {
     hash = Math.imul(hash ^ (char.codePointAt(0) ?? 0), 0x01000193);
@@ -100,4 +106,4 @@ export function partOf(key: string, moment: number): number {
 }
 
 /** The fields of a policy that set when backups are made. */
-export type Rhythm = Pick<PolicyConfig, 'schedules' | 'timeZone' | 'at' | 'jitter'>;
+export type ScheduleSettings = Pick<PolicyConfig, 'schedules' | 'timeZone' | 'at' | 'jitter'>;

@@ -1,16 +1,16 @@
 import type { PolicyBackup } from '../policy/policyBackup';
-import { momentsOf } from './moments';
-import type { Moments, Rhythm } from './moments';
-import type { ServedMoment } from '../ports/vault';
+import { scheduledTimesFor } from './moments';
+import type { ScheduledTimes, ScheduleSettings } from './moments';
+import type { LastScheduled } from '../ports/vault';
 
 /**
  * A backup is listed only once it has finished. It does not count as missed for this long, or a quarter of the interval
  * if that is less.
  */
-const MOST_GRACE = 3_600_000;
+const MAX_GRACE_MS = 3_600_000;
 
 /** The state of a cluster's schedule with the shortest interval. */
-export interface Due {
+export interface BackupDue {
   /** The schedule's interval as written: kept in the manifest as `origin.schedule`. */
   schedule: string;
   /** The last scheduled time that has passed. */
@@ -37,23 +37,23 @@ export interface Due {
  *
  * @param key the cluster's vault and name, for the jitter
  */
-export function dueOf(
-  rhythm: Rhythm,
+export function backupDueOf(
+  settings: ScheduleSettings,
   key: string,
   backups: readonly PolicyBackup[],
   now: Date,
-): Due | undefined {
-  const moments = momentsOf(rhythm, key);
-  if (moments === undefined) return undefined;
+): BackupDue | undefined {
+  const times = scheduledTimesFor(settings, key);
+  if (times === undefined) return undefined;
   const time = now.getTime();
-  const since = moments.upTo(time);
+  const since = times.upTo(time);
   const newest = newestScheduled(backups, time);
   return {
-    schedule: moments.schedule,
+    schedule: times.schedule,
     since: new Date(since),
     due: newest === undefined || newest < since,
-    next: new Date(moments.after(time)),
-    ...(newest !== undefined && missedAfter(moments, newest, time)),
+    next: new Date(times.after(time)),
+    ...(newest !== undefined && missedAfter(times, newest, time)),
   };
 }
 
@@ -68,21 +68,21 @@ function newestScheduled(backups: readonly PolicyBackup[], now: number): number 
 }
 
 function missedAfter(
-  moments: Moments,
+  times: ScheduledTimes,
   newest: number,
   now: number,
-): Pick<Due, 'missedSince' | 'missedFrom'> {
-  const planned = moments.after(newest);
-  const from = planned + Math.min((moments.after(planned) - planned) / 4, MOST_GRACE);
+): Pick<BackupDue, 'missedSince' | 'missedFrom'> {
+  const scheduled = times.after(newest);
+  const from = scheduled + Math.min((times.after(scheduled) - scheduled) / 4, MAX_GRACE_MS);
   const missedFrom = new Date(from);
-  return now < from ? { missedFrom } : { missedFrom, missedSince: new Date(planned) };
+  return now < from ? { missedFrom } : { missedFrom, missedSince: new Date(scheduled) };
 }
 
 /**
  * How far the clock may be set back with its earlier dates still counting. Beyond that, the clock was ahead, and a
  * backup made then must not count for the real time: one extra backup is better than none.
  */
-const SET_BACK = 3_600_000;
+const MAX_CLOCK_SETBACK_MS = 3_600_000;
 
 /**
  * Whether a scheduled time already got its backup, even one that was deleted since. Only the last such time is known: a
@@ -90,6 +90,6 @@ const SET_BACK = 3_600_000;
  *
  * @param last the stored record, possibly from before a restart
  */
-export function hadItsBackup(last: ServedMoment | undefined, since: number, now: number): boolean {
-  return last?.moment === since && last.at - now <= SET_BACK;
+export function wasBackedUp(last: LastScheduled | undefined, since: number, now: number): boolean {
+  return last?.moment === since && last.at - now <= MAX_CLOCK_SETBACK_MS;
 }

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { ensureDebianPackage } from './debian';
-import { type Log, silent } from './log';
+import { type Log, noLog } from './log';
 import { findOnPath } from './processes';
 
-const names = [
+const PROGRAM_NAMES = [
   'chromium-headless-shell',
   'chromium',
   'chromium-browser',
@@ -11,7 +11,7 @@ const names = [
   'google-chrome-stable',
   'chrome',
 ];
-const places = ['/Applications/Google Chrome.app/Contents/MacOS/Google Chrome'];
+const APP_PATHS = ['/Applications/Google Chrome.app/Contents/MacOS/Google Chrome'];
 
 /** Arguments that let Chromium run without a screen, as root, and without background network requests. */
 export const chromiumArguments: readonly string[] = [
@@ -25,11 +25,11 @@ export const chromiumArguments: readonly string[] = [
 ];
 
 /** Returns the path of Chromium or Chrome. Installs Debian's if there is none. */
-export async function ensureChromium(log: Log = silent): Promise<string> {
-  for (const name of names) {
+export async function ensureChromium(log: Log = noLog): Promise<string> {
+  for (const name of PROGRAM_NAMES) {
     const found = findOnPath(name);
     if (found !== undefined) return found;
   }
-  const app = places.find((place) => existsSync(place));
+  const app = APP_PATHS.find((path) => existsSync(path));
   return app ?? ensureDebianPackage('chromium', 'chromium', log);
 }

@@ -6,8 +6,8 @@ import { rm } from 'node:fs/promises';
 export type Leftover = { child: ChildProcess } | { folder: string };
 
 const leftovers = new Set<Leftover>();
-const enders: (() => Promise<void>)[] = [];
-let watching = false;
+const signalHandlers: (() => Promise<void>)[] = [];
+let handlersInstalled = false;
 let ending = false;
 
 const isWindows = process.platform === 'win32';
@@ -31,8 +31,8 @@ export function signalGroup(child: ChildProcess, signal: NodeJS.Signals): void {
 /**
  * Removes the leftover when this process exits. The returned function unregisters it, and deletes it if it is a folder.
  */
-export function atEnd(leftover: Leftover): () => Promise<void> {
-  watch();
+export function removeOnExit(leftover: Leftover): () => Promise<void> {
+  installExitHandlers();
   leftovers.add(leftover);
   return async () => {
     if ('folder' in leftover) {
@@ -44,13 +44,13 @@ export function atEnd(leftover: Leftover): () => Promise<void> {
 
 /** Runs `end` before the process exits on a signal, so that programs stop gracefully. */
 export function onSignal(end: () => Promise<void>): void {
-  watch();
-  enders.push(end);
+  installExitHandlers();
+  signalHandlers.push(end);
 }
 
-function watch(): void {
-  if (watching) return;
-  watching = true;
+function installExitHandlers(): void {
+  if (handlersInstalled) return;
+  handlersInstalled = true;
   // An 'exit' handler can't wait, so children get SIGKILL and folders are deleted synchronously.
   process.once('exit', removeLeftovers);
   for (const [signal, number] of [
@@ -61,7 +61,9 @@ function watch(): void {
     process.on(signal, () => {
       if (ending) return;
       ending = true;
-      void Promise.allSettled(enders.map((end) => end())).then(() => process.exit(128 + number));
+      void Promise.allSettled(signalHandlers.map((end) => end())).then(() =>
+        process.exit(128 + number),
+      );
     });
   }
 }

@@ -3,8 +3,8 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { defined } from '../../core/defined';
 import { ensureDebianPackage } from './debian';
-import { cacheFolder, makeOnce, repositoryRoot } from './folders';
-import { type Log, silent } from './log';
+import { cacheFolder, ensureCachedFolder, repositoryRoot } from './folders';
+import { type Log, noLog } from './log';
 import { MissingPart } from './missing';
 import { findOnPath, plainEnvironment, run, startProcess } from './processes';
 import { waitFor } from './wait';
@@ -73,20 +73,20 @@ export const bareSettings: Readonly<Record<string, unknown>> = {
   'remote.autoForwardPorts': false,
 };
 
-let inThisProcess: Promise<VSCodeHost> | undefined;
+let installation: Promise<VSCodeHost> | undefined;
 
 /** Installs the VS Code server into the cache folder if it is missing. */
-export function ensureCodeServer(log: Log = silent): Promise<VSCodeHost> {
-  inThisProcess ??= install(log);
-  inThisProcess.catch(() => (inThisProcess = undefined));
-  return inThisProcess;
+export function ensureCodeServer(log: Log = noLog): Promise<VSCodeHost> {
+  installation ??= installCodeServer(log);
+  installation.catch(() => (installation = undefined));
+  return installation;
 }
 
-async function install(log: Log): Promise<VSCodeHost> {
+async function installCodeServer(log: Log): Promise<VSCodeHost> {
   if (process.platform === 'win32') {
     throw new MissingPart('VS Code', 'Install the desktop VS Code so that `code` is on PATH.');
   }
-  const folder = await makeOnce(
+  const folder = await ensureCachedFolder(
     join(cacheFolder(), `vscode-host-${codeServerVersion}`),
     async (draft) => {
       log(`Installing the VS Code server ${codeServerVersion}; this takes about a minute`);
@@ -97,10 +97,10 @@ async function install(log: Log): Promise<VSCodeHost> {
 }
 
 function nodeFor(folder: string): string {
-  return ownNodeFits() ? process.execPath : join(nodePackage(folder), 'bin', 'node');
+  return isCurrentNodeSupported() ? process.execPath : join(nodePackage(folder), 'bin', 'node');
 }
 
-function ownNodeFits(): boolean {
+function isCurrentNodeSupported(): boolean {
   return Number(process.versions.node.split('.')[0]) === nodeMajor;
 }
 
@@ -168,9 +168,9 @@ export async function serveVSCode(options: ServeOptions): Promise<ServedVSCode> 
     const port = await waitFor(
       'the VS Code server',
       () => {
-        const said = server.output();
-        const found = /Extension host agent listening on (\d+)/.exec(said);
-        return found && said.includes('Web UI available at') ? Number(found[1]) : undefined;
+        const output = server.output();
+        const found = /Extension host agent listening on (\d+)/.exec(output);
+        return found && output.includes('Web UI available at') ? Number(found[1]) : undefined;
       },
       {
         timeoutMs: 120_000,

@@ -2,24 +2,24 @@ import { chmod, copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDebian } from './debian';
 import { unpackFromSuite } from './debianSuite';
-import { cacheFolder, exists, makeOnce, removeFolder } from './folders';
-import { type Log, silent } from './log';
+import { cacheFolder, exists, ensureCachedFolder, removeFolder } from './folders';
+import { type Log, noLog } from './log';
 import { MissingPart } from './missing';
 import { findOnPath } from './processes';
 
 // The last release of Debian that has Consul.
 const suite = 'bullseye';
 
-let inThisProcess: Promise<string> | undefined;
+let cachedPath: Promise<string> | undefined;
 
 /** Returns the path of Consul: the one on PATH, or else Debian's, unpacked into the cache folder. */
-export function ensureConsul(log: Log = silent): Promise<string> {
-  inThisProcess ??= find(log);
-  inThisProcess.catch(() => (inThisProcess = undefined));
-  return inThisProcess;
+export function ensureConsul(log: Log = noLog): Promise<string> {
+  cachedPath ??= findOrDownloadConsul(log);
+  cachedPath.catch(() => (cachedPath = undefined));
+  return cachedPath;
 }
 
-async function find(log: Log): Promise<string> {
+async function findOrDownloadConsul(log: Log): Promise<string> {
   const found = findOnPath('consul');
   if (found !== undefined) return found;
   const folder = join(cacheFolder(), 'consul');
@@ -30,7 +30,7 @@ async function find(log: Log): Promise<string> {
   }
   log(`Fetching Consul from Debian ${suite}`);
   try {
-    await makeOnce(folder, unpackInto);
+    await ensureCachedFolder(folder, unpackInto);
   } catch (error) {
     throw new MissingPart('consul', `Debian's package could not be had: ${String(error)}`);
   }

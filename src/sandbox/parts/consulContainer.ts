@@ -1,6 +1,6 @@
 import { freePort } from './ports';
 import { httpRequest } from './http';
-import { type Log, silent } from './log';
+import { type Log, noLog } from './log';
 import { MissingPart } from './missing';
 import { findOnPath, run, startProcess } from './processes';
 import { waitFor } from './wait';
@@ -16,7 +16,7 @@ const startTimeoutMs = 300_000;
  * @throws MissingPart if there is no engine, or the image does not run
  */
 export async function startConsulContainer(
-  log: Log = silent,
+  log: Log = noLog,
 ): Promise<{ address: string; stop: () => Promise<void> }> {
   const docker = findOnPath('docker');
   if (docker === undefined) throw new MissingPart('docker', 'There is no docker on PATH.');

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { defined } from '../../core/defined';
 import { ensureConsul } from './consulBinary';
 import { temporaryFolder } from './folders';
-import { type Reply, httpRequest } from './http';
-import { type Log, silent } from './log';
+import { type HttpReply, httpRequest } from './http';
+import { type Log, noLog } from './log';
 import { freePorts } from './ports';
 import { type RunningProcess, run, startProcess } from './processes';
 import { waitFor } from './wait';
@@ -53,7 +53,7 @@ export interface RunningConsul {
   /** The process ID of each server, or undefined if it is stopped. */
   readonly pids: () => (number | undefined)[];
   /** Sends a request as an operator, e.g. `request('PUT', '/v1/kv/a', { body: 'b' })`. */
-  readonly request: (method: string, path: string, options?: ConsulRequest) => Promise<Reply>;
+  readonly request: (method: string, path: string, options?: ConsulRequest) => Promise<HttpReply>;
   /** Returns the index of the leader, or undefined if there is none. */
   readonly leader: () => Promise<number | undefined>;
   /** Waits until a leader accepts writes, and returns its index. */
@@ -76,14 +76,14 @@ interface Ports {
 }
 
 const startTimeoutMs = 60_000;
-const startAttempts = 3;
+const MAX_START_ATTEMPTS = 3;
 
 /** Starts a private Consul on free ports of 127.0.0.1, and waits until it accepts writes. */
 export async function startConsul(options: ConsulOptions = {}): Promise<RunningConsul> {
-  const log = options.log ?? silent;
+  const log = options.log ?? noLog;
   const program = await ensureConsul(log);
   for (let attempt = 1; ; attempt++) {
-    const consul = await prepare(program, options);
+    const consul = await prepareCluster(program, options);
     try {
       await Promise.all(consul.addresses.map((_, index) => consul.startServer(index)));
       await consul.waitForLeader(startTimeoutMs);
@@ -93,12 +93,12 @@ export async function startConsul(options: ConsulOptions = {}): Promise<RunningC
       await consul.stop();
       // Another process may have taken a port since it was found free.
       const taken = /address already in use/i.test(String(error));
-      if (!taken || attempt === startAttempts) throw error;
+      if (!taken || attempt === MAX_START_ATTEMPTS) throw error;
     }
   }
 }
 
-async function prepare(program: string, options: ConsulOptions): Promise<RunningConsul> {
+async function prepareCluster(program: string, options: ConsulOptions): Promise<RunningConsul> {
   const count = options.servers ?? 1;
   const datacenter = options.datacenter ?? 'dc1';
   const masterToken = options.acl?.masterToken;
@@ -245,7 +245,7 @@ async function portsFor(count: number): Promise<Ports[]> {
   });
 }
 
-interface ServerFacts {
+interface ServerSettings {
   version: string;
   index: number;
   count: number;
@@ -257,21 +257,21 @@ interface ServerFacts {
   tls: ConsulTls | undefined;
 }
 
-function serverConfig(facts: ServerFacts): Record<string, unknown> {
-  const { ports, tls, masterToken } = facts;
+function serverConfig(settings: ServerSettings): Record<string, unknown> {
+  const { ports, tls, masterToken } = settings;
   const atLeast = (minor: number): boolean => {
-    const [major = 0, ownMinor = 0] = facts.version.split('.').map(Number);
+    const [major = 0, ownMinor = 0] = settings.version.split('.').map(Number);
     return major > 1 || ownMinor >= minor;
   };
   return {
     server: true,
-    node_name: `server-${facts.index}`,
-    datacenter: facts.datacenter,
-    data_dir: join(facts.folder, `data-${facts.index}`),
+    node_name: `server-${settings.index}`,
+    datacenter: settings.datacenter,
+    data_dir: join(settings.folder, `data-${settings.index}`),
     bind_addr: '127.0.0.1',
     client_addr: '127.0.0.1',
-    bootstrap_expect: facts.count,
-    retry_join: facts.allPorts.filter((p) => p !== ports).map((p) => `127.0.0.1:${p.serfLan}`),
+    bootstrap_expect: settings.count,
+    retry_join: settings.allPorts.filter((p) => p !== ports).map((p) => `127.0.0.1:${p.serfLan}`),
     retry_interval: '200ms',
     // A stopped server stays a member, as after a crash.
     leave_on_terminate: false,
@@ -300,8 +300,8 @@ function serverConfig(facts: ServerFacts): Record<string, unknown> {
     }),
     ...(tls && {
       ca_file: tls.caFile,
-      cert_file: join(facts.folder, `${facts.datacenter}-server-consul-0.pem`),
-      key_file: join(facts.folder, `${facts.datacenter}-server-consul-0-key.pem`),
+      cert_file: join(settings.folder, `${settings.datacenter}-server-consul-0.pem`),
+      key_file: join(settings.folder, `${settings.datacenter}-server-consul-0-key.pem`),
       verify_incoming: true,
       verify_outgoing: true,
       verify_server_hostname: true,

@@ -1,10 +1,10 @@
 import { appendFile, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ensureDebianPackage, isDebian } from './debian';
-import { mirror } from './debianSuite';
+import { findDebianMirror } from './debianSuite';
 import type { RunningEngine } from './dockerEngine';
-import { cacheFolder, makeOnce } from './folders';
-import { type Log, silent } from './log';
+import { cacheFolder, ensureCachedFolder } from './folders';
+import { type Log, noLog } from './log';
 import { MissingPart } from './missing';
 import { plainEnvironment, run } from './processes';
 
@@ -27,7 +27,7 @@ for file in "$@"; do
 done
 `;
 
-let inThisProcess: Promise<string> | undefined;
+let cachedImage: Promise<string> | undefined;
 
 /**
  * Makes an image with PostgreSQL and MariaDB of Debian, both without data. Their users are `postgres` and `mysql`.
@@ -38,22 +38,22 @@ export async function importDatabases(
   engine: RunningEngine,
   name: string,
   changes: readonly string[] = [],
-  log: Log = silent,
+  log: Log = noLog,
 ): Promise<void> {
-  inThisProcess ??= fetchDatabases(log);
-  inThisProcess.catch(() => (inThisProcess = undefined));
+  cachedImage ??= downloadDatabases(log);
+  cachedImage.catch(() => (cachedImage = undefined));
   const options = changes.flatMap((change) => ['--change', change]);
-  await engine.docker('import', ...options, await inThisProcess, name);
+  await engine.docker('import', ...options, await cachedImage, name);
 }
 
 /** @returns path of the image's files as a tar */
-async function fetchDatabases(log: Log): Promise<string> {
+async function downloadDatabases(log: Log): Promise<string> {
   if (!(await isDebian())) {
     throw new MissingPart('databases', 'PostgreSQL and MariaDB are fetched from Debian only.');
   }
   await ensureDebianPackage('debootstrap', 'debootstrap', log);
   try {
-    const folder = await makeOnce(join(cacheFolder(), 'databases'), async (draft) => {
+    const folder = await ensureCachedFolder(join(cacheFolder(), 'databases'), async (draft) => {
       log("Fetching Debian's PostgreSQL and MariaDB");
       await makeImage(draft);
     });
@@ -71,7 +71,13 @@ async function makeImage(folder: string): Promise<void> {
     'unshare',
     [
       ...['--mount', '--pid', '--fork', '--kill-child', 'debootstrap', '--foreign'],
-      ...['--variant=minbase', `--include=${packages.join(',')}`, suite, root, await mirror()],
+      ...[
+        '--variant=minbase',
+        `--include=${packages.join(',')}`,
+        suite,
+        root,
+        await findDebianMirror(),
+      ],
     ],
     { env },
   );

@@ -31,8 +31,8 @@ export async function ensureDebianPackage(
 }
 
 async function install(packageName: string, program: string, log: Log): Promise<string> {
-  const there = locate(program);
-  if (there !== undefined) return there;
+  const existing = locate(program);
+  if (existing !== undefined) return existing;
   if (!(await isDebian())) {
     throw new MissingPart(program, `Install ${program} so that it is on PATH.`);
   }
@@ -43,12 +43,13 @@ async function install(packageName: string, program: string, log: Log): Promise<
   const env = { ...plainEnvironment(), DEBIAN_FRONTEND: 'noninteractive' };
   const apt = (...args: string[]): Promise<string> =>
     run('apt-get', ['-q', '-y', '-o', 'DPkg::Lock::Timeout=300', ...args], { env });
-  const want = (): Promise<string> => apt('install', '--no-install-recommends', packageName);
+  const installPackage = (): Promise<string> =>
+    apt('install', '--no-install-recommends', packageName);
   try {
     // A new machine has no package lists yet, and old ones may name files that are gone.
-    await want().catch(async () => {
+    await installPackage().catch(async () => {
       await apt('update');
-      await want();
+      await installPackage();
     });
   } catch (error) {
     throw new MissingPart(

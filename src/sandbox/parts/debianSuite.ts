@@ -19,9 +19,9 @@ export async function unpackFromSuite(
   const env = plainEnvironment();
   await mkdir(join(folder, 'lists', 'partial'), { recursive: true });
   await mkdir(join(folder, 'cache', 'archives', 'partial'), { recursive: true });
-  const source = `deb [signed-by=${keyring}] ${await mirror()} ${suite} main\n`;
+  const source = `deb [signed-by=${keyring}] ${await findDebianMirror()} ${suite} main\n`;
   await writeFile(join(folder, 'sources.list'), source);
-  const own = [
+  const aptOptions = [
     ['Dir::Etc::sourcelist', join(folder, 'sources.list')],
     ['Dir::Etc::sourceparts', '-'],
     ['Dir::State::Lists', join(folder, 'lists')],
@@ -29,8 +29,8 @@ export async function unpackFromSuite(
     // The folder belongs to the current user, so apt's own user can't write to it.
     ['APT::Sandbox::User', 'root'],
   ].flatMap(([name, value]) => ['-o', `${name ?? ''}=${value ?? ''}`]);
-  await run('apt-get', ['-q', ...own, 'update'], { env });
-  await run('apt-get', ['-q', ...own, 'download', ...packages], { env, cwd: folder });
+  await run('apt-get', ['-q', ...aptOptions, 'update'], { env });
+  await run('apt-get', ['-q', ...aptOptions, 'download', ...packages], { env, cwd: folder });
   const files = (await readdir(folder)).filter((name) => name.endsWith('.deb'));
   if (files.length !== packages.length) {
     throw new Error(`Wanted ${packages.join(', ')}, got ${files.join(', ')}`);
@@ -41,7 +41,7 @@ export async function unpackFromSuite(
 }
 
 /** Returns the Debian mirror that this machine uses, as a nearby mirror is faster than a fixed one. */
-export async function mirror(): Promise<string> {
+export async function findDebianMirror(): Promise<string> {
   const targets = await run(
     'apt-get',
     ['indextargets', '--format', '$(SITE)', 'Created-By: Packages'],

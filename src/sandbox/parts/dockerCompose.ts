@@ -2,7 +2,7 @@ import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDebian } from './debian';
 import { unpackFromSuite } from './debianSuite';
-import { cacheFolder, makeOnce, removeFolder } from './folders';
+import { cacheFolder, ensureCachedFolder, removeFolder } from './folders';
 import type { Log } from './log';
 import { MissingPart } from './missing';
 
@@ -14,7 +14,7 @@ export async function ensureCompose(log: Log): Promise<string> {
       'Docker Compose for tests is fetched from Debian only.',
     );
   }
-  const folder = await makeOnce(join(cacheFolder(), 'docker-compose'), async (made) => {
+  const folder = await ensureCachedFolder(join(cacheFolder(), 'docker-compose'), async (made) => {
     log('Fetching Docker Compose');
     const work = join(made, 'apt');
     const root = await unpackFromSuite('sid', ['docker-compose'], work);

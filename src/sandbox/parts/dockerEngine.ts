@@ -2,7 +2,7 @@ import { readFile, statfs } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { makeBusyboxImage, makeEmptyTar } from './dockerImages';
-import { enterLab } from './dockerLab';
+import { joinLabNetwork } from './dockerLab';
 import { cgroupOf, markOwner, removeCgroups, sweepLeftovers } from './dockerLeftovers';
 import { type LabNode, makeFolders, makeNode } from './dockerNode';
 import { type EngineRelease, chosenRelease, ensureEnginePrograms } from './dockerPrograms';
@@ -10,7 +10,7 @@ import { type EngineCertificates, makeEngineCertificates } from './dockerTls';
 import { temporaryFolder } from './folders';
 import { httpRequest } from './http';
 import { listensAtPath, listensOnPort } from './listening';
-import { type Log, silent } from './log';
+import { type Log, noLog } from './log';
 import { freePort } from './ports';
 import { type RunningProcess, run, startProcess } from './processes';
 import { waitFor } from './wait';
@@ -81,21 +81,23 @@ export interface RunningEngine {
 }
 
 const startTimeoutMs = 120_000;
-let swept: Promise<void> | undefined;
+let leftoverCleanup: Promise<void> | undefined;
 
 /** Starts a private dockerd and waits until it responds. Needs Linux and root. */
 export async function startEngine(options: EngineOptions = {}): Promise<RunningEngine> {
-  const log = options.log ?? silent;
+  const log = options.log ?? noLog;
   const programs = await ensureEnginePrograms(options.release ?? chosenRelease(), log);
   // Failing to remove another process's leftovers is no error: the next process tries again.
-  await (swept ??= sweepLeftovers().catch((error: unknown) => log(`Left over: ${String(error)}`)));
+  await (leftoverCleanup ??= sweepLeftovers().catch((error: unknown) =>
+    log(`Left over: ${String(error)}`),
+  ));
   const folder = await temporaryFolder('engine');
   await markOwner(folder.path);
   const [dataRoot = '', execRoot = '', config = ''] = await makeFolders(
     ...[folder.path, 'data', 'exec', 'config'],
   );
   const node = await makeNode(options.hostname);
-  const lab = await enterLab();
+  const lab = await joinLabNetwork();
   const plug = await lab.plugIn(node.pid);
   const socket = join(folder.path, 'docker.sock');
   const pidFile = join(folder.path, 'docker.pid');
@@ -126,7 +128,7 @@ export async function startEngine(options: EngineOptions = {}): Promise<RunningE
     ...(options.args ?? []),
   ];
   const forwarders =
-    port === undefined ? [] : forward(node, folder.path, port, tls ? undefined : socket);
+    port === undefined ? [] : forwardPort(node, folder.path, port, tls ? undefined : socket);
   let daemon: { process: RunningProcess; pid: number } | undefined;
   let lastOutput = '';
   let version = '';
@@ -137,7 +139,7 @@ export async function startEngine(options: EngineOptions = {}): Promise<RunningE
     });
 
   /** Sends a request directly to the engine's socket. */
-  const ask = async (method: string, path: string, body?: Buffer): Promise<string> => {
+  const requestEngine = async (method: string, path: string, body?: Buffer): Promise<string> => {
     const options = { socketPath: socket, method, timeout: 60_000, ...(body && { body }) };
     const answer = await httpRequest(`http://engine${path}`, options);
     const text = answer.body.toString();
@@ -170,7 +172,8 @@ export async function startEngine(options: EngineOptions = {}): Promise<RunningE
       await waitFor(
         'dockerd to answer',
         async () => {
-          version = /"Version":"(\d+\.\d+\.\d+)/.exec(await ask('GET', '/version'))?.[1] ?? '';
+          version =
+            /"Version":"(\d+\.\d+\.\d+)/.exec(await requestEngine('GET', '/version'))?.[1] ?? '';
           return true;
         },
         {
@@ -190,7 +193,7 @@ export async function startEngine(options: EngineOptions = {}): Promise<RunningE
       const image = await makeBusyboxImage(name, folder.path, log);
       // An engine may respond and close the connection before it has read everything. Docker's own client tolerates
       // that.
-      await ask('POST', '/images/load?quiet=1', await readFile(image)).catch(() =>
+      await requestEngine('POST', '/images/load?quiet=1', await readFile(image)).catch(() =>
         docker('load', '--input', image),
       );
     },
@@ -237,7 +240,7 @@ export async function startEngine(options: EngineOptions = {}): Promise<RunningE
     if (port !== undefined) {
       const isReady = async (): Promise<true | undefined> =>
         ((await listensOnPort(port)) &&
-          (tls === undefined || (await listensAtPath(bridgeIn(folder.path), node.pid)))) ||
+          (tls === undefined || (await listensAtPath(bridgeSocketIn(folder.path), node.pid)))) ||
         undefined;
       await waitFor('the port of the engine', isReady, {
         timeoutMs: 60_000,
@@ -268,24 +271,24 @@ function tlsArguments(tls: EngineCertificates): string[] {
 const innerPort = 2376;
 
 /** The unix socket that leads into the node's network. */
-const bridgeIn = (folder: string): string => join(folder, 'tcp.sock');
+const bridgeSocketIn = (folder: string): string => join(folder, 'tcp.sock');
 
 // Forwards a local port into the node's network namespace through a unix socket.
-function forward(
+function forwardPort(
   node: LabNode,
   folder: string,
   port: number,
   socket: string | undefined,
 ): RunningProcess[] {
-  const bridge = bridgeIn(folder);
-  const patient = ['-t', '86400'];
+  const bridge = bridgeSocketIn(folder);
+  const longTimeout = ['-t', '86400'];
   const outer = startProcess('socat', [
-    ...[...patient, `TCP-LISTEN:${port},bind=127.0.0.1,reuseaddr,fork`],
+    ...[...longTimeout, `TCP-LISTEN:${port},bind=127.0.0.1,reuseaddr,fork`],
     `UNIX-CONNECT:${socket ?? bridge}`,
   ]);
   if (socket !== undefined) return [outer];
   const inner = startProcess('nsenter', [
-    ...['-t', String(node.pid), '--net', 'socat', ...patient],
+    ...['-t', String(node.pid), '--net', 'socat', ...longTimeout],
     ...[`UNIX-LISTEN:${bridge},fork`, `TCP:127.0.0.1:${innerPort}`],
   ]);
   return [outer, inner];

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { copyFile, mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ensureDebianPackage } from './debian';
-import { cacheFolder, makeOnce } from './folders';
+import { cacheFolder, ensureCachedFolder } from './folders';
 import type { Log } from './log';
 import { run } from './processes';
 
@@ -17,8 +17,8 @@ export async function makeBusyboxImage(
   log: Log,
 ): Promise<string> {
   const program = await ensureDebianPackage('busybox-static', 'busybox', log);
-  const parts = await makeOnce(join(cacheFolder(), 'busybox-image'), (folder) =>
-    writeParts(folder, program),
+  const parts = await ensureCachedFolder(join(cacheFolder(), 'busybox-image'), (folder) =>
+    writeImageFiles(folder, program),
   );
   const manifest = [{ Config: 'config.json', RepoTags: [name], Layers: ['layer.tar'] }];
   await writeFile(join(workFolder, 'manifest.json'), JSON.stringify(manifest));
@@ -29,7 +29,7 @@ export async function makeBusyboxImage(
   return file;
 }
 
-async function writeParts(folder: string, busybox: string): Promise<void> {
+async function writeImageFiles(folder: string, busybox: string): Promise<void> {
   const root = join(folder, 'root');
   for (const name of ['bin', 'etc', 'tmp', 'root']) {
     await mkdir(join(root, name), { recursive: true });

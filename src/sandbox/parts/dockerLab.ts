@@ -3,7 +3,7 @@ import { type RunningProcess, run, startProcess } from './processes';
 import { waitFor } from './wait';
 
 /** A private network shared by the engines of this process, and invisible from outside. */
-export interface Lab {
+export interface LabNetwork {
   /** Connects the network namespace of `pid`. Returns its address and the name of its veth link (`cable`). */
   readonly plugIn: (pid: number) => Promise<{ address: string; cable: string }>;
   /** Sets a link up or down. */
@@ -13,31 +13,31 @@ export interface Lab {
 }
 
 const network = '10.199.0';
-let inThisProcess: Promise<Lab> | undefined;
+let sharedNetwork: Promise<LabNetwork> | undefined;
 let users = 0;
 
 /**
  * Returns the lab network of this process. Its namespaces are anonymous, so they end with the process that owns them.
  */
-export function enterLab(): Promise<Lab> {
+export function joinLabNetwork(): Promise<LabNetwork> {
   users += 1;
-  inThisProcess ??= makeLab();
-  inThisProcess.catch(() => {
+  sharedNetwork ??= createLabNetwork();
+  sharedNetwork.catch(() => {
     users = 0;
-    inThisProcess = undefined;
+    sharedNetwork = undefined;
   });
-  return inThisProcess;
+  return sharedNetwork;
 }
 
-async function makeLab(): Promise<Lab> {
+async function createLabNetwork(): Promise<LabNetwork> {
   const holder = startProcess('unshare', [
     '--net',
     'sh',
     '-ec',
     'ip link set lo up; ip link add lab type bridge; ip link set lab up; echo ready; exec sleep infinity',
   ]);
-  await readiness(holder, 'the private network of the engines');
-  const inside = (...args: string[]): Promise<string> => inNetwork(holder.pid, 'ip', ...args);
+  await waitUntilReady(holder, 'the private network of the engines');
+  const inside = (...args: string[]): Promise<string> => runInNetwork(holder.pid, 'ip', ...args);
   let count = 0;
   return {
     plugIn: async (pid) => {
@@ -48,8 +48,8 @@ async function makeLab(): Promise<Lab> {
         ...['link', 'add', cable, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', String(pid)],
       );
       await inside('link', 'set', cable, 'master', 'lab', 'up');
-      await inNetwork(pid, 'ip', 'addr', 'add', `${address}/24`, 'dev', 'eth0');
-      await inNetwork(pid, 'ip', 'link', 'set', 'eth0', 'up');
+      await runInNetwork(pid, 'ip', 'addr', 'add', `${address}/24`, 'dev', 'eth0');
+      await runInNetwork(pid, 'ip', 'link', 'set', 'eth0', 'up');
       return { address, cable };
     },
     setCable: async (cable, up) => {
@@ -58,19 +58,19 @@ async function makeLab(): Promise<Lab> {
     leave: async () => {
       users -= 1;
       if (users > 0) return;
-      inThisProcess = undefined;
+      sharedNetwork = undefined;
       await holder.stop('SIGKILL');
     },
   };
 }
 
-function inNetwork(pid: number, program: string, ...args: string[]): Promise<string> {
+function runInNetwork(pid: number, program: string, ...args: string[]): Promise<string> {
   return run('nsenter', ['-t', String(pid), '--net', program, ...args]);
 }
 
 /** Waits until the process printed `ready`. */
-export async function readiness(holder: RunningProcess, what: string): Promise<void> {
-  await waitFor(what, () => (/^ready$/m.test(holder.output()) ? true : undefined), {
+export async function waitUntilReady(holder: RunningProcess, subject: string): Promise<void> {
+  await waitFor(subject, () => (/^ready$/m.test(holder.output()) ? true : undefined), {
     timeoutMs: 60_000,
     everyMs: 20,
     giveUp: () => (holder.ended() ? `it ended:\n${holder.output()}` : undefined),

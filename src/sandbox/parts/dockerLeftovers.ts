@@ -28,20 +28,20 @@ export async function sweepLeftovers(): Promise<void> {
     // A folder without an owner is being created or removed right now.
     if (owner > 0 && !(await exists(`/proc/${owner}`))) await removeFolder(folder);
   }
-  for (const group of await groups()) {
+  for (const group of await listEngineCgroups()) {
     if (!(await exists(join(tmpdir(), basename(group))))) await removeGroup(group);
   }
 }
 
 /** Removes an engine's control groups, once nothing runs in them any more. */
 export async function removeCgroups(folder: string): Promise<void> {
-  for (const group of await groups()) {
+  for (const group of await listEngineCgroups()) {
     if (basename(group) === cgroupOf(folder)) await removeGroup(group);
   }
 }
 
 // Control groups v1 have one tree for each controller, v2 has a single tree.
-async function groups(): Promise<string[]> {
+async function listEngineCgroups(): Promise<string[]> {
   const tops = await readdir(cgroups).catch(() => []);
   const found: string[] = [];
   for (const top of ['.', ...tops]) {

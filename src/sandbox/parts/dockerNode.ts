@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { childOf, readiness } from './dockerLab';
+import { childOf, waitUntilReady } from './dockerLab';
 import { exists } from './folders';
 import { type RunningProcess, run, startProcess } from './processes';
 import { waitFor } from './wait';
@@ -39,7 +39,7 @@ export async function makeNode(name: string | undefined): Promise<LabNode> {
     ...['--net', '--uts', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'],
     ...['sh', '-c', init, 'init', hostname],
   ]);
-  await readiness(holder, 'the namespaces of an engine');
+  await waitUntilReady(holder, 'the namespaces of an engine');
   const pid = await childOf(holder.pid);
   if (pid === undefined) throw new Error(`The namespaces of an engine ended: ${holder.output()}`);
   return {
@@ -50,14 +50,14 @@ export async function makeNode(name: string | undefined): Promise<LabNode> {
         'nsenter',
         ['-t', String(pid), '--net', '--uts', '--mount', '--pid', '--', program, ...args],
         // A stop signal for the program must not end its wrapper process.
-        { patienceMs: 20_000, env: { ...process.env, ...env } },
+        { stopTimeoutMs: 20_000, env: { ...process.env, ...env } },
       );
-      const own = await waitFor(`${program} to start`, () => childOf(started.pid), {
+      const programPid = await waitFor(`${program} to start`, () => childOf(started.pid), {
         timeoutMs: 60_000,
         everyMs: 10,
         giveUp: () => (started.ended() ? `it ended:\n${started.output()}` : undefined),
       });
-      return { process: started, pid: own };
+      return { process: started, pid: programPid };
     },
     stop: async () => {
       await holder.stop('SIGKILL');

@@ -2,7 +2,7 @@ import { copyFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ensureDebianPackage, isDebian } from './debian';
 import { unpackFromSuite } from './debianSuite';
-import { cacheFolder, makeOnce, removeFolder } from './folders';
+import { cacheFolder, ensureCachedFolder, removeFolder } from './folders';
 import type { Log } from './log';
 import { MissingPart } from './missing';
 import { findOnPath } from './processes';
@@ -56,7 +56,7 @@ async function ensureInstalled(path: string, log: Log): Promise<EnginePrograms> 
 async function ensureNewest(path: string, log: Log): Promise<EnginePrograms> {
   // The runc of the newest Debian needs a newer libc than this machine may have.
   await ensureDebianPackage('runc', 'runc', log);
-  newest ??= fetchNewest(log);
+  newest ??= downloadNewestEngine(log);
   newest.catch(() => (newest = undefined));
   const folder = await newest;
   return {
@@ -66,20 +66,20 @@ async function ensureNewest(path: string, log: Log): Promise<EnginePrograms> {
   };
 }
 
-async function fetchNewest(log: Log): Promise<string> {
+async function downloadNewestEngine(log: Log): Promise<string> {
   if (!(await isDebian())) {
     throw new MissingPart('dockerd', 'The newest engine for tests is fetched from Debian only.');
   }
   try {
-    return await makeOnce(join(cacheFolder(), 'docker-newest'), async (folder) => {
+    return await ensureCachedFolder(join(cacheFolder(), 'docker-newest'), async (folder) => {
       log('Fetching the newest Docker engine of Debian');
       const work = join(folder, 'apt');
       const root = await unpackFromSuite('sid', ['docker.io', 'docker-cli', 'containerd'], work);
-      for (const place of ['usr/bin', 'usr/sbin']) {
-        for (const entry of await readdir(join(root, place), { withFileTypes: true })) {
+      for (const binFolder of ['usr/bin', 'usr/sbin']) {
+        for (const entry of await readdir(join(root, binFolder), { withFileTypes: true })) {
           // Symbolic links point into other packages.
           if (!entry.isFile()) continue;
-          await copyFile(join(root, place, entry.name), join(folder, entry.name));
+          await copyFile(join(root, binFolder, entry.name), join(folder, entry.name));
         }
       }
       await removeFolder(work);

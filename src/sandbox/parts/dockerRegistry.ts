@@ -2,11 +2,11 @@ import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDebian } from './debian';
 import { unpackFromSuite } from './debianSuite';
-import { enterLab } from './dockerLab';
+import { joinLabNetwork } from './dockerLab';
 import { makeNode } from './dockerNode';
-import { cacheFolder, makeOnce, removeFolder, temporaryFolder } from './folders';
+import { cacheFolder, ensureCachedFolder, removeFolder, temporaryFolder } from './folders';
 import { listensOnPort } from './listening';
-import { type Log, silent } from './log';
+import { type Log, noLog } from './log';
 import { MissingPart } from './missing';
 import { waitFor } from './wait';
 
@@ -23,11 +23,11 @@ export interface RunningRegistry {
 }
 
 /** Starts an empty registry on a machine of its own in the engines' network. Needs Linux and root. */
-export async function startRegistry(log: Log = silent): Promise<RunningRegistry> {
+export async function startRegistry(log: Log = noLog): Promise<RunningRegistry> {
   const program = await ensureRegistry(log);
   const folder = await temporaryFolder('registry');
   const node = await makeNode('registry');
-  const lab = await enterLab();
+  const lab = await joinLabNetwork();
   const stop = async (): Promise<void> => {
     await node.stop();
     await lab.leave();
@@ -62,13 +62,16 @@ async function ensureRegistry(log: Log): Promise<string> {
     throw new MissingPart('docker-registry', 'The registry for tests is fetched from Debian only.');
   }
   try {
-    const folder = await makeOnce(join(cacheFolder(), 'docker-registry'), async (made) => {
-      log("Fetching Debian's docker-registry");
-      const work = join(made, 'apt');
-      const root = await unpackFromSuite('bookworm', ['docker-registry'], work);
-      await copyFile(join(root, 'usr/bin/docker-registry'), join(made, 'docker-registry'));
-      await removeFolder(work);
-    });
+    const folder = await ensureCachedFolder(
+      join(cacheFolder(), 'docker-registry'),
+      async (made) => {
+        log("Fetching Debian's docker-registry");
+        const work = join(made, 'apt');
+        const root = await unpackFromSuite('bookworm', ['docker-registry'], work);
+        await copyFile(join(root, 'usr/bin/docker-registry'), join(made, 'docker-registry'));
+        await removeFolder(work);
+      },
+    );
     return join(folder, 'docker-registry');
   } catch (error) {
     throw new MissingPart('docker-registry', `Debian's could not be had: ${String(error)}`);

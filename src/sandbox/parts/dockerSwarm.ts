@@ -41,7 +41,7 @@ export async function startSwarm(count: number, options: SwarmOptions = {}): Pro
     const workers = engines.slice(managers.length);
     for (const engine of engines.slice(1)) {
       const role = managers.includes(engine) ? 'manager' : 'worker';
-      await join(engine, await token(role), first.address);
+      await joinSwarm(engine, await token(role), first.address);
     }
     await waitFor(
       'all nodes of the swarm to be ready, and its managers to reach each other',
@@ -53,10 +53,12 @@ export async function startSwarm(count: number, options: SwarmOptions = {}): Pro
           '{{.Status}} {{.ManagerStatus}}',
         );
         const lines = states.split('\n').map((line) => line.trim());
-        const found = (shape: RegExp): number => lines.filter((line) => shape.test(line)).length;
-        const isWhole =
-          found(/^Ready/) === count && found(/^Ready (Leader|Reachable)$/) === managers.length;
-        return isWhole || undefined;
+        const countMatching = (shape: RegExp): number =>
+          lines.filter((line) => shape.test(line)).length;
+        const allReady =
+          countMatching(/^Ready/) === count &&
+          countMatching(/^Ready (Leader|Reachable)$/) === managers.length;
+        return allReady || undefined;
       },
       { timeoutMs: 180_000, everyMs: 250 },
     );
@@ -68,7 +70,7 @@ export async function startSwarm(count: number, options: SwarmOptions = {}): Pro
 }
 
 /** Joins a swarm. After 20 seconds an engine reports an error, but continues to join in the background. */
-async function join(engine: RunningEngine, token: string, address: string): Promise<void> {
+async function joinSwarm(engine: RunningEngine, token: string, address: string): Promise<void> {
   await engine
     .docker('swarm', 'join', '--token', token, `${address}:2377`)
     .catch((error: unknown) => {

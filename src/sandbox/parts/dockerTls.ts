@@ -27,24 +27,24 @@ export async function makeEngineCertificates(
 ): Promise<EngineCertificates> {
   const openssl = await ensureDebianPackage('openssl', 'openssl', log);
   const folder = join(parent, 'tls');
-  const own = join(parent, 'tls-server');
+  const serverFolder = join(parent, 'tls-server');
   await mkdir(folder);
-  await mkdir(own);
+  await mkdir(serverFolder);
   const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
-  const authority = (name: string, file: string, keyFile: string): Promise<string> =>
+  const createCa = (name: string, file: string, keyFile: string): Promise<string> =>
     run(openssl, [
       ...['req', '-x509', ...key, '-days', '2', '-subj', `/CN=${name}`],
       ...['-out', file, '-keyout', keyFile],
     ]);
   const caFile = join(folder, 'ca.pem');
-  const caKey = join(own, 'ca-key.pem');
-  const otherCaFile = join(own, 'other-ca.pem');
-  await authority('Engines of the tests', caFile, caKey);
-  await authority('Somebody else', otherCaFile, join(own, 'other-ca-key.pem'));
+  const caKey = join(serverFolder, 'ca-key.pem');
+  const otherCaFile = join(serverFolder, 'other-ca.pem');
+  await createCa('Engines of the tests', caFile, caKey);
+  await createCa('Somebody else', otherCaFile, join(serverFolder, 'other-ca-key.pem'));
 
   const sign = async (name: string, extensions: string, file: string, keyFile: string) => {
-    const request = join(own, `${name}.csr`);
-    const extensionFile = join(own, `${name}.ext`);
+    const request = join(serverFolder, `${name}.csr`);
+    const extensionFile = join(serverFolder, `${name}.ext`);
     await writeFile(extensionFile, extensions);
     await run(openssl, [
       ...['req', ...key, '-subj', `/CN=${name}`, '-out', request, '-keyout', keyFile],
@@ -54,7 +54,10 @@ export async function makeEngineCertificates(
       ...['-days', '2', '-extfile', extensionFile, '-out', file],
     ]);
   };
-  const server = { certFile: join(own, 'cert.pem'), keyFile: join(own, 'key.pem') };
+  const server = {
+    certFile: join(serverFolder, 'cert.pem'),
+    keyFile: join(serverFolder, 'key.pem'),
+  };
   await sign(
     'engine',
     `extendedKeyUsage=serverAuth\nsubjectAltName=${names.join(',')}\n`,

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, mkdtemp, rename, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { atEnd } from './cleanup';
+import { removeOnExit } from './cleanup';
 
 /** The checkout's top folder, computed from this file's location under out/. */
 export const repositoryRoot = resolve(__dirname, '..', '..', '..', '..');
@@ -24,21 +24,21 @@ export async function temporaryFolder(
   name: string,
 ): Promise<{ path: string; remove: () => Promise<void> }> {
   const path = await mkdtemp(join(tmpdir(), `cluster-backup-${name}-`));
-  return { path, remove: atEnd({ folder: path }) };
+  return { path, remove: removeOnExit({ folder: path }) };
 }
 
 /**
  * Returns the folder `target`, and creates it with `fill` if it is missing. `fill` works in a draft folder that is then
  * renamed, so an existing folder is always complete. If two processes race, the second discards its draft.
  */
-export async function makeOnce(
+export async function ensureCachedFolder(
   target: string,
   fill: (folder: string) => Promise<void>,
 ): Promise<string> {
   if (await exists(target)) return target;
   await mkdir(dirname(target), { recursive: true });
   const draft = `${target}.${process.pid}-${randomBytes(4).toString('hex')}.partial`;
-  const forget = atEnd({ folder: draft });
+  const removeDraft = removeOnExit({ folder: draft });
   try {
     await mkdir(draft);
     await fill(draft);
@@ -46,7 +46,7 @@ export async function makeOnce(
       if (!(await exists(target))) throw error;
     });
   } finally {
-    await forget();
+    await removeDraft();
   }
   return target;
 }

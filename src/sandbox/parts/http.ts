@@ -1,7 +1,7 @@
 import { request as plainRequest, type IncomingHttpHeaders } from 'node:http';
 import { request as tlsRequest, type RequestOptions } from 'node:https';
 
-export interface Reply {
+export interface HttpReply {
   status: number;
   headers: IncomingHttpHeaders;
   body: Buffer;
@@ -11,7 +11,7 @@ export interface Reply {
 export function httpRequest(
   url: string,
   options: RequestOptions & { body?: string | Buffer } = {},
-): Promise<Reply> {
+): Promise<HttpReply> {
   const { body, ...rest } = options;
   const request = url.startsWith('https:') ? tlsRequest : plainRequest;
   return new Promise((resolve, reject) => {

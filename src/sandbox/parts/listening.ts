@@ -12,19 +12,22 @@ const ACCEPTS = 0x10000;
  */
 export async function listensOnPort(port: number, network?: number): Promise<boolean> {
   const hex = port.toString(16).toUpperCase().padStart(4, '0');
-  return (await table('tcp', network)).some(
+  return (await readSocketTable('tcp', network)).some(
     ([, local, , state]) => state === LISTENING && local?.endsWith(`:${hex}`) === true,
   );
 }
 
 /** Like `listensOnPort`, for a unix socket. Its file exists shortly before it listens. */
 export async function listensAtPath(path: string, network?: number): Promise<boolean> {
-  return (await table('unix', network)).some(
+  return (await readSocketTable('unix', network)).some(
     ([, , , flags, , , , at]) => at === path && (parseInt(flags ?? '0', 16) & ACCEPTS) !== 0,
   );
 }
 
-async function table(kind: 'tcp' | 'unix', network: number | undefined): Promise<string[][]> {
+async function readSocketTable(
+  kind: 'tcp' | 'unix',
+  network: number | undefined,
+): Promise<string[][]> {
   const text = await readFile(`/proc/${network ?? 'self'}/net/${kind}`, 'utf8');
   return text.split('\n').map((line) => line.trim().split(/\s+/));
 }

@@ -1,4 +1,4 @@
 /** Receives one line of progress. */
 export type Log = (line: string) => void;
 
-export const silent: Log = () => undefined;
+export const noLog: Log = () => undefined;

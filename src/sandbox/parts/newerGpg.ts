@@ -2,8 +2,8 @@ import { chmod, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDebian } from './debian';
 import { unpackFromSuite } from './debianSuite';
-import { cacheFolder, exists, makeOnce } from './folders';
-import { type Log, silent } from './log';
+import { cacheFolder, exists, ensureCachedFolder } from './folders';
+import { type Log, noLog } from './log';
 import { MissingPart } from './missing';
 import { findOnPath } from './processes';
 
@@ -21,16 +21,16 @@ const packages = [
   ...['libreadline8t64', 'libsqlite3-0', 'libssl3t64', 'libtinfo6', 'libzstd1', 'zlib1g'],
 ];
 
-let inThisProcess: Promise<NewerGpg> | undefined;
+let cachedPrograms: Promise<NewerGpg> | undefined;
 
 /** Returns the programs of a newer Debian, unpacked into the cache folder. They also run on an older Debian. */
-export function ensureNewerGpg(log: Log = silent): Promise<NewerGpg> {
-  inThisProcess ??= find(log);
-  inThisProcess.catch(() => (inThisProcess = undefined));
-  return inThisProcess;
+export function ensureNewerGpg(log: Log = noLog): Promise<NewerGpg> {
+  cachedPrograms ??= downloadNewerGpg(log);
+  cachedPrograms.catch(() => (cachedPrograms = undefined));
+  return cachedPrograms;
 }
 
-async function find(log: Log): Promise<NewerGpg> {
+async function downloadNewerGpg(log: Log): Promise<NewerGpg> {
   const folder = join(cacheFolder(), 'gpg-2.4');
   const programs = { gpg: join(folder, 'gpg'), sq: join(folder, 'sq') };
   if (await exists(folder)) return programs;
@@ -39,12 +39,12 @@ async function find(log: Log): Promise<NewerGpg> {
   }
   log(`Fetching gpg 2.4 and sq from Debian ${suite}`);
   try {
-    await makeOnce(folder, async (draft) => {
+    await ensureCachedFolder(folder, async (draft) => {
       await unpackFromSuite(suite, packages, draft);
       for (const name of await readdir(draft)) {
         if (name !== 'root') await rm(join(draft, name), { recursive: true });
       }
-      for (const program of ['gpg', 'gpg-agent', 'sq']) await writeStarter(draft, program);
+      for (const program of ['gpg', 'gpg-agent', 'sq']) await writeWrapperScript(draft, program);
     });
   } catch (error) {
     throw new MissingPart('gpg 2.4 and sq', `Debian's could not be had: ${String(error)}`);
@@ -55,7 +55,7 @@ async function find(log: Log): Promise<NewerGpg> {
 /**
  * Writes a script that starts a program with the libraries and loader of its own release, and gpg with its own agent.
  */
-async function writeStarter(folder: string, program: string): Promise<void> {
+async function writeWrapperScript(folder: string, program: string): Promise<void> {
   const path = join(folder, program);
   const agent = program === 'gpg' ? '--agent-program "$here/gpg-agent" ' : '';
   const text = `#!/bin/sh

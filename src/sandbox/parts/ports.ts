@@ -3,17 +3,17 @@ import { createSocket } from 'node:dgram';
 import { createServer } from 'node:net';
 
 // Below the ephemeral range, so that no outgoing connection uses these ports.
-const lowest = 20_000;
-const highest = 31_000;
-const given = new Set<number>();
+const MIN_PORT = 20_000;
+const MAX_PORT = 31_000;
+const usedPorts = new Set<number>();
 
 /** Finds ports of 127.0.0.1 that are free for TCP and UDP, and that this process has not returned before. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = [];
   while (ports.length < count) {
-    const port = randomInt(lowest, highest);
-    if (given.has(port)) continue;
-    given.add(port);
+    const port = randomInt(MIN_PORT, MAX_PORT);
+    if (usedPorts.has(port)) continue;
+    usedPorts.add(port);
     if ((await isFreeForTcp(port)) && (await isFreeForUdp(port))) ports.push(port);
   }
   return ports;

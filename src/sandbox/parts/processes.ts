@@ -6,7 +6,7 @@ import type { Readable, Writable } from 'node:stream';
 // On Windows, cross-spawn finds batch files such as npm's, and quotes their arguments.
 import spawn from 'cross-spawn';
 import { defined } from '../../core/defined';
-import { atEnd, signalGroup } from './cleanup';
+import { removeOnExit, signalGroup } from './cleanup';
 
 /** A program that runs in the background until it is stopped. */
 export interface RunningProcess {
@@ -26,10 +26,10 @@ export interface StartOptions {
   env?: NodeJS.ProcessEnv;
   onLine?: (line: string) => void;
   /** How long `stop` waits before it sends SIGKILL. */
-  patienceMs?: number;
+  stopTimeoutMs?: number;
 }
 
-const keptOutput = 64 * 1024;
+const MAX_OUTPUT_CHARS = 64 * 1024;
 const isWindows = process.platform === 'win32';
 
 /** The full path of a program on PATH. */
@@ -56,7 +56,7 @@ export function startProcess(
   args: readonly string[],
   options: StartOptions = {},
 ): RunningProcess {
-  const [command, commandArgs] = tiedToThisProcess(program, args);
+  const [command, commandArgs] = withParentDeathSignal(program, args);
   const child = spawn(command, commandArgs, {
     detached: !isWindows,
     windowsHide: true,
@@ -67,20 +67,20 @@ export function startProcess(
   let rest = '';
   for (const stream of [child.stdout, child.stderr]) {
     stream.setEncoding('utf8').on('data', (chunk: string) => {
-      text = (text + chunk).slice(-keptOutput);
+      text = (text + chunk).slice(-MAX_OUTPUT_CHARS);
       const lines = (rest + chunk).split('\n');
       rest = lines.pop() ?? '';
       for (const line of lines) options.onLine?.(line);
     });
   }
   let ended = false;
-  const forget = atEnd({ child });
+  const unregister = removeOnExit({ child });
   const end = new Promise<void>((resolve) => {
     const done = (): void => {
       ended = true;
       // Kill its children too.
       signalGroup(child, 'SIGKILL');
-      void forget();
+      void unregister();
       resolve();
     };
     child.once('error', (error) => {
@@ -92,7 +92,7 @@ export function startProcess(
   const stop = async (signal: NodeJS.Signals = 'SIGTERM'): Promise<void> => {
     if (ended) return;
     signalGroup(child, signal);
-    const timer = setTimeout(() => signalGroup(child, 'SIGKILL'), options.patienceMs ?? 5000);
+    const timer = setTimeout(() => signalGroup(child, 'SIGKILL'), options.stopTimeoutMs ?? 5000);
     await end;
     clearTimeout(timer);
   };
@@ -100,7 +100,7 @@ export function startProcess(
 }
 
 // Uses setpriv, if available, so that the kernel kills the program even when this process gets SIGKILL.
-function tiedToThisProcess(program: string, args: readonly string[]): [string, string[]] {
+function withParentDeathSignal(program: string, args: readonly string[]): [string, string[]] {
   const setpriv = process.platform === 'linux' ? findOnPath('setpriv') : undefined;
   if (setpriv === undefined) return [program, [...args]];
   return [setpriv, ['--pdeathsig', 'KILL', '--', program, ...args]];
@@ -112,14 +112,14 @@ export async function run(
   args: readonly string[],
   options: { cwd?: string; env?: NodeJS.ProcessEnv; input?: string } = {},
 ): Promise<string> {
-  const [command, commandArgs] = tiedToThisProcess(program, args);
+  const [command, commandArgs] = withParentDeathSignal(program, args);
   const child = spawn(command, commandArgs, {
     detached: !isWindows,
     windowsHide: true,
     stdio: ['pipe', 'pipe', 'pipe'],
     ...defined({ cwd: options.cwd, env: options.env }),
   }) as ChildProcessByStdio<Writable, Readable, Readable>;
-  const forget = atEnd({ child });
+  const unregister = removeOnExit({ child });
   let out = '';
   let all = '';
   child.stdout.setEncoding('utf8').on('data', (chunk: string) => {
@@ -129,13 +129,13 @@ export async function run(
   child.stderr.setEncoding('utf8').on('data', (chunk: string) => (all += chunk));
   child.stdin.on('error', () => undefined);
   child.stdin.end(options.input ?? '');
-  const [code, signal] = (await once(child, 'close').finally(forget)) as [
+  const [code, signal] = (await once(child, 'close').finally(unregister)) as [
     number | null,
     NodeJS.Signals | null,
   ];
   if (code !== 0) {
-    const why = code === null ? `was ended by ${signal ?? 'a signal'}` : `ended with ${code}`;
-    throw new Error(`${[program, ...args].join(' ')} ${why}:\n${all.slice(-4000)}`);
+    const outcome = code === null ? `was ended by ${signal ?? 'a signal'}` : `ended with ${code}`;
+    throw new Error(`${[program, ...args].join(' ')} ${outcome}:\n${all.slice(-4000)}`);
   }
   return out;
 }

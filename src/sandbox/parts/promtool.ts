@@ -2,7 +2,7 @@ import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDebian } from './debian';
 import { unpackFromSuite } from './debianSuite';
-import { cacheFolder, makeOnce, removeFolder } from './folders';
+import { cacheFolder, ensureCachedFolder, removeFolder } from './folders';
 import { MissingPart } from './missing';
 import { findOnPath } from './processes';
 
@@ -14,7 +14,7 @@ export async function ensurePromtool(): Promise<string> {
   const found = findOnPath('promtool');
   if (found !== undefined) return found;
   if (!(await isDebian())) throw new MissingPart('promtool', 'Install Prometheus.');
-  const folder = await makeOnce(join(cacheFolder(), 'promtool'), async (draft) => {
+  const folder = await ensureCachedFolder(join(cacheFolder(), 'promtool'), async (draft) => {
     const work = join(draft, 'apt');
     const root = await unpackFromSuite('bookworm', ['prometheus'], work);
     await copyFile(join(root, 'usr', 'bin', 'promtool'), join(draft, 'promtool'));

@@ -2,8 +2,8 @@ import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDebian } from './debian';
 import { unpackFromSuite } from './debianSuite';
-import { cacheFolder, makeOnce, removeFolder } from './folders';
-import { type Log, silent } from './log';
+import { cacheFolder, ensureCachedFolder, removeFolder } from './folders';
+import { type Log, noLog } from './log';
 import { MissingPart } from './missing';
 
 /**
@@ -11,15 +11,12 @@ import { MissingPart } from './missing';
  *
  * @param suite `bullseye` has the oldest version, 1.53, and `sid` the newest
  */
-export async function ensureRcloneOf(
-  suite: 'bullseye' | 'sid',
-  log: Log = silent,
-): Promise<string> {
+export async function ensureRcloneOf(suite: 'bullseye' | 'sid', log: Log = noLog): Promise<string> {
   if (!(await isDebian())) {
     throw new MissingPart('rclone', 'Other versions of it are fetched from Debian packages only.');
   }
   try {
-    return await makeOnce(join(cacheFolder(), `rclone-${suite}`), async (draft) => {
+    return await ensureCachedFolder(join(cacheFolder(), `rclone-${suite}`), async (draft) => {
       log(`Fetching the rclone of Debian ${suite}`);
       const work = join(draft, 'apt');
       // Without the release name, apt would select the installed version.

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { randomBytes } from 'node:crypto';
 import { ensureDebianPackage } from './debian';
 import { listensAtPath, listensOnPort } from './listening';
-import { type Log, silent } from './log';
+import { type Log, noLog } from './log';
 import { type RunningProcess, startProcess } from './processes';
 import { waitFor } from './wait';
 
@@ -24,7 +24,7 @@ export async function startRelay(
   folder: string,
   from: RelayEnd,
   to: RelayEnd,
-  log: Log = silent,
+  log: Log = noLog,
 ): Promise<{ stop: () => Promise<void> }> {
   await ensureDebianPackage('socat', 'socat', log);
   const listen = `TCP-LISTEN:${from.port},bind=${from.address ?? '127.0.0.1'},reuseaddr,fork`;

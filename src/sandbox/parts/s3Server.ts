@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
 import { isDebian } from './debian';
 import { unpackFromSuite } from './debianSuite';
-import { cacheFolder, makeOnce, repositoryRoot, temporaryFolder } from './folders';
-import { type Log, silent } from './log';
+import { cacheFolder, ensureCachedFolder, repositoryRoot, temporaryFolder } from './folders';
+import { type Log, noLog } from './log';
 import { MissingPart } from './missing';
 import { freePort } from './ports';
 import { plainEnvironment, startProcess } from './processes';
@@ -31,21 +31,21 @@ const packages = [
   ...['libsqlite3-0', 'libssl3', 'libxml2', 'libxslt1.1'],
 ];
 
-let inThisProcess: Promise<string> | undefined;
+let cachedRoot: Promise<string> | undefined;
 
 /** Returns the root folder of the unpacked packages. */
 function ensureSwift(log: Log): Promise<string> {
-  inThisProcess ??= fetchSwift(log);
-  inThisProcess.catch(() => (inThisProcess = undefined));
-  return inThisProcess;
+  cachedRoot ??= downloadSwift(log);
+  cachedRoot.catch(() => (cachedRoot = undefined));
+  return cachedRoot;
 }
 
-async function fetchSwift(log: Log): Promise<string> {
+async function downloadSwift(log: Log): Promise<string> {
   if (!(await isDebian())) {
     throw new MissingPart('an S3 server', 'OpenStack Swift is fetched from Debian packages only.');
   }
   try {
-    const folder = await makeOnce(join(cacheFolder(), 'swift'), async (draft) => {
+    const folder = await ensureCachedFolder(join(cacheFolder(), 'swift'), async (draft) => {
       log("Fetching Debian's OpenStack Swift");
       await unpackFromSuite('bookworm', packages, draft);
       for (const name of await readdir(draft)) {
@@ -59,7 +59,7 @@ async function fetchSwift(log: Log): Promise<string> {
 }
 
 /** Starts an S3 server with an empty bucket on a free port of 127.0.0.1. */
-export async function startS3(bucket = 'backups', log: Log = silent): Promise<RunningS3> {
+export async function startS3(bucket = 'backups', log: Log = noLog): Promise<RunningS3> {
   const root = await ensureSwift(log);
   const [libraries = ''] = (await readdir(join(root, 'usr/lib'))).filter((name) =>
     name.endsWith('-linux-gnu'),

@@ -3,7 +3,7 @@ import { userInfo } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { ensureDebianPackage } from './debian';
 import { temporaryFolder } from './folders';
-import { type Log, silent } from './log';
+import { type Log, noLog } from './log';
 import { freePort } from './ports';
 import { plainEnvironment, run, startProcess } from './processes';
 import { waitFor } from './wait';
@@ -32,7 +32,7 @@ export interface SshServerOptions {
 
 /** Starts sshd on a free port of 127.0.0.1. It accepts only the generated key, for the current user. */
 export async function startSshServer(options: SshServerOptions = {}): Promise<RunningSshServer> {
-  const log = options.log ?? silent;
+  const log = options.log ?? noLog;
   const sshd = await ensureDebianPackage('openssh-server', 'sshd', log);
   const ssh = await ensureDebianPackage('openssh-client', 'ssh', log);
   const folder = await temporaryFolder('sshd');
@@ -64,21 +64,21 @@ export async function startSshServer(options: SshServerOptions = {}): Promise<Ru
       ].join('\n'),
     );
     server = startProcess(sshd, ['-D', '-e', '-f', at('sshd_config')]);
-    await waitFor('sshd to listen', () => listens(port), {
+    await waitFor('sshd to listen', () => probeSshGreeting(port), {
       timeoutMs: 60_000,
       giveUp: () => (server.ended() ? `it ended:\n${server.output()}` : undefined),
     });
   };
 
   await start();
-  const known = at('known_hosts');
+  const knownHostsFile = at('known_hosts');
   const hostKey = (await readFile(at('host-0.pub'), 'utf8')).trim();
-  await writeFile(known, `[127.0.0.1]:${port} ${hostKey}\n`);
+  await writeFile(knownHostsFile, `[127.0.0.1]:${port} ${hostKey}\n`);
   await writeFile(
     at('config'),
     [
       ...['Host *', `IdentityFile ${at('user')}`, 'IdentitiesOnly yes', 'IdentityAgent none'],
-      ...[`UserKnownHostsFile ${known}`, 'GlobalKnownHostsFile /dev/null', ''],
+      ...[`UserKnownHostsFile ${knownHostsFile}`, 'GlobalKnownHostsFile /dev/null', ''],
     ].join('\n'),
   );
   // ssh reads its configuration from the user's real home folder, and ignores HOME.
@@ -91,7 +91,7 @@ export async function startSshServer(options: SshServerOptions = {}): Promise<Ru
     user,
     key: at('user'),
     env: { ...env, PATH: `${at('bin')}${delimiter}${env['PATH'] ?? ''}` },
-    knownHosts: known,
+    knownHosts: knownHostsFile,
     changeHostKey: async () => {
       keys += 1;
       await makeKey(`host-${keys}`);
@@ -104,7 +104,7 @@ export async function startSshServer(options: SshServerOptions = {}): Promise<Ru
   };
 }
 
-function listens(port: number): Promise<true | undefined> {
+function probeSshGreeting(port: number): Promise<true | undefined> {
   return new Promise((resolve) => {
     const socket = connect({ host: '127.0.0.1', port });
     socket.once('data', () => {

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { importDatabases } from './databaseImage';
 import { unpackFromSuite } from './debianSuite';
 import type { RunningEngine } from './dockerEngine';
-import { cacheFolder, makeOnce, removeFolder } from './folders';
-import { type Log, silent } from './log';
+import { cacheFolder, ensureCachedFolder, removeFolder } from './folders';
+import { type Log, noLog } from './log';
 import { MissingPart } from './missing';
 
 /** Additions to the database image: Redis with its libraries, and MariaDB's dump program. */
@@ -16,7 +16,7 @@ const packages = [
  * Start scripts that imitate the vendors' images: the same folders, sockets and variables, and a PostgreSQL password
  * that applies only over the network (docker-entrypoint.sh in docker-library/postgres and MariaDB/mariadb-docker).
  */
-const STARTS = {
+const START_SCRIPTS = {
   'postgres:17': `
 data=/var/lib/postgresql/data
 as='setpriv --reuid=postgres --regid=postgres --clear-groups'
@@ -52,19 +52,19 @@ exec redis-server --protected-mode no
 };
 
 /** Builds images named like the vendors' (`postgres:17`, `mariadb:11` and `redis:8`) from Debian's packages. */
-export async function importVendorImages(engine: RunningEngine, log: Log = silent): Promise<void> {
+export async function importVendorImages(engine: RunningEngine, log: Log = noLog): Promise<void> {
   await importDatabases(engine, 'databases:1', [], log);
-  const tools = await fetchTools(log);
+  const tools = await downloadDatabaseTools(log);
   const scripts = join(engine.folder, 'start');
   await mkdir(scripts);
   const container = (await engine.docker('create', 'databases:1', 'true')).trim();
   await engine.docker('cp', `${tools}/.`, `${container}:/usr`);
-  for (const [image, script] of Object.entries(STARTS)) {
+  for (const [image, script] of Object.entries(START_SCRIPTS)) {
     await writeFile(join(scripts, image.replace(/:.*/, '')), script);
   }
   await engine.docker('cp', scripts, `${container}:/usr/start`);
   const path = '/usr/sbin:/usr/bin:/sbin:/bin:/usr/lib/postgresql/15/bin';
-  for (const image of Object.keys(STARTS)) {
+  for (const image of Object.keys(START_SCRIPTS)) {
     const command = JSON.stringify(['sh', '-e', `/usr/start/${image.replace(/:.*/, '')}`]);
     await engine.docker(
       ...['commit', '--change', `ENV PATH=${path}`, '--change', `CMD ${command}`],
@@ -74,9 +74,9 @@ export async function importVendorImages(engine: RunningEngine, log: Log = silen
   await engine.docker('rm', container);
 }
 
-async function fetchTools(log: Log): Promise<string> {
+async function downloadDatabaseTools(log: Log): Promise<string> {
   try {
-    return await makeOnce(join(cacheFolder(), 'database-tools'), async (made) => {
+    return await ensureCachedFolder(join(cacheFolder(), 'database-tools'), async (made) => {
       log("Fetching Debian's Redis");
       const work = join(made, 'apt');
       const root = await unpackFromSuite('bookworm', packages, work);

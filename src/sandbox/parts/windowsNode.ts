@@ -1,8 +1,8 @@
 import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ensureDebianPackage } from './debian';
-import { cacheFolder, makeOnce } from './folders';
-import { type Log, silent } from './log';
+import { cacheFolder, ensureCachedFolder } from './folders';
+import { type Log, noLog } from './log';
 import { MissingPart } from './missing';
 import { plainEnvironment, run } from './processes';
 
@@ -37,11 +37,11 @@ export function asWindowsPath(path: string): string {
  * Returns Node.js for Windows, with Debian's Wine to run it. It can't write to a Linux pipe, so redirect its output to
  * files.
  */
-export async function ensureWindowsNode(log: Log = silent): Promise<WindowsNode> {
+export async function ensureWindowsNode(log: Log = noLog): Promise<WindowsNode> {
   const wine = await ensureDebianPackage('wine', 'wine', log);
-  const folder = await makeOnce(join(cacheFolder(), 'windows-node'), async (draft) => {
+  const folder = await ensureCachedFolder(join(cacheFolder(), 'windows-node'), async (draft) => {
     log(`Fetching ${PACKAGE}`);
-    await fetchNode(draft);
+    await downloadNode(draft);
     await writeFile(join(draft, 'preload.cjs'), PRELOAD);
     const env = wineEnvironment(draft);
     await run(wine, ['wineboot', '-i'], { env });
@@ -56,7 +56,7 @@ export async function ensureWindowsNode(log: Log = silent): Promise<WindowsNode>
   };
 }
 
-async function fetchNode(folder: string): Promise<void> {
+async function downloadNode(folder: string): Promise<void> {
   try {
     await run('npm', ['pack', '--silent', PACKAGE], { cwd: folder, env: plainEnvironment() });
     const [archive = ''] = await readdir(folder);

@@ -15,13 +15,13 @@ function write(value: Value, parts: Buffer[]): void {
   else if (typeof value === 'number') parts.push(encodeInteger(value));
   else if (typeof value === 'string') write(Buffer.from(value), parts);
   else if (Buffer.isBuffer(value)) {
-    parts.push(head(value.length, 0xa0, 31, 0xda, 0xdb), value);
+    parts.push(encodeLength(value.length, 0xa0, 31, 0xda, 0xdb), value);
   } else if (Array.isArray(value)) {
-    parts.push(head(value.length, 0x90, 15, 0xdc, 0xdd));
+    parts.push(encodeLength(value.length, 0x90, 15, 0xdc, 0xdd));
     for (const item of value as readonly Value[]) write(item, parts);
   } else {
     const entries = Object.entries(value as Record<string, Value>);
-    parts.push(head(entries.length, 0x80, 15, 0xde, 0xdf));
+    parts.push(encodeLength(entries.length, 0x80, 15, 0xde, 0xdf));
     for (const [name, item] of entries.sort(([a], [b]) => (a < b ? -1 : 1))) {
       write(name, parts);
       write(item, parts);
@@ -29,10 +29,16 @@ function write(value: Value, parts: Buffer[]): void {
   }
 }
 
-function head(length: number, fix: number, fixMost: number, two: number, four: number): Buffer {
-  if (length <= fixMost) return Buffer.of(fix | length);
-  if (length <= 0xffff) return Buffer.of(two, length >> 8, length & 0xff);
-  const out = Buffer.alloc(5, four);
+function encodeLength(
+  length: number,
+  fix: number,
+  maxFixLength: number,
+  tag16: number,
+  tag32: number,
+): Buffer {
+  if (length <= maxFixLength) return Buffer.of(fix | length);
+  if (length <= 0xffff) return Buffer.of(tag16, length >> 8, length & 0xff);
+  const out = Buffer.alloc(5, tag32);
   out.writeUInt32BE(length, 1);
   return out;
 }
@@ -52,17 +58,17 @@ function encodeInteger(value: number): Buffer {
 
 /** Reads values one after the other; raw values come back as bytes. */
 export class RecordReader {
-  private at = 0;
+  private offset = 0;
 
   constructor(private readonly bytes: Buffer) {}
 
   get atEnd(): boolean {
-    return this.at >= this.bytes.length;
+    return this.offset >= this.bytes.length;
   }
 
   byte(): number {
-    const value = this.bytes.readUInt8(this.at);
-    this.at += 1;
+    const value = this.bytes.readUInt8(this.offset);
+    this.offset += 1;
     return value;
   }
 
@@ -112,14 +118,14 @@ export class RecordReader {
       case 0xdf:
         return this.map(this.take(4).readUInt32BE());
       default:
-        throw new Error(`Unknown kind of value 0x${kind.toString(16)} at byte ${this.at - 1}`);
+        throw new Error(`Unknown kind of value 0x${kind.toString(16)} at byte ${this.offset - 1}`);
     }
   }
 
   private take(length: number): Buffer {
-    if (this.at + length > this.bytes.length) throw new Error('The records end early');
-    const part = this.bytes.subarray(this.at, this.at + length);
-    this.at += length;
+    if (this.offset + length > this.bytes.length) throw new Error('The records end early');
+    const part = this.bytes.subarray(this.offset, this.offset + length);
+    this.offset += length;
     return part;
   }
 
@@ -135,7 +141,7 @@ export class RecordReader {
     const out: Record<string, Value> = {};
     for (let i = 0; i < length; i++) {
       const name = this.value();
-      if (!Buffer.isBuffer(name)) throw new Error(`A name is missing at byte ${this.at}`);
+      if (!Buffer.isBuffer(name)) throw new Error(`A name is missing at byte ${this.offset}`);
       out[name.toString()] = this.value();
     }
     return out;

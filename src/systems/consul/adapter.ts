@@ -2,18 +2,18 @@ import { defined } from '../../core/defined';
 import type { Inventory } from '../../core/model';
 import type { ConnectedCluster, ItemisedAdapter, RunContext, WholeAdapter } from '../../core/ports';
 import type { Recovery } from '../../core/recovery';
-import { someText } from '../../text/figures';
+import { truncatedListText } from '../../text/figures';
 import { startBackup } from './backup';
 import { compareRestored } from './checkRestored';
-import { openTarget, resolveTarget, type ConsulTarget, type Environment } from './connection';
+import { loadHttpSettings, resolveTarget, type ConsulTarget, type Environment } from './connection';
 import { ConsulClient } from './http';
-import { countAll, toInventory } from './inventory';
-import { KeyValues } from './keyValues';
+import { countClusterObjects, toInventory } from './inventory';
+import { KeyValueDigests } from './keyValues';
 import { readRecovery } from './recovery';
-import { leavingServices, sendRestore } from './restore';
-import { planItems, readTarget } from './restorePlan';
+import { servicesWithoutAgent, sendRestore } from './restore';
+import { restorePlanItems, readTargetState } from './restorePlan';
 import { readStatus } from './status';
-import { TakeBack } from './takeBack';
+import { ObjectRestore } from './takeBack';
 
 /** Creates the adapter for Consul's HTTP API. It reads the same environment variables as the Consul CLI. */
 export const createConsulAdapter = (cluster: ConnectedCluster, env: Environment): WholeAdapter =>
@@ -23,10 +23,10 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
   readonly #clients: Promise<ConsulClient>[] = [];
   #client: Promise<ConsulClient> | undefined;
   /** Services without an agent: the planned restore brings them back for a few minutes only. */
-  #leaving: readonly string[] = [];
-  #takeBack: TakeBack | undefined;
+  #servicesWithoutAgent: readonly string[] = [];
+  #objectRestore: ObjectRestore | undefined;
   /** Digests of the restored keys, for the check after the restore. */
-  #values: KeyValues | undefined;
+  #keyDigests: KeyValueDigests | undefined;
 
   constructor(
     private readonly cluster: ConnectedCluster,
@@ -34,50 +34,50 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
   ) {}
 
   readonly status: WholeAdapter['status'] = async ({ signal }) => {
-    const all = await readStatus(await this.#own(), signal);
+    const all = await readStatus(await this.#defaultClient(), signal);
     const { healthView: _, index: __, serverIds: ___, ...status } = all;
     return status;
   };
 
   readonly recovery = async ({ signal }: RunContext): Promise<Recovery> =>
-    readRecovery(await this.#own(), this.cluster.name, signal);
+    readRecovery(await this.#defaultClient(), this.cluster.name, signal);
 
   readonly backup: WholeAdapter['backup'] = async (request, context) =>
-    startBackup(await this.#own(), request, context);
+    startBackup(await this.#defaultClient(), request, context);
 
   readonly inventory: WholeAdapter['inventory'] = async ({ signal }): Promise<Inventory> => {
-    const client = await this.#own();
+    const client = await this.#defaultClient();
     const status = await readStatus(client, signal);
-    return toInventory(await countAll(client, status, signal), status.index);
+    return toInventory(await countClusterObjects(client, status, signal), status.index);
   };
 
   readonly planRestore: WholeAdapter['planRestore'] = async ({ content }, context) => {
-    const target = await readTarget(await this.#own(), content, context);
-    this.#leaving = leavingServices(content, target.live);
-    return { items: planItems(content, target) };
+    const target = await readTargetState(await this.#defaultClient(), content, context);
+    this.#servicesWithoutAgent = servicesWithoutAgent(content, target.live);
+    return { items: restorePlanItems(content, target) };
   };
 
   readonly restore: WholeAdapter['restore'] = async ({ content, stream, size }, context) => {
-    this.#values = KeyValues.of(content);
-    const body = this.#values?.readOnItsWay(stream) ?? stream;
-    await sendRestore(await this.#own(), body, size, context);
+    this.#keyDigests = KeyValueDigests.of(content);
+    const body = this.#keyDigests?.collectFrom(stream) ?? stream;
+    await sendRestore(await this.#defaultClient(), body, size, context);
   };
 
   readonly checkRestored: WholeAdapter['checkRestored'] = async ({ content }, secrets, context) => {
-    const client = await this.#with(secrets);
-    const checks = await compareRestored(client, content, context, this.#values);
-    if (this.#leaving.length > 0) {
-      const names = someText(this.#leaving);
+    const client = await this.#clientWithSecrets(secrets);
+    const checks = await compareRestored(client, content, context, this.#keyDigests);
+    if (this.#servicesWithoutAgent.length > 0) {
+      const names = truncatedListText(this.#servicesWithoutAgent);
       context.log.warn(`Services that no longer have an agent disappear within minutes: ${names}.`);
     }
     return checks;
   };
 
   readonly planChanges: ItemisedAdapter['planChanges'] = async (request, context) =>
-    (await this.#single()).plan(request, context);
+    (await this.#getObjectRestore()).plan(request, context);
 
   readonly applyChanges: ItemisedAdapter['applyChanges'] = async (request, context) =>
-    (await this.#single()).apply(request, context);
+    (await this.#getObjectRestore()).apply(request, context);
 
   readonly close: WholeAdapter['close'] = async () => {
     const clients = this.#clients.splice(0);
@@ -87,13 +87,13 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
   };
 
   /** Planning and applying share one instance, because the writes depend on the state read for the plan. */
-  async #single(): Promise<TakeBack> {
-    return (this.#takeBack ??= new TakeBack(await this.#own()));
+  async #getObjectRestore(): Promise<ObjectRestore> {
+    return (this.#objectRestore ??= new ObjectRestore(await this.#defaultClient()));
   }
 
-  #own(): Promise<ConsulClient> {
+  #defaultClient(): Promise<ConsulClient> {
     if (this.#client === undefined) {
-      const opened = this.#open({});
+      const opened = this.#openClient({});
       this.#client = opened;
       // Do not cache the failure: an unreadable file may be readable next time.
       opened.catch(() => {
@@ -103,14 +103,14 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
     return this.#client;
   }
 
-  #with(secrets: Readonly<Record<string, string>>): Promise<ConsulClient> {
-    return Object.keys(secrets).length === 0 ? this.#own() : this.#open(secrets);
+  #clientWithSecrets(secrets: Readonly<Record<string, string>>): Promise<ConsulClient> {
+    return Object.keys(secrets).length === 0 ? this.#defaultClient() : this.#openClient(secrets);
   }
 
-  #open(secrets: Readonly<Record<string, string>>): Promise<ConsulClient> {
+  #openClient(secrets: Readonly<Record<string, string>>): Promise<ConsulClient> {
     const opened = (async () => {
       const target = withSecrets(resolveTarget(this.cluster, this.env), secrets);
-      return new ConsulClient(target, await openTarget(target));
+      return new ConsulClient(target, await loadHttpSettings(target));
     })();
     this.#clients.push(opened);
     return opened;

@@ -25,24 +25,28 @@ export interface ConsulAddress {
  */
 export function parseAddress(text: string): ConsulAddress {
   if (text.trim().startsWith('/')) return parseAddress(`unix://${text.trim()}`);
-  const [, given, rest = ''] = /^([A-Za-z][A-Za-z0-9+.-]*):\/\/(.*)$/s.exec(text.trim()) ?? [];
-  const scheme = given?.toLowerCase();
+  const [, rawScheme, rest = ''] = /^([A-Za-z][A-Za-z0-9+.-]*):\/\/(.*)$/s.exec(text.trim()) ?? [];
+  const scheme = rawScheme?.toLowerCase();
   if (scheme === 'unix') {
     if (!rest.startsWith('/'))
-      throw bad(text, 'the path of a socket must be absolute: unix:///path');
+      throw badAddressError(text, 'the path of a socket must be absolute: unix:///path');
     return { kind: 'unix', tls: undefined, host: '', socket: rest, prefix: '' };
   }
   if (scheme !== undefined && scheme !== 'http' && scheme !== 'https') {
-    throw bad(text, `"${scheme}://" is not supported; use http://, https:// or unix://`);
+    throw badAddressError(
+      text,
+      `"${scheme}://" is not supported; use http://, https:// or unix://`,
+    );
   }
   const bare = scheme === undefined ? text.trim() : rest;
-  if (!URL.canParse(`http://${bare}`)) throw bad(text, 'it is not a host with a port');
+  if (!URL.canParse(`http://${bare}`)) throw badAddressError(text, 'it is not a host with a port');
   const url = new URL(`http://${bare}`);
   // The message omits the address, which may contain a password.
   if (url.username !== '' || url.password !== '') {
-    throw bad(undefined, 'user and password belong in `httpAuth`, as a reference');
+    throw badAddressError(undefined, 'user and password belong in `httpAuth`, as a reference');
   }
-  if (url.search !== '' || url.hash !== '') throw bad(text, 'it has more than a host and a path');
+  if (url.search !== '' || url.hash !== '')
+    throw badAddressError(text, 'it has more than a host and a path');
   return {
     kind: 'tcp',
     tls: scheme === undefined ? undefined : scheme === 'https',
@@ -75,7 +79,7 @@ export function addressText(address: ConsulAddress, tls: boolean): string {
 }
 
 /** Whether the address is on this machine. */
-export function isLocal(address: ConsulAddress): boolean {
+export function isLocalAddress(address: ConsulAddress): boolean {
   if (address.kind === 'unix') return true;
   const name = new URL(`http://${address.host}`).hostname;
   return name === 'localhost' || name === '[::1]' || /^127(\.\d+){3}$/.test(name);
@@ -87,8 +91,8 @@ function hostWithPort(bare: string, url: URL): string {
   return port === undefined ? url.hostname : `${url.hostname}:${port}`;
 }
 
-function bad(text: string | undefined, why: string) {
+function badAddressError(text: string | undefined, reason: string) {
   return consulErrors.badConnection({
-    message: `The address${text === undefined ? '' : ` "${text}"`} of the Consul cluster can't be used: ${why}.`,
+    message: `The address${text === undefined ? '' : ` "${text}"`} of the Consul cluster can't be used: ${reason}.`,
   });
 }

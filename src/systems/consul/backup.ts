@@ -8,13 +8,13 @@ import { consulErrors } from './errors';
 import type { ConsulClient } from './http';
 import { readSettledStatus, readStatus, type ConsulStatus } from './status';
 
-interface Answer {
+interface SnapshotResponse {
   status: ConsulStatus;
   reply: HttpReply;
 }
 
 /** How long the other servers take to notice that the leader is gone. */
-const AFTER_LOSS = 3000;
+const LEADER_LOSS_DELAY_MS = 3000;
 
 /**
  * Starts a snapshot with `GET /v1/snapshot` (hashicorp/consul agent/snapshot_endpoint.go). The caller must verify the
@@ -34,11 +34,12 @@ export async function startBackup(
   }
   const stale = request.mode === 'stale';
   context.progress({ phase: 'Checking the status of the cluster' });
-  const ask = stale ? askAnyServer : askLeader;
-  const { status, reply } = await ask(client, context);
+  const sendRequest = stale ? requestFromAnyServer : requestFromLeader;
+  const { status, reply } = await sendRequest(client, context);
   try {
-    const notes = stale ? readStaleness(reply, client) : refuseWithoutLeader(reply, target.where);
-    if (stale && status.health !== 'healthy') notes.push(`The cluster was ${words(status)}`);
+    const notes = stale ? checkStaleness(reply, client) : assertKnownLeader(reply, target.where);
+    if (stale && status.health !== 'healthy')
+      notes.push(`The cluster was ${unhealthyText(status)}`);
     if (status.healthView === 'denied') {
       notes.push('The health of the servers is unknown: the token lacked operator = "read".');
     }
@@ -49,7 +50,7 @@ export async function startBackup(
       ...(Number.isSafeInteger(size) && size > 0 && { size }),
       notes,
       // The core reads the notes once this has returned.
-      judge: (report) => void notes.push(...snapshotRemarks(report).map(remarkText)),
+      validate: (report) => void notes.push(...snapshotRemarks(report).map(remarkText)),
     };
   } catch (error) {
     reply.body.on('error', () => undefined).destroy();
@@ -57,28 +58,34 @@ export async function startBackup(
   }
 }
 
-async function askAnyServer(client: ConsulClient, context: RunContext): Promise<Answer> {
+async function requestFromAnyServer(
+  client: ConsulClient,
+  context: RunContext,
+): Promise<SnapshotResponse> {
   const status = await readStatus(client, context.signal);
-  return { status, reply: await askForSnapshot(client, true, context) };
+  return { status, reply: await requestSnapshot(client, true, context) };
 }
 
 /** Retries once after a pause, because Consul still reports a lost leader for a few seconds. */
-async function askLeader(client: ConsulClient, context: RunContext): Promise<Answer> {
+async function requestFromLeader(
+  client: ConsulClient,
+  context: RunContext,
+): Promise<SnapshotResponse> {
   const { signal } = context;
-  for (let again = false; ; again = true) {
+  for (let isRetry = false; ; isRetry = true) {
     const status = await readSettledStatus(client, signal);
-    refuseUnfit(status, client.target.where);
+    assertHealthy(status, client.target.where);
     try {
-      return { status, reply: await askForSnapshot(client, false, context) };
+      return { status, reply: await requestSnapshot(client, false, context) };
     } catch (error) {
-      const gone = hasCode(error, 'consul.noLeader');
-      if (again || !gone) throw error;
-      await pauseFor(AFTER_LOSS, signal);
+      const isLeaderLost = hasCode(error, 'consul.noLeader');
+      if (isRetry || !isLeaderLost) throw error;
+      await pauseFor(LEADER_LOSS_DELAY_MS, signal);
     }
   }
 }
 
-function askForSnapshot(
+function requestSnapshot(
   client: ConsulClient,
   stale: boolean,
   context: RunContext,
@@ -93,7 +100,7 @@ function askForSnapshot(
   });
 }
 
-function refuseUnfit(status: ConsulStatus, where: string): void {
+function assertHealthy(status: ConsulStatus, where: string): void {
   if (status.health === 'noLeader') {
     const message = `${where} has no leader. ${status.reason ?? ''}`.trim();
     throw consulErrors.noLeader({ message });
@@ -105,7 +112,7 @@ function refuseUnfit(status: ConsulStatus, where: string): void {
   });
 }
 
-function refuseWithoutLeader(reply: HttpReply, where: string): string[] {
+function assertKnownLeader(reply: HttpReply, where: string): string[] {
   if (reply.headers['x-consul-knownleader'] !== 'false') return [];
   throw consulErrors.noLeader({
     message: `${where} lost its leader while it sent the snapshot, so the snapshot would not be consistent.`,
@@ -113,31 +120,31 @@ function refuseWithoutLeader(reply: HttpReply, where: string): string[] {
 }
 
 /** Enforces the stale limit, and returns notes on how old the data is. */
-function readStaleness(reply: HttpReply, client: ConsulClient): string[] {
+function checkStaleness(reply: HttpReply, client: ConsulClient): string[] {
   const { where, staleLimit } = client.target;
   const header = reply.headers['x-consul-lastcontact'];
-  const behind = Number(header ?? Number.NaN);
-  if (!Number.isFinite(behind)) return ['The server did not report how old its data was.'];
-  if (behind > staleLimit) {
+  const lastContactMs = Number(header ?? Number.NaN);
+  if (!Number.isFinite(lastContactMs)) return ['The server did not report how old its data was.'];
+  if (lastContactMs > staleLimit) {
     throw consulErrors.staleTooOld({
-      message: `${where} last heard from a leader ${seconds(behind)} ago; the limit is ${seconds(staleLimit)}.`,
+      message: `${where} last heard from a leader ${formatSeconds(lastContactMs)} ago; the limit is ${formatSeconds(staleLimit)}.`,
     });
   }
   const notes: string[] = [];
   if (reply.headers['x-consul-knownleader'] === 'false') {
     notes.push('The server that made the snapshot knew no leader.');
   }
-  if (behind > 0) {
-    notes.push(`Made by a server that had last heard from the leader ${behind} ms earlier.`);
+  if (lastContactMs > 0) {
+    notes.push(`Made by a server that had last heard from the leader ${lastContactMs} ms earlier.`);
   }
   return notes;
 }
 
-function words(status: ConsulStatus): string {
+function unhealthyText(status: ConsulStatus): string {
   const state = status.health === 'noLeader' ? 'without a leader' : 'degraded';
   return `${state}. ${status.reason ?? ''}`.trim();
 }
 
-function seconds(milliseconds: number): string {
+function formatSeconds(milliseconds: number): string {
   return `${Math.round(milliseconds / 100) / 10} s`;
 }

@@ -3,22 +3,22 @@ import type { RestoreCheck, RunContext, SnapshotReport } from '../../core/ports'
 import { pauseFor } from '../shared/retry';
 import { consulErrors } from './errors';
 import type { ConsulClient } from './http';
-import { countAll, readTokenView, requireKnownToken } from './inventory';
+import { countClusterObjects, readTokenAccess, assertTokenValid } from './inventory';
 import type { Counts } from './inventory';
-import type { KeyValues } from './keyValues';
+import type { KeyValueDigests } from './keyValues';
 import { readStatus } from './status';
 import type { ConsulStatus } from './status';
 
 /** How long to wait for a leader, and then for the counts to match. */
-const READY = 120_000;
-const SETTLE = 5000;
-const PAUSE = 1000;
+const LEADER_TIMEOUT_MS = 120_000;
+const SETTLE_TIMEOUT_MS = 5000;
+const POLL_INTERVAL_MS = 1000;
 
 /**
  * Nodes, checks and sessions are not compared: Consul changes them immediately if a server or agent of the backup is
  * missing.
  */
-const COMPARED = [
+const COMPARED_TYPES = [
   'KVS',
   'Service',
   'ServiceName',
@@ -33,7 +33,7 @@ const COMPARED = [
 ];
 
 /** Errors that are temporary after a restore. */
-const PASSING = new Set([
+const TRANSIENT_CODES = new Set([
   'http.unreachable',
   'http.reset',
   'http.cut',
@@ -53,33 +53,34 @@ export async function compareRestored(
   client: ConsulClient,
   content: SnapshotReport,
   context: RunContext,
-  values?: KeyValues,
+  values?: KeyValueDigests,
 ): Promise<RestoreCheck[]> {
-  const status = await untilReady(client, context);
-  requireKnownToken(await readTokenView(client, context.signal), client);
+  const status = await waitForLeader(client, context);
+  assertTokenValid(await readTokenAccess(client, context.signal), client);
   context.progress({ phase: 'Counting the contents of the cluster' });
-  for (let waited = 0; ; waited += PAUSE) {
-    const counts = await countAll(client, status, context.signal);
-    const checks = toChecks(content, counts);
+  for (let waited = 0; ; waited += POLL_INTERVAL_MS) {
+    const counts = await countClusterObjects(client, status, context.signal);
+    const checks = compareCounts(content, counts);
     // Compare values only if all keys are visible and their number matches.
     const keys = checks.find(({ name }) => name === 'KVS');
-    if (keys?.found !== undefined && holds(keys)) {
+    if (keys?.found !== undefined && checkPasses(keys)) {
       const same = await values?.compare(client, context.signal);
-      if (same !== undefined) checks.splice(1, 0, unlessWritten(same, counts['KVS'], content));
+      if (same !== undefined)
+        checks.splice(1, 0, ignoreIfWrittenSince(same, counts['KVS'], content));
     }
-    if (checks.every(holds) || waited >= SETTLE) return checks;
-    await pauseFor(PAUSE, context.signal);
+    if (checks.every(checkPasses) || waited >= SETTLE_TIMEOUT_MS) return checks;
+    await pauseFor(POLL_INTERVAL_MS, context.signal);
   }
 }
 
 /** Compares the counts by record type, except for types written since the restore. */
-export function toChecks(content: SnapshotReport, counts: Counts): RestoreCheck[] {
-  return COMPARED.flatMap((name) => {
+export function compareCounts(content: SnapshotReport, counts: Counts): RestoreCheck[] {
+  return COMPARED_TYPES.flatMap((name) => {
     const expected = content.counts[name] ?? 0;
     const now = counts[name];
     if (expected === 0 && now === undefined) return [];
     if (now === undefined) return [{ name, expected, found: undefined }];
-    return [unlessWritten({ name, expected, found: now.count }, now, content)];
+    return [ignoreIfWrittenSince({ name, expected, found: now.count }, now, content)];
   });
 }
 
@@ -87,21 +88,21 @@ export function toChecks(content: SnapshotReport, counts: Counts): RestoreCheck[
  * Drops a mismatch if the list was written after the restore, by an application or by the leader (e.g. its configured
  * token). A restore keeps the indexes of the backup, so a higher index means a later write.
  */
-function unlessWritten(
+function ignoreIfWrittenSince(
   check: RestoreCheck,
   now: Counts[string] | undefined,
   { identity }: SnapshotReport,
 ): RestoreCheck {
   const written =
     identity.index !== undefined && now?.index !== undefined && now.index > identity.index;
-  return written && !holds(check) ? { ...check, found: undefined } : check;
+  return written && !checkPasses(check) ? { ...check, found: undefined } : check;
 }
 
-function holds(check: RestoreCheck): boolean {
+function checkPasses(check: RestoreCheck): boolean {
   return check.found === undefined || check.found === check.expected;
 }
 
-async function untilReady(client: ConsulClient, context: RunContext): Promise<ConsulStatus> {
+async function waitForLeader(client: ConsulClient, context: RunContext): Promise<ConsulStatus> {
   const began = performance.now();
   context.progress({ phase: 'Waiting for the cluster to elect a leader' });
   for (;;) {
@@ -114,10 +115,10 @@ async function untilReady(client: ConsulClient, context: RunContext): Promise<Co
         next: 'Check the logs of the Consul servers.',
       });
     } catch (error) {
-      if (!isClusterBackupError(error) || !PASSING.has(error.code)) throw error;
+      if (!isClusterBackupError(error) || !TRANSIENT_CODES.has(error.code)) throw error;
       failure = error;
     }
-    if (performance.now() - began > READY) throw failure;
-    await pauseFor(PAUSE, context.signal);
+    if (performance.now() - began > LEADER_TIMEOUT_MS) throw failure;
+    await pauseFor(POLL_INTERVAL_MS, context.signal);
   }
 }

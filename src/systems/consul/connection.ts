@@ -3,19 +3,19 @@ import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
 import { decodeText } from '../../core/config/textFile';
 import { messageOf } from '../../core/errors';
-import { unlessInvalid } from '../../core/failures';
+import { tryParse } from '../../core/failures';
 import type { ConnectedCluster } from '../../core/ports';
 import {
   FileLimitError,
   readSmallFile,
-  SMALL_FILE_BYTES,
-  whileResponding,
-  whyUnreadable,
+  MAX_SMALL_FILE_BYTES,
+  withFileTimeout,
+  unreadableReasonText,
 } from '../../vault/smallFile';
 import type { HttpSettings, TlsSettings } from '../shared/http';
-import { addressText, DEFAULT_ADDRESS, isLocal, originOf, parseAddress } from './address';
+import { addressText, DEFAULT_ADDRESS, isLocalAddress, originOf, parseAddress } from './address';
 import type { ConsulAddress } from './address';
-import { consulConnectionSchema, IN_CLEAR, NOT_VERIFIED } from './definition';
+import { consulConnectionSchema, UNENCRYPTED_WARNING, UNVERIFIED_TLS_WARNING } from './definition';
 import type { ConsulConnection } from './definition';
 import { consulErrors } from './errors';
 
@@ -57,13 +57,13 @@ export interface ConsulTarget {
  */
 export function resolveTarget(cluster: ConnectedCluster, env: Environment): ConsulTarget {
   const entry = consulConnectionSchema.parse(cluster.connection);
-  const text = entry.address ?? given(env['CONSUL_HTTP_ADDR']) ?? DEFAULT_ADDRESS;
+  const text = entry.address ?? nonEmpty(env['CONSUL_HTTP_ADDR']) ?? DEFAULT_ADDRESS;
   const address = parseAddress(text);
-  const about = environmentIsAbout(address, entry.address, env);
-  const envTls = about.tlsFiles ? env : {};
-  const envSecrets = about.secrets ? env : {};
+  const applies = applicableEnvironment(address, entry.address, env);
+  const envTls = applies.tlsFiles ? env : {};
+  const envSecrets = applies.secrets ? env : {};
   // A configured scheme is final. The environment can only turn TLS on.
-  const envWantsTls = bool(envSecrets['CONSUL_HTTP_SSL']) ?? false;
+  const envWantsTls = parseGoBool(envSecrets['CONSUL_HTTP_SSL']) ?? false;
   const tls =
     address.kind === 'tcp' &&
     (entry.address !== undefined && address.tls !== undefined
@@ -76,32 +76,32 @@ export function resolveTarget(cluster: ConnectedCluster, env: Environment): Cons
     tls,
     where: `Consul "${cluster.name}" at ${addressText(address, tls)}`,
     datacenter: entry.datacenter,
-    token: given(cluster.secrets['token']),
+    token: nonEmpty(cluster.secrets['token']),
     tokenFile: entry.tokenFile,
-    auth: given(cluster.secrets['httpAuth']),
+    auth: nonEmpty(cluster.secrets['httpAuth']),
     caFile: entry.caFile,
     caPath: entry.caPath,
     clientCert: entry.clientCert,
     clientKey: entry.clientKey,
-    serverName: withoutPort(entry.tlsServerName ?? given(envTls['CONSUL_TLS_SERVER_NAME'])),
+    serverName: withoutPort(entry.tlsServerName ?? nonEmpty(envTls['CONSUL_TLS_SERVER_NAME'])),
     insecureSkipVerify:
-      entry.insecureSkipVerify ?? bool(envSecrets['CONSUL_HTTP_SSL_VERIFY']) === false,
+      entry.insecureSkipVerify ?? parseGoBool(envSecrets['CONSUL_HTTP_SSL_VERIFY']) === false,
     staleLimit: entry.staleLimit * 1000,
-    timeouts: milliseconds(entry.timeouts),
+    timeouts: toMilliseconds(entry.timeouts),
   };
   if (entry.token === undefined && entry.tokenFile === undefined) {
-    target.token ??= given(envSecrets['CONSUL_HTTP_TOKEN']);
-    target.tokenFile = given(envSecrets['CONSUL_HTTP_TOKEN_FILE']);
+    target.token ??= nonEmpty(envSecrets['CONSUL_HTTP_TOKEN']);
+    target.tokenFile = nonEmpty(envSecrets['CONSUL_HTTP_TOKEN_FILE']);
   }
-  if (entry.httpAuth === undefined) target.auth ??= given(envSecrets['CONSUL_HTTP_AUTH']);
+  if (entry.httpAuth === undefined) target.auth ??= nonEmpty(envSecrets['CONSUL_HTTP_AUTH']);
   if (entry.caFile === undefined && entry.caPath === undefined) {
-    target.caFile = given(envTls['CONSUL_CACERT']);
-    target.caPath = given(envTls['CONSUL_CAPATH']);
+    target.caFile = nonEmpty(envTls['CONSUL_CACERT']);
+    target.caPath = nonEmpty(envTls['CONSUL_CAPATH']);
   }
   // Never mix a certificate and a key from different sources.
   if (entry.clientCert === undefined && entry.clientKey === undefined) {
-    target.clientCert = given(envTls['CONSUL_CLIENT_CERT']);
-    target.clientKey = given(envTls['CONSUL_CLIENT_KEY']);
+    target.clientCert = nonEmpty(envTls['CONSUL_CLIENT_CERT']);
+    target.clientKey = nonEmpty(envTls['CONSUL_CLIENT_KEY']);
   }
   if ((target.clientCert === undefined) !== (target.clientKey === undefined)) {
     throw consulErrors.badConnection({
@@ -117,7 +117,7 @@ export function resolveTarget(cluster: ConnectedCluster, env: Environment): Cons
  *
  * @throws `consul.badConnection` if a file can't be read
  */
-export async function openTarget(target: ConsulTarget): Promise<HttpSettings> {
+export async function loadHttpSettings(target: ConsulTarget): Promise<HttpSettings> {
   const token = await readToken(target);
   const headers: Record<string, string> = {};
   if (token !== undefined) headers['x-consul-token'] = token;
@@ -139,26 +139,28 @@ export async function openTarget(target: ConsulTarget): Promise<HttpSettings> {
 /** Returns warnings about the merged settings, e.g. if the environment disables certificate verification. */
 export function targetWarnings(target: ConsulTarget): string[] {
   const warnings: string[] = [];
-  if (target.tls && target.insecureSkipVerify) warnings.push(NOT_VERIFIED);
+  if (target.tls && target.insecureSkipVerify) warnings.push(UNVERIFIED_TLS_WARNING);
   const sendsSecret = [target.token, target.tokenFile, target.auth].some((s) => s !== undefined);
-  if (!target.tls && sendsSecret && !isLocal(target.address)) warnings.push(IN_CLEAR);
+  if (!target.tls && sendsSecret && !isLocalAddress(target.address))
+    warnings.push(UNENCRYPTED_WARNING);
   return warnings;
 }
 
-function environmentIsAbout(
+function applicableEnvironment(
   address: ConsulAddress,
   configured: string | undefined,
   env: Environment,
 ): { secrets: boolean; tlsFiles: boolean } {
-  const named = given(env['CONSUL_HTTP_ADDR']);
+  const named = nonEmpty(env['CONSUL_HTTP_ADDR']);
   if (configured === undefined) return { secrets: true, tlsFiles: true };
-  const theirs = unlessInvalid(() => parseAddress(named ?? DEFAULT_ADDRESS));
+  const envAddress = tryParse(() => parseAddress(named ?? DEFAULT_ADDRESS));
   const same =
-    theirs !== undefined && isSame(address, theirs, bool(env['CONSUL_HTTP_SSL']) ?? false);
+    envAddress !== undefined &&
+    isSameAddress(address, envAddress, parseGoBool(env['CONSUL_HTTP_SSL']) ?? false);
   return { secrets: same, tlsFiles: same || named === undefined };
 }
 
-function isSame(entry: ConsulAddress, named: ConsulAddress, envTls: boolean): boolean {
+function isSameAddress(entry: ConsulAddress, named: ConsulAddress, envTls: boolean): boolean {
   const namedTls = (named.tls ?? false) || envTls;
   return addressText(entry, entry.tls ?? namedTls) === addressText(named, namedTls);
 }
@@ -181,7 +183,7 @@ async function readTls(target: ConsulTarget): Promise<TlsSettings> {
     }
     settings.ca = [ca];
   } else if (target.caPath !== undefined) {
-    settings.ca = await readFolder(target, target.caPath);
+    settings.ca = await readCaFolder(target, target.caPath);
   }
   if (target.clientCert !== undefined && target.clientKey !== undefined) {
     settings.cert = await readText(target, target.clientCert, 'The client certificate');
@@ -200,17 +202,22 @@ async function readTls(target: ConsulTarget): Promise<TlsSettings> {
   return settings;
 }
 
-async function readFolder(target: ConsulTarget, folder: string): Promise<string[]> {
-  const files = await whileResponding(folder, () => filesIn(folder)).catch((error: unknown) => {
-    throw unreadable(target, 'The CA folder', folder, error);
+async function readCaFolder(target: ConsulTarget, folder: string): Promise<string[]> {
+  const files = await withFileTimeout(folder, () => listFiles(folder)).catch((error: unknown) => {
+    throw unreadableError(target, 'The CA folder', folder, error);
   });
   const certificates: string[] = [];
   let total = 0;
   for (const file of files) {
     const text = await readText(target, file, 'The CA file');
     total += text.length;
-    if (total > SMALL_FILE_BYTES) {
-      throw unreadable(target, 'The CA folder', folder, tooMuch(`${SMALL_FILE_BYTES} bytes`));
+    if (total > MAX_SMALL_FILE_BYTES) {
+      throw unreadableError(
+        target,
+        'The CA folder',
+        folder,
+        folderTooLargeError(`${MAX_SMALL_FILE_BYTES} bytes`),
+      );
     }
     if (text.includes('-----END CERTIFICATE-----')) certificates.push(text);
   }
@@ -223,44 +230,44 @@ async function readFolder(target: ConsulTarget, folder: string): Promise<string[
 }
 
 /** Far more than the CA folder of an operating system contains. */
-const MOST_CA_FILES = 10_000;
+const MAX_CA_FILES = 10_000;
 
-const tooMuch = (what: string) =>
+const folderTooLargeError = (what: string) =>
   new FileLimitError('size', `contains more than ${what}, so it is probably another folder`);
 
 /** @throws FileLimitError */
-async function filesIn(folder: string): Promise<string[]> {
+async function listFiles(folder: string): Promise<string[]> {
   const files: string[] = [];
   for await (const entry of await opendir(folder, { recursive: true })) {
     if (!entry.isDirectory()) files.push(join(entry.parentPath, entry.name));
-    if (files.length > MOST_CA_FILES) throw tooMuch(`${MOST_CA_FILES} files`);
+    if (files.length > MAX_CA_FILES) throw folderTooLargeError(`${MAX_CA_FILES} files`);
   }
   return files;
 }
 
 async function readText(target: ConsulTarget, file: string, what: string): Promise<string> {
   const bytes = await readSmallFile(file).catch((error: unknown) => {
-    throw unreadable(target, what, file, error);
+    throw unreadableError(target, what, file, error);
   });
   return decodeText(bytes).text;
 }
 
-function unreadable(target: ConsulTarget, what: string, path: string, cause: unknown) {
+function unreadableError(target: ConsulTarget, what: string, path: string, cause: unknown) {
   return consulErrors.badConnection({
-    message: `${what} ${path} of ${target.where} ${whyUnreadable(cause)}.`,
+    message: `${what} ${path} of ${target.where} ${unreadableReasonText(cause)}.`,
     cause,
   });
 }
 
 /** Parses like Go's strconv.ParseBool. Other values count as not set. */
-function bool(text: string | undefined): boolean | undefined {
+function parseGoBool(text: string | undefined): boolean | undefined {
   if (text === undefined) return undefined;
   if (/^(1|t|T|TRUE|true|True)$/.test(text)) return true;
   if (/^(0|f|F|FALSE|false|False)$/.test(text)) return false;
   return undefined;
 }
 
-function given(text: string | undefined): string | undefined {
+function nonEmpty(text: string | undefined): string | undefined {
   return text === '' ? undefined : text;
 }
 
@@ -268,7 +275,7 @@ function withoutPort(name: string | undefined): string | undefined {
   return name?.replace(/:\d+$/, '');
 }
 
-function milliseconds(timeouts: ConsulConnection['timeouts']): ConsulConnection['timeouts'] {
+function toMilliseconds(timeouts: ConsulConnection['timeouts']): ConsulConnection['timeouts'] {
   const { connect, headers, prepare, idle, apply } = timeouts;
   return {
     connect: connect * 1000,

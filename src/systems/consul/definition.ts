@@ -1,8 +1,14 @@
 import * as z from 'zod';
 import { secretReferenceSchema } from '../../core/config/secrets';
-import type { SetupQuestion, SystemDefinition, HandRestore, HandStep } from '../../core/ports';
-import { addressProblem, addressText, isLocal, parseAddress, DEFAULT_ADDRESS } from './address';
-import { consulFiles } from './snapshot/format';
+import type { SetupQuestion, SystemDefinition, ManualRestore, ManualStep } from '../../core/ports';
+import {
+  addressProblem,
+  addressText,
+  isLocalAddress,
+  parseAddress,
+  DEFAULT_ADDRESS,
+} from './address';
+import { consulFormatInfo } from './snapshot/format';
 import { shellWord } from '../../text/escape';
 
 /** The questions of *Add Cluster* for Consul. */
@@ -210,49 +216,52 @@ export const consul: SystemDefinition = {
       },
     ],
   },
-  format: consulFiles,
+  format: consulFormatInfo,
   setup: consulSetup,
   find: async (env) => (await import('./find')).findConsul(env),
   secretBinding(connection) {
     const { address, insecureSkipVerify } = consulConnectionSchema.parse(connection);
     // Without a configured address, the user's environment decides, which no workspace file can change.
-    const where = address === undefined ? 'the address in CONSUL_HTTP_ADDR' : normalised(address);
+    const where =
+      address === undefined ? 'the address in CONSUL_HTTP_ADDR' : normalizeAddress(address);
     return insecureSkipVerify ? `${where} (certificate not verified)` : where;
   },
   warnings(connection) {
     const { address, token, tokenFile, httpAuth, insecureSkipVerify } =
       consulConnectionSchema.parse(connection);
     const warnings: string[] = [];
-    if (insecureSkipVerify) warnings.push(NOT_VERIFIED);
+    if (insecureSkipVerify) warnings.push(UNVERIFIED_TLS_WARNING);
     const sendsSecret = token !== undefined || tokenFile !== undefined || httpAuth !== undefined;
-    if (address !== undefined && sendsSecret && isPlain(address)) warnings.push(IN_CLEAR);
+    if (address !== undefined && sendsSecret && isUnencryptedRemote(address))
+      warnings.push(UNENCRYPTED_WARNING);
     return warnings;
   },
-  byHand: (restore) => consulByHand(consulConnectionSchema.parse(restore.connection), restore),
-  scratch: async () => (await import('./scratch')).startScratch,
+  manualRestoreSteps: (restore) =>
+    manualRestoreSteps(consulConnectionSchema.parse(restore.connection), restore),
+  loadRehearsal: async () => (await import('./scratch')).startRehearsalSystem,
   load: async () => (await import('./adapter')).createConsulAdapter,
 };
 
-export const NOT_VERIFIED =
+export const UNVERIFIED_TLS_WARNING =
   "The server's certificate is not verified: anyone in between can read the token and the backups.";
-export const IN_CLEAR =
+export const UNENCRYPTED_WARNING =
   'The token and the backups are sent unencrypted: use https:// or an address on this machine.';
 
-function normalised(address: string): string {
+function normalizeAddress(address: string): string {
   const parsed = parseAddress(address);
   return addressText(parsed, parsed.tls ?? false);
 }
 
-function isPlain(address: string): boolean {
+function isUnencryptedRemote(address: string): boolean {
   const parsed = parseAddress(address);
-  return parsed.tls !== true && !isLocal(parsed);
+  return parsed.tls !== true && !isLocalAddress(parsed);
 }
 
 /** Returns the steps to restore a snapshot with the Consul CLI. */
-function consulByHand(
+function manualRestoreSteps(
   entry: ConsulConnection,
-  { plain, env }: Pick<HandRestore, 'plain' | 'env'>,
-): HandStep[] {
+  { plain, env }: Pick<ManualRestore, 'plain' | 'env'>,
+): ManualStep[] {
   const address = parseAddress(entry.address ?? (env['CONSUL_HTTP_ADDR'] || DEFAULT_ADDRESS));
   const flags: [string, string | undefined][] = [
     ['http-addr', addressText(address, address.tls ?? false)],
@@ -264,18 +273,18 @@ function consulByHand(
     ['tls-server-name', entry.tlsServerName],
     ['token-file', entry.tokenFile],
   ];
-  const words = flags.flatMap(([name, value]) =>
+  const flagArguments = flags.flatMap(([name, value]) =>
     value === undefined ? [] : ` -${name}=${shellWord(value)}`,
   );
   const unverified = entry.insecureSkipVerify === true ? 'CONSUL_HTTP_SSL_VERIFY=false ' : '';
-  const restore = `${unverified}consul snapshot restore${words.join('')} ${plain}`;
+  const restore = `${unverified}consul snapshot restore${flagArguments.join('')} ${plain}`;
   const needsToken = entry.token !== undefined && entry.tokenFile === undefined;
   return [
     {
       title: 'Restore it: this replaces everything in the cluster',
       commands: [
         `consul snapshot inspect ${plain}`,
-        ...(needsToken ? [ASK_TOKEN] : []),
+        ...(needsToken ? [TOKEN_PROMPT_COMMAND] : []),
         restore,
       ].join('\n'),
       note: 'To restore into another cluster, change the address.',
@@ -284,4 +293,5 @@ function consulByHand(
 }
 
 /** Prompts without echo, so that the token never appears in a command. */
-const ASK_TOKEN = "read -rsp 'ACL token: ' CONSUL_HTTP_TOKEN && export CONSUL_HTTP_TOKEN";
+const TOKEN_PROMPT_COMMAND =
+  "read -rsp 'ACL token: ' CONSUL_HTTP_TOKEN && export CONSUL_HTTP_TOKEN";

@@ -1,5 +1,5 @@
 /** The current state of an object in the cluster. `index` is its modify index, or 0 if it does not exist. */
-export interface Live {
+export interface LiveObjectState {
   index: number;
   same: boolean;
   /** How it differs from the backup. */
@@ -17,19 +17,19 @@ export function differingFields(
   before: Readonly<Record<string, unknown>>,
   now: Readonly<Record<string, unknown>>,
 ): string[] {
-  const own = new Set(['CreateIndex', 'ModifyIndex', 'Hash', 'ID']);
-  const text = (value: unknown) => JSON.stringify([lean(value)]);
+  const ignored = new Set(['CreateIndex', 'ModifyIndex', 'Hash', 'ID']);
+  const text = (value: unknown) => JSON.stringify([withoutEmptyValues(value)]);
   return [...new Set([...Object.keys(before), ...Object.keys(now)])]
-    .filter((name) => !own.has(name) && text(before[name]) !== text(now[name]))
+    .filter((name) => !ignored.has(name) && text(before[name]) !== text(now[name]))
     .sort();
 }
 
 /** Removes empty values recursively, and sorts the fields. */
-export function lean(value: unknown): unknown {
-  if (Array.isArray(value)) return value.length === 0 ? undefined : value.map(lean);
+export function withoutEmptyValues(value: unknown): unknown {
+  if (Array.isArray(value)) return value.length === 0 ? undefined : value.map(withoutEmptyValues);
   if (typeof value !== 'object' || value === null) return value || undefined;
   const fields = Object.entries(value)
-    .map(([name, field]) => [name, lean(field)] as const)
+    .map(([name, field]) => [name, withoutEmptyValues(field)] as const)
     .filter(([, field]) => field !== undefined)
     .sort(([a], [b]) => (a < b ? -1 : 1));
   return fields.length === 0 ? undefined : Object.fromEntries(fields);

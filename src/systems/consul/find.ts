@@ -1,14 +1,14 @@
 import { get } from 'node:http';
 import { get as getOverTls } from 'node:https';
-import { unlessInvalid } from '../../core/failures';
+import { tryParse } from '../../core/failures';
 import type { FoundCluster } from '../../core/ports';
 import { addressText, DEFAULT_ADDRESS, originOf, parseAddress } from './address';
 import type { ConsulAddress } from './address';
 
 /** Short, because a nearby agent responds immediately. */
-const PATIENCE = 700;
+const PROBE_TIMEOUT_MS = 700;
 /** A valid response contains only the address of the leader. */
-const MOST = 200;
+const MAX_RESPONSE_LENGTH = 200;
 
 /**
  * Finds the agent that the Consul CLI would use: at CONSUL_HTTP_ADDR, or else at the default address. Sends one
@@ -18,37 +18,37 @@ const MOST = 200;
  */
 export async function findConsul(
   env: Readonly<Record<string, string | undefined>>,
-  answers: (address: ConsulAddress, tls: boolean) => Promise<boolean> = isThere,
+  probe: (address: ConsulAddress, tls: boolean) => Promise<boolean> = probeAgent,
 ): Promise<FoundCluster[]> {
   const named = env['CONSUL_HTTP_ADDR'];
   const isNamed = named !== undefined && named !== '';
-  const address = unlessInvalid(() => parseAddress(isNamed ? named : DEFAULT_ADDRESS));
+  const address = tryParse(() => parseAddress(isNamed ? named : DEFAULT_ADDRESS));
   if (address === undefined) return [];
   const tls = address.tls ?? /^(1|t|true)$/i.test(env['CONSUL_HTTP_SSL'] ?? '');
-  if (!(await answers(address, tls))) return [];
+  if (!(await probe(address, tls))) return [];
   const text = addressText(address, tls);
   const from = isNamed ? 'CONSUL_HTTP_ADDR' : 'running on this machine';
   return [{ label: `Consul at ${text}`, from, fields: { address: text } }];
 }
 
-function isThere(address: ConsulAddress, tls: boolean): Promise<boolean> {
+function probeAgent(address: ConsulAddress, tls: boolean): Promise<boolean> {
   const url = `${originOf(address, tls)}${address.prefix}/v1/status/leader`;
   const socket = address.kind === 'unix' ? { socketPath: address.socket } : {};
   return new Promise((resolve) => {
-    const options = { ...socket, signal: AbortSignal.timeout(PATIENCE) };
+    const options = { ...socket, signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) };
     const request = tls
       ? // The CA is chosen later in the setup, and this request contains no secret.
         getOverTls(url, { ...options, rejectUnauthorized: false })
       : get(url, options);
     request.on('error', () => resolve(false));
     request.on('response', (response) => {
-      let said = '';
+      let body = '';
       response.setEncoding('utf8');
       response.on('data', (text: string) => {
-        said += text;
-        if (said.length > MOST) request.destroy();
+        body += text;
+        if (body.length > MAX_RESPONSE_LENGTH) request.destroy();
       });
-      response.on('end', () => resolve(response.statusCode === 200 && /^"[^"]*"\s*$/.test(said)));
+      response.on('end', () => resolve(response.statusCode === 200 && /^"[^"]*"\s*$/.test(body)));
       response.on('close', () => resolve(false));
     });
   });

@@ -21,7 +21,7 @@ const OPEN = [0x5b, 0x7b];
 const CLOSE = [0x5d, 0x7d];
 const NULL = 'null';
 /** The limit for a list that is only counted: about ten million key names. */
-const LONGEST_LIST = 1024 ** 3;
+const MAX_LIST_BYTES = 1024 ** 3;
 
 /**
  * Counts the items of a streamed JSON array or object in constant memory. `null` counts as an empty list.
@@ -29,14 +29,14 @@ const LONGEST_LIST = 1024 ** 3;
  * @returns undefined for other JSON, or if the input is incomplete or has trailing data
  * @throws the error of the stream
  */
-export async function countItems(stream: Readable): Promise<number | undefined> {
+export async function countJsonItems(stream: Readable): Promise<number | undefined> {
   let depth = 0;
   let inString = false;
   let escaped = false;
   let commas = 0;
-  let filled = false;
+  let hasItems = false;
   let closed = false;
-  let loose = '';
+  let topLevelText = '';
 
   for await (const chunk of stream as AsyncIterable<Uint8Array>) {
     for (let at = 0; at < chunk.length; at++) {
@@ -57,25 +57,25 @@ export async function countItems(stream: Readable): Promise<number | undefined> 
       if (byte <= 0x20) continue;
       if (OPEN.includes(byte)) {
         if (closed) return undefined;
-        if (depth === 1) filled = true;
+        if (depth === 1) hasItems = true;
         depth++;
       } else if (CLOSE.includes(byte)) {
         depth--;
         closed = depth === 0;
       } else if (depth === 0) {
-        if (loose.length < NULL.length) loose += String.fromCharCode(byte);
+        if (topLevelText.length < NULL.length) topLevelText += String.fromCharCode(byte);
         else return undefined;
       } else if (byte === COMMA) {
         if (depth === 1) commas++;
       } else {
-        if (depth === 1) filled = true;
+        if (depth === 1) hasItems = true;
         inString = byte === QUOTE;
       }
     }
   }
-  if (!closed) return loose === NULL ? 0 : undefined;
-  if (loose !== '' || inString) return undefined;
-  return filled ? commas + 1 : 0;
+  if (!closed) return topLevelText === NULL ? 0 : undefined;
+  if (topLevelText !== '' || inString) return undefined;
+  return hasItems ? commas + 1 : 0;
 }
 
 /** Whether a range ends with an odd number of backslashes. */
@@ -85,7 +85,7 @@ function endsInEscape(bytes: Uint8Array, start: number, end: number): boolean {
   return (end - first) % 2 === 1;
 }
 
-interface Question {
+interface ConsulRequestOptions {
   signal: AbortSignal;
   /** For error messages, e.g. `make a snapshot`. */
   purpose: string;
@@ -124,40 +124,40 @@ export class ConsulClient {
   async json<T extends z.ZodType>(
     path: string,
     schema: T,
-    question: Question,
+    options: ConsulRequestOptions,
   ): Promise<z.infer<T>> {
-    return (await this.list(path, schema, question)).items;
+    return (await this.list(path, schema, options)).items;
   }
 
   /** Like `json`, but also returns whether ACLs filtered the result. */
   async list<T extends z.ZodType>(
     path: string,
     schema: T,
-    question: Question,
+    options: ConsulRequestOptions,
   ): Promise<{ items: z.infer<T>; filtered: boolean }> {
-    const { text, headers } = await this.#tell(question, () =>
-      this.#http.getText(this.#request(path, question)),
+    const { text, headers } = await this.#translateErrors(options, () =>
+      this.#http.getText(this.#request(path, options)),
     );
     let value: unknown;
     try {
       value = JSON.parse(text);
     } catch (error) {
-      throw this.#notConsul(path, 'no JSON', error);
+      throw this.#notConsulError(path, 'no JSON', error);
     }
     const parsed = schema.safeParse(value);
-    if (!parsed.success) throw this.#notConsul(path, 'JSON of another form', parsed.error);
+    if (!parsed.success) throw this.#notConsulError(path, 'JSON of another form', parsed.error);
     return { items: parsed.data, filtered: isFiltered(headers) };
   }
 
   /** Counts a list without keeping it. @throws `consul.*`, `http.*` */
-  async count(path: string, question: Question): Promise<ListCount> {
-    const request = this.#request(path, { accept: [404], ...question });
-    const reply = await this.#tell(question, () =>
-      this.#http.get({ ...request, mostBytes: LONGEST_LIST }),
+  async count(path: string, options: ConsulRequestOptions): Promise<ListCount> {
+    const request = this.#request(path, { accept: [404], ...options });
+    const reply = await this.#translateErrors(options, () =>
+      this.#http.get({ ...request, maxBytes: MAX_LIST_BYTES }),
     );
     const index = Number(reply.headers['x-consul-index']);
-    const count = await countItems(reply.body);
-    if (count === undefined && reply.status !== 404) throw this.#notConsul(path, 'no list');
+    const count = await countJsonItems(reply.body);
+    if (count === undefined && reply.status !== 404) throw this.#notConsulError(path, 'no list');
     return {
       count: reply.status === 404 ? 0 : (count ?? 0),
       index: Number.isFinite(index) && index > 0 ? index : undefined,
@@ -168,26 +168,30 @@ export class ConsulClient {
   /**
    * Gets a response as a stream. Retries the request, but never once the body has started. @throws `consul.*`, `http.*`
    */
-  stream(path: string, question: Question): Promise<HttpReply> {
-    return this.#tell(question, () => this.#http.get(this.#request(path, question)));
+  stream(path: string, options: ConsulRequestOptions): Promise<HttpReply> {
+    return this.#translateErrors(options, () => this.#http.get(this.#request(path, options)));
   }
 
   /** Gets a small response as text. Status 404 is not an error. @throws `consul.*`, `http.*` */
-  ask(path: string, question: Question): Promise<{ status: number; text: string }> {
-    const request = this.#request(path, { accept: [404], ...question });
-    return this.#tell(question, () => this.#http.getText(request));
+  getText(path: string, options: ConsulRequestOptions): Promise<{ status: number; text: string }> {
+    const request = this.#request(path, { accept: [404], ...options });
+    return this.#translateErrors(options, () => this.#http.getText(request));
   }
 
   /** Sends a write, without retries. @throws `consul.*`, `http.*` */
-  write(path: string, body: Buffer, question: Question): Promise<{ status: number; text: string }> {
+  write(
+    path: string,
+    body: Buffer,
+    options: ConsulRequestOptions,
+  ): Promise<{ status: number; text: string }> {
     const sent = {
       body: Readable.from([body]),
       size: body.length,
       contentType: 'application/json',
-      ...defined({ method: question.method }),
+      ...defined({ method: options.method }),
     };
-    return this.#tell(question, () =>
-      this.#http.put({ ...this.#request(path, question), ...sent }),
+    return this.#translateErrors(options, () =>
+      this.#http.put({ ...this.#request(path, options), ...sent }),
     );
   }
 
@@ -196,7 +200,9 @@ export class ConsulClient {
    *
    * @throws HttpStatusError, `http.*`, or the error of the stream
    */
-  async sendSnapshot(upload: Pick<HttpUpload, 'body' | 'size' | 'told' | 'signal'>): Promise<void> {
+  async sendSnapshot(
+    upload: Pick<HttpUpload, 'body' | 'size' | 'onProgress' | 'signal'>,
+  ): Promise<void> {
     await this.#http.put({
       ...upload,
       path: '/v1/snapshot',
@@ -211,41 +217,45 @@ export class ConsulClient {
   }
 
   /** Converts an error status and Consul's plain-text message into a `consul.*` error. */
-  explain(failure: HttpStatusError, purpose: string, needs?: string): ClusterBackupError {
+  toConsulError(failure: HttpStatusError, purpose: string, needs?: string): ClusterBackupError {
     const { where } = this.target;
-    const said = this.words(failure);
+    const serverMessage = this.serverMessageOf(failure);
     const cause = { cause: failure };
-    if (/ACL not found/i.test(said)) {
+    if (/ACL not found/i.test(serverMessage)) {
       const message = `${where} does not know this token, so it refused to ${purpose}.`;
       return consulErrors.tokenUnknown({ message, ...cause });
     }
-    if (failure.status === 401 || failure.status === 403 || /Permission denied/i.test(said)) {
-      const message = `${where} refused to ${purpose}: the token lacks ${needs ?? 'a permission'} (status ${failure.status}: ${said}).`;
+    if (
+      failure.status === 401 ||
+      failure.status === 403 ||
+      /Permission denied/i.test(serverMessage)
+    ) {
+      const message = `${where} refused to ${purpose}: the token lacks ${needs ?? 'a permission'} (status ${failure.status}: ${serverMessage}).`;
       const next = needs === undefined ? {} : { next: `Use a token whose policy has ${needs}.` };
       return consulErrors.denied({ message, ...(!needs?.startsWith('acl') && next), ...cause });
     }
-    if (NO_LEADER.test(said)) {
-      const message = `${where} could not ${purpose}: the cluster has no leader that responds (${said}).`;
+    if (NO_LEADER.test(serverMessage)) {
+      const message = `${where} could not ${purpose}: the cluster has no leader that responds (${serverMessage}).`;
       return consulErrors.noLeader({ message, ...cause });
     }
-    if (/No path to datacenter/i.test(said)) {
+    if (/No path to datacenter/i.test(serverMessage)) {
       const message = `${where} has no route to datacenter "${this.target.datacenter ?? ''}".`;
       return consulErrors.wrongDatacenter({ message, ...cause });
     }
     // The leader uses 503 for rate-limited requests that no other server can handle (agent/consul/rate/handler.go,
     // ErrRetryLater).
-    if (failure.status === 429 || /rate limit exceeded/i.test(said)) {
-      const message = `${where} has reached its request limit and did not ${purpose} (${said}).`;
+    if (failure.status === 429 || /rate limit exceeded/i.test(serverMessage)) {
+      const message = `${where} has reached its request limit and did not ${purpose} (${serverMessage}).`;
       return consulErrors.rateLimited({ message, ...cause });
     }
-    if (/HTTP request to an HTTPS server/i.test(said)) {
+    if (/HTTP request to an HTTPS server/i.test(serverMessage)) {
       const message = `${where} requires HTTPS, but the address starts with http://.`;
       const next = 'Start the address with https://.';
       return consulErrors.notConsul({ message, next, ...cause });
     }
     // Consul's own limits (agent/kvs_endpoint.go and txn_endpoint.go, "Request body(%d bytes) too large, max size: …").
-    if (failure.status === 413 && /max size: \d+ bytes/.test(said)) {
-      const message = `${where} takes no request of this size, so it could not ${purpose} (${said}).`;
+    if (failure.status === 413 && /max size: \d+ bytes/.test(serverMessage)) {
+      const message = `${where} takes no request of this size, so it could not ${purpose} (${serverMessage}).`;
       return consulErrors.tooLarge({ message, ...cause });
     }
     // Otherwise it comes from a proxy in front of Consul.
@@ -254,22 +264,22 @@ export class ConsulClient {
       return consulErrors.tooLargeForProxy({ message, ...cause });
     }
     if (failure.status < 500) {
-      const message = `${where} does not respond like Consul (status ${failure.status}: ${said}).`;
+      const message = `${where} does not respond like Consul (status ${failure.status}: ${serverMessage}).`;
       return consulErrors.notConsul({ message, ...cause });
     }
-    const message = `${where} failed to ${purpose} (status ${failure.status}: ${said}).`;
+    const message = `${where} failed to ${purpose} (status ${failure.status}: ${serverMessage}).`;
     return consulErrors.serverError({ message, ...cause });
   }
 
   /** Returns the server's message as one short line, without secrets or HTML. */
-  words(failure: HttpStatusError): string {
+  serverMessageOf(failure: HttpStatusError): string {
     const text = /^\s*</.test(failure.text) ? 'a page of HTML' : failure.text;
     const line = text.replace(/\s+/g, ' ').trim().slice(0, 300);
     return redact(line === '' ? 'no text' : line, this.#secrets);
   }
 
-  #request(path: string, question: Question): HttpRequest {
-    const { signal, accept, headersTimeout, query } = question;
+  #request(path: string, options: ConsulRequestOptions): HttpRequest {
+    const { signal, accept, headersTimeout, query } = options;
     return {
       path,
       query: { dc: this.target.datacenter, ...query },
@@ -278,16 +288,16 @@ export class ConsulClient {
     };
   }
 
-  async #tell<T>(question: Question, ask: () => Promise<T>): Promise<T> {
+  async #translateErrors<T>(options: ConsulRequestOptions, send: () => Promise<T>): Promise<T> {
     try {
-      return await ask();
+      return await send();
     } catch (error) {
       if (!(error instanceof HttpStatusError)) throw error;
-      throw this.explain(error, question.purpose, question.needs);
+      throw this.toConsulError(error, options.purpose, options.needs);
     }
   }
 
-  #notConsul(path: string, what: string, cause?: unknown): ClusterBackupError {
+  #notConsulError(path: string, what: string, cause?: unknown): ClusterBackupError {
     const message = `${this.target.where} does not respond like Consul: ${path} returns ${what}.`;
     return consulErrors.notConsul({ message, cause });
   }
@@ -303,19 +313,19 @@ const NO_LEADER =
 
 /** Returns the response, or undefined if the cluster denies it or can't provide it. Other errors are rethrown. */
 export async function unlessDenied<T>(
-  answer: Promise<T>,
-  denied?: (error: ClusterBackupError) => void,
+  response: Promise<T>,
+  onDenied?: (error: ClusterBackupError) => void,
 ): Promise<T | undefined> {
   try {
-    return await answer;
+    return await response;
   } catch (error) {
-    if (!isClusterBackupError(error) || !WITHHELD.has(error.code)) throw error;
-    denied?.(error);
+    if (!isClusterBackupError(error) || !UNAVAILABLE_CODES.has(error.code)) throw error;
+    onDenied?.(error);
     return undefined;
   }
 }
 
-const WITHHELD = new Set([
+const UNAVAILABLE_CODES = new Set([
   'consul.denied',
   'consul.tokenUnknown',
   'consul.noLeader',

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { differingFields, lean } from './differences';
-import type { Live } from './differences';
+import { differingFields, withoutEmptyValues } from './differences';
+import type { LiveObjectState } from './differences';
 import type { ConsulClient } from './http';
 
 type Json = Readonly<Record<string, unknown>>;
@@ -11,7 +11,7 @@ const intentionsSchema = z.array(intentionSchema).nullable();
 type Intention = z.infer<typeof intentionSchema>;
 
 /** The intention in the cluster with the same source and destination, if any. */
-interface Place {
+interface IntentionLookup {
   now: Intention | undefined;
   /** The intention can be written only by name, not by ID. */
   byName: boolean;
@@ -24,66 +24,74 @@ interface Place {
  * intentions keep their IDs until the entry is edited in another way. After that, the entry has no IDs and accepts only
  * writes by name (agent/consul/state/intention.go, checkLegacyIntentionApplyAllowed).
  */
-export class Intentions {
+export class IntentionRestore {
   constructor(private readonly client: ConsulClient) {}
 
-  async live(wanted: Json, signal: AbortSignal): Promise<Live> {
-    const place = await this.#place(wanted, signal);
-    if (place === undefined) {
+  async live(intention: Json, signal: AbortSignal): Promise<LiveObjectState> {
+    const lookup = await this.#lookUp(intention, signal);
+    if (lookup === undefined) {
       const cannot = 'It belongs to a namespace, which only Consul Enterprise supports.';
       return { index: 0, same: false, differences: [], cannot };
     }
-    const { now, byName } = place;
-    const isCut = byName && lean(wanted['Meta']) !== undefined;
-    const entry = `config/service-intentions/${String(wanted['DestinationName'])}`;
-    const told = {
+    const { now, byName } = lookup;
+    const dropsMetadata = byName && withoutEmptyValues(intention['Meta']) !== undefined;
+    const entry = `config/service-intentions/${String(intention['DestinationName'])}`;
+    const details = {
       state: stateOf(now),
-      ...(isCut && { reason: `Its metadata is left out: Consul now stores that in ${entry}.` }),
+      ...(dropsMetadata && {
+        reason: `Its metadata is left out: Consul now stores that in ${entry}.`,
+      }),
     };
-    if (now === undefined) return { index: 0, same: false, differences: [], ...told };
-    const differences = differingFields(said(wanted, byName), said(now, byName));
-    return { index: now.ModifyIndex, same: differences.length === 0, differences, ...told };
+    if (now === undefined) return { index: 0, same: false, differences: [], ...details };
+    const differences = differingFields(
+      writableFields(intention, byName),
+      writableFields(now, byName),
+    );
+    return { index: now.ModifyIndex, same: differences.length === 0, differences, ...details };
   }
 
   /** @returns false if the intention has changed since the plan */
-  async write(wanted: Json, { state }: Live, signal: AbortSignal): Promise<boolean> {
-    const place = await this.#place(wanted, signal);
+  async write(intention: Json, { state }: LiveObjectState, signal: AbortSignal): Promise<boolean> {
+    const lookup = await this.#lookUp(intention, signal);
     // Compare the content, not the index: all intentions of an entry share one index.
-    if (place === undefined || stateOf(place.now) !== state) return false;
-    const { now, byName } = place;
-    const question = { purpose: 'write it', needs: 'intentions = "write"', signal };
-    const body = Buffer.from(JSON.stringify(said(wanted, byName)));
+    if (lookup === undefined || stateOf(lookup.now) !== state) return false;
+    const { now, byName } = lookup;
+    const options = { purpose: 'write it', needs: 'intentions = "write"', signal };
+    const body = Buffer.from(JSON.stringify(writableFields(intention, byName)));
     if (byName) {
       // A name without a namespace would use the token's namespace (agent/intentions_endpoint.go,
       // parseIntentionStringComponent).
       const [source, destination] = ENDS.map(
-        (end) => `${scopeOf(wanted, `${end}NS`)}/${String(wanted[`${end}Name`])}`,
+        (end) => `${scopeOf(intention, `${end}NS`)}/${String(intention[`${end}Name`])}`,
       );
       await this.client.write(`${PATH}/exact`, body, {
-        ...question,
+        ...options,
         query: { source, destination },
       });
     } else if (now === undefined) {
       // Consul rejects this if the intention was created in the meantime.
-      await this.client.write(PATH, body, { ...question, method: 'POST' });
-    } else await this.client.write(`${PATH}/${now.ID ?? ''}`, body, question);
+      await this.client.write(PATH, body, { ...options, method: 'POST' });
+    } else await this.client.write(`${PATH}/${now.ID ?? ''}`, body, options);
     return true;
   }
 
   /** Returns undefined if the intention has a namespace and the cluster does not support namespaces. */
-  async #place(wanted: Json, signal: AbortSignal): Promise<Place | undefined> {
+  async #lookUp(intention: Json, signal: AbortSignal): Promise<IntentionLookup | undefined> {
     // Without `ns=*`, Enterprise lists only one namespace. Other editions reject the parameter (agent/http_ce.go,
     // parseEntMeta).
-    const isScoped = ENDS.some((end) => scopeOf(wanted, `${end}NS`) !== DEFAULT);
-    const { status, text } = await this.client.ask(PATH, {
+    const isScoped = ENDS.some((end) => scopeOf(intention, `${end}NS`) !== DEFAULT);
+    const { status, text } = await this.client.getText(PATH, {
       ...{ purpose: 'list the intentions', needs: 'intentions = "read"', signal },
       ...(isScoped ? { query: { ns: '*' }, accept: [400] } : { accept: [] }),
     });
     if (status === 400) return undefined;
     const all = intentionsSchema.parse(JSON.parse(text)) ?? [];
-    const now = all.find((one) => sourceOf(one) === sourceOf(wanted) && isBeside(one, wanted));
-    const beside = now === undefined ? all.filter((one) => isBeside(one, wanted)) : [now];
-    return { now, byName: beside.some(({ ID = '' }) => ID === '') };
+    const now = all.find(
+      (one) => sourceOf(one) === sourceOf(intention) && hasSameDestination(one, intention),
+    );
+    const siblings =
+      now === undefined ? all.filter((one) => hasSameDestination(one, intention)) : [now];
+    return { now, byName: siblings.some(({ ID = '' }) => ID === '') };
   }
 }
 
@@ -103,7 +111,7 @@ function sourceOf(intention: Json): string {
   return JSON.stringify([...scopes, SourceName, SourcePeer, SourceSamenessGroup]);
 }
 
-function isBeside(one: Json, other: Json): boolean {
+function hasSameDestination(one: Json, other: Json): boolean {
   return (
     one['DestinationName'] === other['DestinationName'] &&
     ['DestinationPartition', 'DestinationNS'].every(
@@ -113,7 +121,7 @@ function isBeside(one: Json, other: Json): boolean {
 }
 
 /** Returns the fields that users set. Writes by name accept no metadata, which belongs to the whole entry. */
-function said(intention: Json, byName: boolean): Record<string, unknown> {
+function writableFields(intention: Json, byName: boolean): Record<string, unknown> {
   const names = ['SourceName', 'SourceNS', 'DestinationName', 'DestinationNS'];
   const fields = [
     'SourceType',
@@ -128,7 +136,7 @@ function said(intention: Json, byName: boolean): Record<string, unknown> {
 }
 
 function stateOf(now: Intention | undefined): string {
-  return now === undefined ? '' : JSON.stringify(lean(said(now, false)));
+  return now === undefined ? '' : JSON.stringify(withoutEmptyValues(writableFields(now, false)));
 }
 
 /**
@@ -137,18 +145,20 @@ function stateOf(now: Intention | undefined): string {
  *
  * @returns `cut`: a note for the plan if metadata is dropped
  */
-export function entryOf(entry: Json): { entry: Json; cut?: string } {
+export function withoutLegacyFields(entry: Json): { entry: Json; cut?: string } {
   const { Sources } = entry;
   if (!Array.isArray(Sources)) return { entry };
   const sources = Sources as Json[];
-  const isOld = ([name]: [string, unknown]) => name.startsWith('Legacy');
-  const own = sources.map((source) =>
-    Object.fromEntries(Object.entries(source).filter((field) => !isOld(field))),
+  const isLegacy = ([name]: [string, unknown]) => name.startsWith('Legacy');
+  const cleaned = sources.map((source) =>
+    Object.fromEntries(Object.entries(source).filter((field) => !isLegacy(field))),
   );
-  const isCut = sources.some(({ LegacyMeta }) => lean(LegacyMeta) !== undefined);
+  const dropsMetadata = sources.some(
+    ({ LegacyMeta }) => withoutEmptyValues(LegacyMeta) !== undefined,
+  );
   return {
-    entry: { ...entry, Sources: own },
-    ...(isCut && {
+    entry: { ...entry, Sources: cleaned },
+    ...(dropsMetadata && {
       cut: 'The metadata of its intentions is left out: Consul does not accept it here.',
     }),
   };

@@ -8,11 +8,11 @@ import type { ConsulClient, ListCount } from './http';
 import { servicesSchema, tokenSelfSchema } from './wire';
 
 /** Policies that can read everything: global-management, and since 1.16 builtin/global-read-only. */
-const SEES_ALL = new Set([
+const READ_ALL_POLICY_IDS = new Set([
   '00000000-0000-0000-0000-000000000001',
   '00000000-0000-0000-0000-000000000002',
 ]);
-const PARALLEL = 6;
+const MAX_PARALLEL_REQUESTS = 6;
 
 const LISTS = [
   { name: 'KVS', path: '/v1/kv/', query: { keys: '' } },
@@ -65,7 +65,7 @@ type Query = Record<string, string | undefined>;
 export type Counts = Record<string, { count: number; index: number | undefined }>;
 
 /** What the current token can see. */
-export interface TokenView {
+export interface TokenAccess {
   /** Undefined without a valid token. */
   accessor: string | undefined;
   /** ACLs are enabled, and the cluster does not accept this token. */
@@ -75,11 +75,11 @@ export interface TokenView {
   seesAll: boolean;
 }
 
-export async function readTokenView(
+export async function readTokenAccess(
   client: ConsulClient,
   signal: AbortSignal,
   query: Query = {},
-): Promise<TokenView> {
+): Promise<TokenAccess> {
   const denials: ClusterBackupError[] = [];
   const self = await unlessDenied(
     client.json('/v1/acl/token/self', tokenSelfSchema, {
@@ -99,7 +99,7 @@ export async function readTokenView(
     accessor: self?.AccessorID,
     refused,
     aclEnabled,
-    seesAll: !aclEnabled || policies.some(({ ID }) => SEES_ALL.has(ID)),
+    seesAll: !aclEnabled || policies.some(({ ID }) => READ_ALL_POLICY_IDS.has(ID)),
   };
 }
 
@@ -107,12 +107,12 @@ export async function readTokenView(
  * Returns a test for whether a list is complete. Consul reports filtering only since 1.12, and not for the anonymous
  * token.
  */
-export function trustIn(
-  view: TokenView,
+export function completeListTest(
+  view: TokenAccess,
   version: string | undefined,
 ): (list: { filtered: boolean }) => boolean {
-  const says = view.accessor !== undefined && atLeast(version, 1, 12);
-  return ({ filtered }) => !filtered && (view.seesAll || says);
+  const reportsFiltering = view.accessor !== undefined && isVersionAtLeast(version, 1, 12);
+  return ({ filtered }) => !filtered && (view.seesAll || reportsFiltering);
 }
 
 /**
@@ -121,35 +121,35 @@ export function trustIn(
  *
  * @param status without a leader, stale reads are used
  */
-export async function countAll(
+export async function countClusterObjects(
   client: ConsulClient,
   status: Pick<ClusterStatus, 'version' | 'health'>,
   signal: AbortSignal,
 ): Promise<Counts> {
   const { version } = status;
   const anyServer: Query = status.health === 'noLeader' ? { stale: '' } : {};
-  const view = await readTokenView(client, signal, anyServer);
-  const trusted = trustIn(view, version);
+  const view = await readTokenAccess(client, signal, anyServer);
+  const isComplete = completeListTest(view, version);
   const counts: Counts = {};
   // Enterprise lists cover one namespace, but its snapshots contain all namespaces.
-  const partial = /[+-]ent\b/.test(version ?? '');
-  const lists = partial ? LISTS.filter(({ name }) => name === 'Node') : LISTS;
+  const isEnterprise = /[+-]ent\b/.test(version ?? '');
+  const lists = isEnterprise ? LISTS.filter(({ name }) => name === 'Node') : LISTS;
   for (const { name, path, ...more } of lists) {
     if ('whole' in more && !view.aclEnabled) continue;
-    if ('until' in more && atLeast(version, ...more.until)) continue;
+    if ('until' in more && isVersionAtLeast(version, ...more.until)) continue;
     const query = { ...anyServer, ...('query' in more && more.query) };
     const purpose = `count its records of kind ${name}`;
     const list = await unlessDenied(client.count(path, { purpose, query, signal }));
-    if (list === undefined || !('whole' in more || trusted(list))) continue;
+    if (list === undefined || !('whole' in more || isComplete(list))) continue;
     counts[name] = { count: list.count, index: list.index };
   }
   if (counts['ServiceName'] !== undefined) {
     const services = await countInstances(client, signal, anyServer);
-    if (services !== undefined && trusted(services)) counts['Service'] = services;
+    if (services !== undefined && isComplete(services)) counts['Service'] = services;
   }
-  if (!partial && version !== undefined && !atLeast(version, ...KINDS_KNOWN_BEFORE)) {
+  if (!isEnterprise && version !== undefined && !isVersionAtLeast(version, ...KINDS_KNOWN_BEFORE)) {
     const entries = await countConfigEntries(client, signal, anyServer);
-    if (entries !== undefined && trusted(entries)) counts['ConfigEntry'] = entries;
+    if (entries !== undefined && isComplete(entries)) counts['ConfigEntry'] = entries;
   }
   return counts;
 }
@@ -168,19 +168,21 @@ async function countConfigEntries(
   const purpose = 'count its configuration entries';
   const total: ListCount = { count: 0, index: undefined, filtered: false };
   const refusals: string[] = [];
-  const ask = async (kind: string) => {
+  const countKind = async (kind: string) => {
     const list = await unlessDenied(
       client.count(`/v1/config/${kind}`, { purpose, query, signal }),
       ({ message }) => refusals.push(message),
     );
-    if (list !== undefined) add(total, list);
+    if (list !== undefined) addToTotal(total, list);
   };
-  await mapLimited(CONFIG_KINDS, PARALLEL, ask);
+  await mapLimited(CONFIG_KINDS, MAX_PARALLEL_REQUESTS, countKind);
   // An older Consul rejects newer kinds, and has no entries of them.
-  return refusals.every((said) => /invalid config entry kind/i.test(said)) ? total : undefined;
+  return refusals.every((message) => /invalid config entry kind/i.test(message))
+    ? total
+    : undefined;
 }
 
-function add(total: ListCount, { count, index, filtered }: ListCount): void {
+function addToTotal(total: ListCount, { count, index, filtered }: ListCount): void {
   total.count += count;
   total.index = Math.max(total.index ?? 0, index ?? 0);
   total.filtered ||= filtered;
@@ -198,20 +200,20 @@ async function countInstances(
   );
   if (services === undefined) return undefined;
   const total: ListCount = { count: 0, index: undefined, filtered: false };
-  await mapLimited(Object.keys(services), PARALLEL, async (name) => {
+  await mapLimited(Object.keys(services), MAX_PARALLEL_REQUESTS, async (name) => {
     const path = `/v1/catalog/service/${encodeURIComponent(name)}`;
-    add(total, await client.count(path, { purpose, query, signal }));
+    addToTotal(total, await client.count(path, { purpose, query, signal }));
   });
   return total;
 }
 
-function atLeast(version: string | undefined, major: number, minor: number): boolean {
+function isVersionAtLeast(version: string | undefined, major: number, minor: number): boolean {
   const [ownMajor = 0, ownMinor = 0] = (version ?? '').split('.').map((part) => parseInt(part, 10));
   return ownMajor > major || (ownMajor === major && ownMinor >= minor);
 }
 
 /** @throws `consul.restoreUnchecked` if ACLs are enabled and the token is no longer valid */
-export function requireKnownToken(view: TokenView, client: ConsulClient): void {
+export function assertTokenValid(view: TokenAccess, client: ConsulClient): void {
   if (!view.refused) return;
   throw consulErrors.restoreUnchecked({
     message: `${client.target.where} accepted the snapshot, but the token in use is no longer valid: the result was not compared with the backup.`,

@@ -7,26 +7,26 @@ import type { ConsulClient } from './http';
 import { keyValuesSchema } from './wire';
 
 /** Up to this size, reading all keys and values again puts no noticeable load on the leader or this process. */
-const MOST_KEYS = 16 * 1024 * 1024;
-const MOST_RECORDS = 64 * 1024 * 1024;
+const MAX_KV_BYTES = 16 * 1024 * 1024;
+const MAX_SNAPSHOT_BYTES = 64 * 1024 * 1024;
 const KEY = 1;
 const VALUE = 2;
 const FIELDS = fieldTable({ Key: KEY, Value: VALUE });
-const NOTHING = Buffer.alloc(0);
+const EMPTY = Buffer.alloc(0);
 
 /**
  * Collects digests of the keys and values of a small snapshot during the upload, to compare them with the cluster
  * afterwards. The digests stay in memory.
  */
-export class KeyValues {
+export class KeyValueDigests {
   private readonly digests = new Set<string>();
-  private whole = false;
+  private isComplete = false;
 
   /** Returns undefined if the snapshot is too large or has no keys. */
-  static of({ stats, totalSize }: SnapshotReport): KeyValues | undefined {
+  static of({ stats, totalSize }: SnapshotReport): KeyValueDigests | undefined {
     const bytes = stats.find(({ name }) => name === 'KVS')?.sum ?? 0;
-    return bytes > 0 && bytes <= MOST_KEYS && totalSize <= MOST_RECORDS
-      ? new KeyValues()
+    return bytes > 0 && bytes <= MAX_KV_BYTES && totalSize <= MAX_SNAPSHOT_BYTES
+      ? new KeyValueDigests()
       : undefined;
   }
 
@@ -34,13 +34,13 @@ export class KeyValues {
    * Passes the snapshot through while collecting digests. A snapshot that can't be parsed is still sent, but not
    * compared.
    */
-  readOnItsWay(snapshot: Readable): Readable {
-    return Readable.from(this.passing(snapshot), { objectMode: false });
+  collectFrom(snapshot: Readable): Readable {
+    return Readable.from(this.passThrough(snapshot), { objectMode: false });
   }
 
   /** Compares the digests with all keys of the cluster. Returns undefined if the snapshot was not read completely. */
   async compare(client: ConsulClient, signal: AbortSignal): Promise<RestoreCheck | undefined> {
-    if (!this.whole) return undefined;
+    if (!this.isComplete) return undefined;
     const purpose = 'show its keys';
     const query = { recurse: '' };
     const entries = await client.json('/v1/kv/', keyValuesSchema, { purpose, query, signal });
@@ -51,7 +51,7 @@ export class KeyValues {
     return { name: 'KVS values', expected: this.digests.size, found: same.length };
   }
 
-  private async *passing(snapshot: Readable): AsyncGenerator<Uint8Array> {
+  private async *passThrough(snapshot: Readable): AsyncGenerator<Uint8Array> {
     const reader = new SnapshotReader(this.sink());
     let readable = true;
     const attempt = async (step: () => Promise<void>) => {
@@ -63,7 +63,7 @@ export class KeyValues {
         yield chunk;
       }
       await attempt(() => reader.finish());
-      this.whole = readable;
+      this.isComplete = readable;
     } finally {
       reader.destroy();
     }
@@ -71,7 +71,7 @@ export class KeyValues {
 
   private sink(): RecordSink {
     let key = '';
-    let value: Buffer = NOTHING;
+    let value: Buffer = EMPTY;
     return {
       fieldsOf: (type) => (type === KVS ? FIELDS : undefined),
       raw: (field, buffer, start, end) => {
@@ -82,7 +82,7 @@ export class KeyValues {
       record: (type) => {
         if (type !== KVS) return;
         this.digests.add(digest(key, value));
-        value = NOTHING;
+        value = EMPTY;
       },
     };
   }

@@ -21,7 +21,7 @@ const membersSchema = z.array(
 const ALIVE = 1;
 
 /** A running server, with the fields that `raft/peers.json` needs. */
-interface Remaining {
+interface RemainingServer {
   name: string;
   id: string;
   address: string;
@@ -46,10 +46,10 @@ export async function readRecovery(
       next: 'To go back to an earlier state, restore a backup.',
     });
   }
-  const ask = { purpose: 'recover its quorum', signal };
-  const self = await client.json('/v1/agent/self', selfSchema, ask).catch(() => undefined);
-  const members = await client.json('/v1/agent/members', membersSchema, ask);
-  const remaining = members.flatMap(({ Name, Addr, Status, Tags }): Remaining[] => {
+  const options = { purpose: 'recover its quorum', signal };
+  const self = await client.json('/v1/agent/self', selfSchema, options).catch(() => undefined);
+  const members = await client.json('/v1/agent/members', membersSchema, options);
+  const remaining = members.flatMap(({ Name, Addr, Status, Tags }): RemainingServer[] => {
     const { role, id, port } = Tags ?? {};
     if (Status !== ALIVE || role !== 'consul' || id === undefined) return [];
     const host = Addr.includes(':') ? `[${Addr}]` : Addr;
@@ -58,11 +58,15 @@ export async function readRecovery(
   return {
     summary: `No leader can be elected: ${counted(remaining.length, 'server')} still ${remaining.length === 1 ? 'runs' : 'run'} (${listText(remaining.map(({ name }) => name))}). If the others will come back, start them instead.`,
     state: 'lost',
-    steps: steps(cluster, remaining, self?.DebugConfig.DataDir ?? '/opt/consul'),
+    steps: recoverySteps(cluster, remaining, self?.DebugConfig.DataDir ?? '/opt/consul'),
   };
 }
 
-function steps(cluster: string, remaining: readonly Remaining[], folder: string): RecoveryStep[] {
+function recoverySteps(
+  cluster: string,
+  remaining: readonly RemainingServer[],
+  folder: string,
+): RecoveryStep[] {
   const peers = remaining.map(({ id, address }) => ({ id, address, non_voter: false }));
   const file = shellWord(`${folder}/raft/peers.json`);
   const byHand = { destructive: false, automatic: false };

@@ -10,53 +10,53 @@ import {
 import type { RestorePlanItem } from '../../core/plan';
 import { info, warning } from '../../core/planLines';
 import type { RunContext, SnapshotReport } from '../../core/ports';
-import { someText } from '../../text/figures';
+import { truncatedListText } from '../../text/figures';
 import { HttpStatusError } from '../shared/http';
 import { consulErrors } from './errors';
 import { unlessDenied, type ConsulClient } from './http';
-import { trustIn, type TokenView } from './inventory';
-import { listOf } from './snapshot/report';
+import { completeListTest, type TokenAccess } from './inventory';
+import { listFact } from './snapshot/report';
 import { nodesSchema, servicesSchema, sessionsSchema } from './wire';
 
 /**
  * Objects in the cluster that restored objects may conflict with. A field is undefined if its complete list was not
  * read.
  */
-export interface LiveView {
+export interface LiveObjects {
   /** Node IDs by name. */
   nodes?: ReadonlyMap<string, string> | undefined;
   sessions?: ReadonlySet<string> | undefined;
   services?: ReadonlySet<string> | undefined;
 }
 
-interface Question {
+interface ListOptions {
   signal: AbortSignal;
   query: Record<string, string>;
 }
 
 /** Reads the nodes, sessions and services of the cluster, each only if the snapshot could conflict with them. */
-export async function readLiveView(
+export async function readLiveObjects(
   client: ConsulClient,
   { facts }: SnapshotReport,
   version: string | undefined,
-  token: TokenView,
-  { signal, query }: Question,
-): Promise<LiveView> {
-  const trusted = trustIn(token, version);
-  const ask = async <T extends z.ZodType>(
+  token: TokenAccess,
+  { signal, query }: ListOptions,
+): Promise<LiveObjects> {
+  const isComplete = completeListTest(token, version);
+  const readList = async <T extends z.ZodType>(
     fact: string,
     path: string,
     schema: T,
     purpose: string,
   ): Promise<z.infer<T> | undefined> => {
-    if (listOf(facts, fact).length === 0) return undefined;
+    if (listFact(facts, fact).length === 0) return undefined;
     const list = await unlessDenied(client.list(path, schema, { purpose, query, signal }));
-    return list !== undefined && trusted(list) ? list.items : undefined;
+    return list !== undefined && isComplete(list) ? list.items : undefined;
   };
   const [nodes, sessions, services] = await Promise.all([
-    ask('nodeIds', '/v1/catalog/nodes', nodesSchema, 'list its nodes'),
-    ask('endlessLocks', '/v1/session/list', sessionsSchema, 'list its sessions'),
-    ask('agentServices', '/v1/catalog/services', servicesSchema, 'list its services'),
+    readList('nodeIds', '/v1/catalog/nodes', nodesSchema, 'list its nodes'),
+    readList('endlessLocks', '/v1/session/list', sessionsSchema, 'list its sessions'),
+    readList('agentServices', '/v1/catalog/services', servicesSchema, 'list its services'),
   ]);
   return {
     nodes: nodes && new Map(nodes.map(({ Node, ID }) => [Node, ID])),
@@ -69,23 +69,33 @@ export async function readLiveView(
  * Returns plan items for restored objects that will disappear again or cause conflicts. Titles contain no names,
  * because plans are compared by title.
  */
-export function returningItems(content: SnapshotReport, live: LiveView): RestorePlanItem[] {
-  return [...nodeNames(content, live), ...locks(content, live), ...services(content, live)];
+export function conflictItems(content: SnapshotReport, live: LiveObjects): RestorePlanItem[] {
+  return [
+    ...nodeIdItems(content, live),
+    ...staleLockItems(content, live),
+    ...services(content, live),
+  ];
 }
 
 /** Returns the agent services in the snapshot that are no longer registered. */
-export function leavingServices({ facts }: SnapshotReport, { services }: LiveView): string[] {
+export function servicesWithoutAgent(
+  { facts }: SnapshotReport,
+  { services }: LiveObjects,
+): string[] {
   if (services === undefined) return [];
-  return listOf(facts, 'agentServices').filter((name) => !services.has(name));
+  return listFact(facts, 'agentServices').filter((name) => !services.has(name));
 }
 
 /**
  * Consul reserves a node name for its registered ID while that node counts as alive (hashicorp/consul
  * agent/consul/state/catalog.go, ensureNoNodeWithSimilarNameTxn; consul-k8s#1576).
  */
-function* nodeNames({ facts }: SnapshotReport, { nodes }: LiveView): Iterable<RestorePlanItem> {
-  const taken = listOf(facts, 'nodeIds').flatMap((entry) => {
-    const [id, name] = pairOf(entry);
+function* nodeIdItems(
+  { facts }: SnapshotReport,
+  { nodes }: LiveObjects,
+): Iterable<RestorePlanItem> {
+  const taken = listFact(facts, 'nodeIds').flatMap((entry) => {
+    const [id, name] = splitIdAndName(entry);
     const now = nodes?.get(name);
     return now === undefined || now === '' || now === id ? [] : [{ id, name, now }];
   });
@@ -95,7 +105,7 @@ function* nodeNames({ facts }: SnapshotReport, { nodes }: LiveView): Iterable<Re
   yield warning(
     'consul.nodeNames',
     'Some nodes have another ID in the backup than in the cluster',
-    `${someText(names)}. After the restore, these nodes can't register anything new ("Node name … is reserved by node …"). ` +
+    `${truncatedListText(names)}. After the restore, these nodes can't register anything new ("Node name … is reserved by node …"). ` +
       'Then remove the old entry of each node, and its agent registers again within a minute: ' +
       `PUT /v1/catalog/deregister with {"Node":"${first.name}"}. ` +
       'Or start the agent with its previous ID before the restore (`node_id`).',
@@ -103,46 +113,49 @@ function* nodeNames({ facts }: SnapshotReport, { nodes }: LiveView): Iterable<Re
 }
 
 /** A session without a TTL ends only with its node or by hand, so its restored locks never expire. */
-function* locks({ facts }: SnapshotReport, { sessions }: LiveView): Iterable<RestorePlanItem> {
+function* staleLockItems(
+  { facts }: SnapshotReport,
+  { sessions }: LiveObjects,
+): Iterable<RestorePlanItem> {
   if (sessions === undefined) return;
-  const held = listOf(facts, 'endlessLocks')
-    .map(pairOf)
+  const staleLocks = listFact(facts, 'endlessLocks')
+    .map(splitIdAndName)
     .filter(([session]) => !sessions.has(session));
-  const [first] = held;
+  const [first] = staleLocks;
   if (first === undefined) return;
   yield warning(
     'consul.locks',
     'Some restored locks belong to sessions that have ended',
-    `${someText(held.map(([session, key]) => `${key} (session ${session})`))}. ` +
+    `${truncatedListText(staleLocks.map(([session, key]) => `${key} (session ${session})`))}. ` +
       'They never expire. After the restore, destroy these sessions with ' +
       `PUT /v1/session/destroy/${first[0]}.`,
   );
 }
 
 /** hashicorp/consul#4212. */
-function* services(content: SnapshotReport, live: LiveView): Iterable<RestorePlanItem> {
-  const leaving = leavingServices(content, live);
+function* services(content: SnapshotReport, live: LiveObjects): Iterable<RestorePlanItem> {
+  const leaving = servicesWithoutAgent(content, live);
   if (leaving.length === 0) return;
   yield info(
     'consul.servicesLeave',
     'Some restored services no longer have an agent, and disappear within minutes',
-    `${someText(leaving)}. Agents remove services that they do not know: ` +
+    `${truncatedListText(leaving)}. Agents remove services that they do not know: ` +
       'to keep these services, register them with their agents again.',
   );
 }
 
 /** Splits `<id> <name>`. Only the name may contain spaces. */
-function pairOf(entry: string): [id: string, name: string] {
-  const at = entry.indexOf(' ');
-  return [entry.slice(0, at), entry.slice(at + 1)];
+function splitIdAndName(entry: string): [id: string, name: string] {
+  const upload = entry.indexOf(' ');
+  return [entry.slice(0, upload), entry.slice(upload + 1)];
 }
 
 /** Matches errors for a snapshot that Consul rejected before changing anything (snapshot/snapshot.go `Read`). */
-const NOT_TOUCHED =
+const REJECTED_UNCHANGED =
   /failed to decompress|failed to read snapshot|failed checking integrity|unexpected file|hash check|unread uncompressed|temp snapshot|stale not allowed/i;
 
 /** Matches errors for a restore that found no leader to start with, unlike a leader lost during the restore. */
-const NOT_BEGUN = /No cluster leader|dial tcp|rpc error getting client/i;
+const NOT_STARTED = /No cluster leader|dial tcp|rpc error getting client/i;
 
 /**
  * Uploads a snapshot with `PUT /v1/snapshot`, without retries. The leader reads all of it, then replaces the cluster
@@ -160,67 +173,72 @@ export async function sendRestore(
 ): Promise<void> {
   let sent = 0;
   let handedOver = false;
-  const told = (bytes: number, whole: boolean) => {
+  const reportProgress = (bytes: number, isComplete: boolean) => {
     sent = bytes;
-    handedOver = whole;
+    handedOver = isComplete;
     const total = defined({ total: size });
     context.progress(
-      whole
+      isComplete
         ? { phase: 'Waiting for the leader to apply the snapshot' }
         : { phase: 'Sending to the cluster', done: bytes, unit: 'bytes', ...total },
     );
   };
   try {
-    await client.sendSnapshot({ body: stream, size, told, signal: context.signal });
+    await client.sendSnapshot({
+      body: stream,
+      size,
+      onProgress: reportProgress,
+      signal: context.signal,
+    });
   } catch (error) {
-    throw explained(client, error, { handedOver, sent, signal: context.signal });
+    throw toRestoreError(client, error, { handedOver, sent, signal: context.signal });
   }
 }
 
-interface Circumstances {
+interface UploadState {
   /** The whole snapshot was written to the connection. */
   handedOver: boolean;
   sent: number;
   signal: AbortSignal;
 }
 
-function explained(client: ConsulClient, error: unknown, at: Circumstances): unknown {
+function toRestoreError(client: ConsulClient, error: unknown, upload: UploadState): unknown {
   const { where } = client.target;
-  if (error instanceof HttpStatusError) return refusal(client, error);
-  if (!at.handedOver) {
-    throwIfCancelled(at.signal);
-    if (at.sent === 0 || !hasCode(error, /^http\.(reset|cut)$/)) return error;
+  if (error instanceof HttpStatusError) return statusToRestoreError(client, error);
+  if (!upload.handedOver) {
+    throwIfCancelled(upload.signal);
+    if (upload.sent === 0 || !hasCode(error, /^http\.(reset|cut)$/)) return error;
     return consulErrors.restoreNotSent({
-      message: `${where} closed the connection after ${at.sent} bytes of the snapshot.`,
+      message: `${where} closed the connection after ${upload.sent} bytes of the snapshot.`,
       next: 'The cluster did not get the complete snapshot and is unchanged. Check that the token has acl = "write", and that no proxy in between limits the size of a request; then try again.',
       cause: error,
     });
   }
-  const why = at.signal.aborted
+  const outcome = upload.signal.aborted
     ? 'was cancelled'
     : isClusterBackupError(error)
       ? `failed (${error.message})`
       : 'failed';
   return consulErrors.restoreUnconfirmed({
-    message: `${where} received the complete snapshot, but waiting for its response ${why}. The snapshot may or may not have been applied.`,
+    message: `${where} received the complete snapshot, but waiting for its response ${outcome}. The snapshot may or may not have been applied.`,
     cause: error,
   });
 }
 
-function refusal(client: ConsulClient, failure: HttpStatusError): ClusterBackupError {
+function statusToRestoreError(client: ConsulClient, failure: HttpStatusError): ClusterBackupError {
   const { where } = client.target;
-  const said = client.words(failure);
-  const plain = client.explain(failure, 'restore the snapshot', 'acl = "write"');
-  const maybeBegun = plain.code === 'consul.noLeader' && !NOT_BEGUN.test(said);
+  const serverMessage = client.serverMessageOf(failure);
+  const plain = client.toConsulError(failure, 'restore the snapshot', 'acl = "write"');
+  const maybeBegun = plain.code === 'consul.noLeader' && !NOT_STARTED.test(serverMessage);
   if (plain.code !== 'consul.serverError' && !maybeBegun) return plain;
-  if (NOT_TOUCHED.test(said)) {
+  if (REJECTED_UNCHANGED.test(serverMessage)) {
     return consulErrors.restoreRejected({
-      message: `${where} does not accept the snapshot: ${said}.`,
+      message: `${where} does not accept the snapshot: ${serverMessage}.`,
       cause: failure,
     });
   }
   return consulErrors.restoreUnconfirmed({
-    message: `${where} failed while it applied the snapshot (status ${failure.status}: ${said}).`,
+    message: `${where} failed while it applied the snapshot (status ${failure.status}: ${serverMessage}).`,
     cause: failure,
   });
 }

@@ -1,38 +1,38 @@
 import type { RestorePlanItem } from '../../core/plan';
 import { blocker, info, warning } from '../../core/planLines';
 import type { RunContext, SnapshotReport } from '../../core/ports';
-import { counted, someText } from '../../text/figures';
+import { counted, truncatedListText } from '../../text/figures';
 import { snapshotRemarks } from './snapshot/report';
-import { isEnterpriseType, typesUnknownTo } from './snapshot/recordTypes';
+import { isEnterpriseType, unsupportedRecordTypes } from './snapshot/recordTypes';
 import { unlessDenied, type ConsulClient } from './http';
-import { readTokenView, type TokenView } from './inventory';
-import { readLiveView, returningItems, type LiveView } from './restore';
+import { readTokenAccess, type TokenAccess } from './inventory';
+import { readLiveObjects, conflictItems, type LiveObjects } from './restore';
 import { readSettledStatus, type ConsulStatus } from './status';
 import { caRootsSchema } from './wire';
 
 /** The service mesh CA of a running cluster. */
-export interface CaView {
+export interface MeshCa {
   clusterId: string;
   activeRoot: string;
 }
 
 /** The cluster state that a restore plan is based on. */
-export interface Target {
+export interface TargetState {
   status: ConsulStatus;
-  token: TokenView;
-  ca: CaView | undefined;
-  live: LiveView;
+  token: TokenAccess;
+  ca: MeshCa | undefined;
+  live: LiveObjects;
 }
 
 /** Reads the cluster state for a plan. Changes nothing. */
-export async function readTarget(
+export async function readTargetState(
   client: ConsulClient,
   content: SnapshotReport,
   { signal }: RunContext,
-): Promise<Target> {
+): Promise<TargetState> {
   const status = await readSettledStatus(client, signal);
   const query: Record<string, string> = status.health === 'noLeader' ? { stale: '' } : {};
-  const token = await readTokenView(client, signal, query);
+  const token = await readTokenAccess(client, signal, query);
   const purpose = 'show its CA';
   const roots = await unlessDenied(
     client.json('/v1/connect/ca/roots', caRootsSchema, { purpose, query, signal }),
@@ -41,27 +41,27 @@ export async function readTarget(
     clusterId: roots.TrustDomain.replace(/\.consul$/, ''),
     activeRoot: roots.ActiveRootID,
   };
-  const live = await readLiveView(client, content, status.version, token, { signal, query });
+  const live = await readLiveObjects(client, content, status.version, token, { signal, query });
   return { status, token, ca, live };
 }
 
-export function planItems(
+export function restorePlanItems(
   content: SnapshotReport,
-  { status, token, ca, live }: Target,
+  { status, token, ca, live }: TargetState,
 ): RestorePlanItem[] {
   return [
-    ...health(status),
-    ...recordTypes(content, status),
-    ...datacenter(content, status),
-    ...servers(content, status),
-    ...tokens(content, token),
-    ...authority(content, ca),
+    ...healthItems(status),
+    ...recordTypeItems(content, status),
+    ...datacenterItems(content, status),
+    ...serverItems(content, status),
+    ...tokenItems(content, token),
+    ...meshCaItems(content, ca),
     ...snapshotRemarks(content).map((remark) => ({ severity: 'warning' as const, ...remark })),
-    ...returningItems(content, live),
+    ...conflictItems(content, live),
   ];
 }
 
-function health(status: ConsulStatus): RestorePlanItem[] {
+function healthItems(status: ConsulStatus): RestorePlanItem[] {
   const code = 'consul.health';
   if (status.health === 'noLeader') {
     const detail = `Only a leader can restore. ${status.reason ?? ''}`.trim();
@@ -73,18 +73,18 @@ function health(status: ConsulStatus): RestorePlanItem[] {
     return [warning(code, 'The cluster is degraded', detail)];
   }
   if (status.healthView !== 'seen') {
-    const why =
+    const reason =
       status.healthView === 'denied'
         ? 'The token lacks operator = "read".'
         : 'The leader is new and has not checked its servers yet.';
     const title = 'It is not known whether the cluster is stable';
-    const detail = `${why} Check that all servers are alive.`;
+    const detail = `${reason} Check that all servers are alive.`;
     return [warning(code, title, detail)];
   }
   return [info(code, 'The cluster is stable')];
 }
 
-function recordTypes(content: SnapshotReport, status: ConsulStatus): RestorePlanItem[] {
+function recordTypeItems(content: SnapshotReport, status: ConsulStatus): RestorePlanItem[] {
   const names = content.stats.map(({ name }) => name);
   const { version } = status;
   if (version === undefined) {
@@ -93,7 +93,7 @@ function recordTypes(content: SnapshotReport, status: ConsulStatus): RestorePlan
       'The token lacks agent = "read". Consul supports a restore between servers of one version.';
     return [warning('consul.version', title, detail)];
   }
-  const unknown = typesUnknownTo(version, names);
+  const unknown = unsupportedRecordTypes(version, names);
   const enterprise = unknown.filter(isEnterpriseType);
   const newer = unknown.filter((name) => !isEnterpriseType(name));
   const items: RestorePlanItem[] = [];
@@ -121,7 +121,10 @@ function recordTypes(content: SnapshotReport, status: ConsulStatus): RestorePlan
   return [info('consul.version', title, detail)];
 }
 
-function* datacenter(content: SnapshotReport, status: ConsulStatus): Iterable<RestorePlanItem> {
+function* datacenterItems(
+  content: SnapshotReport,
+  status: ConsulStatus,
+): Iterable<RestorePlanItem> {
   const from = content.facts['datacenter'];
   if (typeof from !== 'string' || status.datacenter === undefined) return;
   if (from === status.datacenter) return;
@@ -132,12 +135,12 @@ function* datacenter(content: SnapshotReport, status: ConsulStatus): Iterable<Re
   );
 }
 
-function servers(content: SnapshotReport, status: ConsulStatus): RestorePlanItem[] {
-  const then = content.servers.length;
+function serverItems(content: SnapshotReport, status: ConsulStatus): RestorePlanItem[] {
+  const backupCount = content.servers.length;
   const now = status.servers.length;
   const { serverIds } = status;
   if (
-    then > 0 &&
+    backupCount > 0 &&
     serverIds.length > 0 &&
     !content.servers.some(({ id }) => serverIds.includes(id))
   ) {
@@ -146,25 +149,25 @@ function servers(content: SnapshotReport, status: ConsulStatus): RestorePlanItem
       warning(
         'consul.otherServers',
         'The backup is from another cluster, or from this one before it was rebuilt',
-        `It was made on ${counted(then, 'server')} at ${someText(addresses)}; none of them belongs to this cluster. ` +
+        `It was made on ${counted(backupCount, 'server')} at ${truncatedListText(addresses)}; none of them belongs to this cluster. ` +
           'Make sure that this is the right backup.',
       ),
     ];
   }
-  if (then === 0 || now === 0 || then === now) return [];
+  if (backupCount === 0 || now === 0 || backupCount === now) return [];
   return [
     info(
       'consul.servers',
-      `The backup is from ${counted(then, 'server')}, the cluster has ${now}`,
+      `The backup is from ${counted(backupCount, 'server')}, the cluster has ${now}`,
       'A restore does not change the servers of the cluster.',
     ),
   ];
 }
 
-function tokens(content: SnapshotReport, token: TokenView): RestorePlanItem[] {
-  const there = content.counts['ACLToken'] ?? 0;
+function tokenItems(content: SnapshotReport, token: TokenAccess): RestorePlanItem[] {
+  const tokenCount = content.counts['ACLToken'] ?? 0;
   if (!token.aclEnabled) {
-    if (there === 0) return [];
+    if (tokenCount === 0) return [];
     const title = 'The backup has ACL tokens, but the cluster runs without ACLs';
     const detail = 'They are restored, but have no effect until ACLs are enabled.';
     return [info('consul.tokensAsleep', title, detail)];
@@ -186,7 +189,7 @@ function tokens(content: SnapshotReport, token: TokenView): RestorePlanItem[] {
   return [
     warning(
       'consul.tokensReturn',
-      there === 0
+      tokenCount === 0
         ? 'The backup has no ACL tokens. The token in use may stop working'
         : 'The ACL tokens are replaced by those in the backup. The token in use may stop working',
       `${detail}To check the restore, you need a token that is in the backup.`,
@@ -194,7 +197,7 @@ function tokens(content: SnapshotReport, token: TokenView): RestorePlanItem[] {
   ];
 }
 
-function authority(content: SnapshotReport, ca: CaView | undefined): RestorePlanItem[] {
+function meshCaItems(content: SnapshotReport, ca: MeshCa | undefined): RestorePlanItem[] {
   const clusterId = content.facts['caClusterId'];
   const activeRoot = content.facts['caActiveRoot'];
   const code = 'consul.ca';

@@ -1,27 +1,31 @@
 import * as z from 'zod';
 import { messageOf } from '../../core/errors';
 import type { RunContext } from '../../core/ports';
-import { remove, RUN_LABEL } from '../shared/docker/cluster/helperContainers';
+import { removeEngineObject, RUN_LABEL } from '../shared/docker/cluster/helperContainers';
 import { createdSchema, imagesSchema } from '../shared/docker/cluster/wire';
 import { openEngine } from '../shared/docker/engine/client';
 import { Demultiplexer } from '../shared/docker/engine/demultiplex';
 import type { DockerEngine } from '../shared/docker/engine/engine';
 import { isFound, isStatus } from '../shared/docker/engine/errors';
 import { parseDockerConnection } from '../shared/docker/engine/fields';
-import { resolveTarget } from '../shared/docker/engine/target';
+import { resolveEngineTarget } from '../shared/docker/engine/target';
 import type { Environment } from '../shared/docker/engine/target';
-import { lastWords, noAnswer, WHILE_HELD } from '../shared/scratchProgram';
-import type { ScratchProgram } from '../shared/scratchProgram';
+import {
+  lastOutputLine,
+  waitOrExplainFailure,
+  RUN_UNTIL_STDIN_CLOSES,
+} from '../shared/scratchProgram';
+import type { RehearsalProgram } from '../shared/scratchProgram';
 import { consulErrors } from './errors';
 
-const HTTP = 8500;
-const PORT = `${HTTP}/tcp`;
-const DATA = '/tmp/consul';
+const HTTP_PORT = 8500;
+const PORT = `${HTTP_PORT}/tcp`;
+const DATA_DIR = '/tmp/consul';
 const NO_PROGRAM = 'A rehearsal needs a temporary Consul, but there is no "consul" on PATH';
 /** The timeout of requests that must finish even after a cancellation. */
-const MUST = 30_000;
+const UNCANCELLABLE_TIMEOUT_MS = 30_000;
 /** The first version that is published only as hashicorp/consul (github.com/hashicorp/consul/issues/17973). */
-const OWN_REPOSITORY = '1.16';
+const FIRST_HASHICORP_IMAGE = '1.16';
 /** The version label of the official images (hashicorp/consul Dockerfile). */
 const VERSION_LABEL = 'org.opencontainers.image.version';
 
@@ -44,26 +48,31 @@ interface Image {
  * @param version the Consul version of the backup
  * @throws `consul.noScratch`, `docker.*`
  */
-export async function startContainer(
+export async function startConsulContainer(
   name: string,
   settings: Readonly<Record<string, unknown>>,
   version: string | undefined,
   env: Environment,
   { signal, log }: Pick<RunContext, 'signal' | 'log'>,
-): Promise<ScratchProgram & { address: string }> {
-  const engine = await ownEngine(env, signal);
+): Promise<RehearsalProgram & { address: string }> {
+  const engine = await connectLocalEngine(env, signal);
   try {
-    const image = await imageFor(engine, version, signal);
+    const image = await findImage(engine, version, signal);
     log.info(`There is no "consul" on PATH: ${image.name} at ${engine.where} is started instead.`);
-    const config = { ...settings, data_dir: DATA, client_addr: '0.0.0.0', ports: { http: HTTP } };
-    const write = `printf %s "$1" >${DATA}.json && exec consul agent -config-file=${DATA}.json`;
+    const config = {
+      ...settings,
+      data_dir: DATA_DIR,
+      client_addr: '0.0.0.0',
+      ports: { http: HTTP_PORT },
+    };
+    const write = `printf %s "$1" >${DATA_DIR}.json && exec consul agent -config-file=${DATA_DIR}.json`;
     const { Id } = await engine.json(
       '/containers/create',
       {
         method: 'POST',
         body: {
           Image: image.name,
-          Entrypoint: ['/bin/sh', '-c', WHILE_HELD, ''],
+          Entrypoint: ['/bin/sh', '-c', RUN_UNTIL_STDIN_CLOSES, ''],
           Cmd: ['/bin/sh', '-c', write, 'consul', JSON.stringify(config)],
           ...{ AttachStdin: true, OpenStdin: true, StdinOnce: true },
           ...{ AttachStdout: true, AttachStderr: true },
@@ -77,24 +86,24 @@ export async function startContainer(
         },
         purpose: 'create a container for a rehearsal',
         // Not cancellable, because the ID of the new container would be lost.
-        signal: AbortSignal.timeout(MUST),
+        signal: AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS),
       },
       createdSchema,
     );
     const path = `/containers/${Id}`;
     const stop = async (): Promise<void> => {
-      await remove(engine, path, { force: true, v: true }).catch((error: unknown) => {
+      await removeEngineObject(engine, path, { force: true, v: true }).catch((error: unknown) => {
         // The container is already being removed.
         if (!isStatus(error, 409)) throw error;
       });
-      const late = AbortSignal.timeout(MUST);
-      const request = { purpose: 'check that a container is removed', signal: late };
+      const timeout = AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS);
+      const request = { purpose: 'check that a container is removed', signal: timeout };
       const isGone = async () => !(await isFound(engine.json(`${path}/json`, request)));
-      await noAnswer(isGone, () => undefined, late);
+      await waitOrExplainFailure(isGone, () => undefined, timeout);
       await engine.close();
     };
     try {
-      const ended = await held(engine, path);
+      const ended = await attachToContainer(engine, path);
       const purpose = 'start a Consul for a rehearsal';
       await engine.json(`${path}/start`, { method: 'POST', purpose, signal });
       const { NetworkSettings } = await engine.json(
@@ -115,34 +124,40 @@ export async function startContainer(
 }
 
 /** Keeps the container's stdin open, which keeps it running, and collects its output. */
-async function held(engine: DockerEngine, path: string): Promise<ScratchProgram['ended']> {
+async function attachToContainer(
+  engine: DockerEngine,
+  path: string,
+): Promise<RehearsalProgram['ended']> {
   const connection = await engine.attach(`${path}/attach`, {
     query: { stream: true, stdin: true, stdout: true, stderr: true },
     purpose: 'read the log of a rehearsal container',
     signal: new AbortController().signal,
   });
-  let said = '';
-  let isOver = false;
-  const hear = (chunk: Buffer) => (said = (said + chunk.toString()).slice(-2000));
-  const output = new Demultiplexer(engine.where, hear).on('data', hear);
+  let outputTail = '';
+  let hasEnded = false;
+  const collectOutput = (chunk: Buffer) =>
+    (outputTail = (outputTail + chunk.toString()).slice(-2000));
+  const output = new Demultiplexer(engine.where, collectOutput).on('data', collectOutput);
   for (const stream of [connection, output]) {
-    stream.on('error', () => (isOver = true)).on('end', () => (isOver = true));
+    stream.on('error', () => (hasEnded = true)).on('end', () => (hasEnded = true));
   }
   connection.pipe(output);
-  return () => (isOver ? { words: lastWords(said), isMissing: false } : undefined);
+  return () => (hasEnded ? { words: lastOutputLine(outputTail), isMissing: false } : undefined);
 }
 
 /** Connects to the default engine of the Docker CLI if it is local. A remote engine is never contacted. */
-async function ownEngine(env: Environment, signal: AbortSignal): Promise<DockerEngine> {
-  const none = (why: string) =>
+async function connectLocalEngine(env: Environment, signal: AbortSignal): Promise<DockerEngine> {
+  const noEngineError = (reason: string) =>
     consulErrors.noScratch({
-      message: `${NO_PROGRAM}, nor a Docker engine of this machine: ${why}`,
+      message: `${NO_PROGRAM}, nor a Docker engine of this machine: ${reason}`,
     });
-  const target = await resolveTarget(parseDockerConnection({}), env).catch((error: unknown) => {
-    throw none(messageOf(error));
-  });
+  const target = await resolveEngineTarget(parseDockerConnection({}), env).catch(
+    (error: unknown) => {
+      throw noEngineError(messageOf(error));
+    },
+  );
   if (target.host.kind !== 'socket') {
-    throw none(
+    throw noEngineError(
       `${target.from} points to ${target.where}, which is not on this machine and is not used.`,
     );
   }
@@ -153,12 +168,12 @@ async function ownEngine(env: Environment, signal: AbortSignal): Promise<DockerE
   } catch (error) {
     await engine.close();
     if (signal.aborted) throw error;
-    throw none(messageOf(error));
+    throw noEngineError(messageOf(error));
   }
 }
 
 /** Returns the oldest image that is at least as new as the backup's version. */
-async function imageFor(
+async function findImage(
   engine: DockerEngine,
   version: string | undefined,
   signal: AbortSignal,
@@ -177,20 +192,22 @@ async function imageFor(
   );
   const wanted = minorOf(version);
   const [image] = images
-    .filter((one) => wanted === undefined || order(one.version, wanted) >= 0)
-    .sort((a, b) => order(a.version, b.version));
+    .filter((one) => wanted === undefined || compareVersions(one.version, wanted) >= 0)
+    .sort((a, b) => compareVersions(a.version, b.version));
   if (image !== undefined) return image;
   throw consulErrors.noScratch({
     message: `${NO_PROGRAM}, and Docker at ${engine.where} has no image of Consul${wanted === undefined ? '' : ` ${wanted} or newer`}.`,
-    next: `Run "docker pull ${imageOf(version)}", or install the program "consul"; then rehearse again.`,
+    next: `Run "docker pull ${officialImageName(version)}", or install the program "consul"; then rehearse again.`,
   });
 }
 
 /** Returns the name of the official image for a version. */
-function imageOf(version: string | undefined): string {
+function officialImageName(version: string | undefined): string {
   const [patch] = /^\d+\.\d+\.\d+/.exec(version ?? '') ?? [];
   if (patch === undefined) return 'hashicorp/consul';
-  return order(patch, OWN_REPOSITORY) < 0 ? `consul:${patch}` : `hashicorp/consul:${patch}`;
+  return compareVersions(patch, FIRST_HASHICORP_IMAGE) < 0
+    ? `consul:${patch}`
+    : `hashicorp/consul:${patch}`;
 }
 
 /** Returns `1.20` for `1.20.1+ent`. Patch releases can read each other's snapshots. */
@@ -198,6 +215,6 @@ function minorOf(version: string | undefined): string | undefined {
   return /^v?(\d+\.\d+)/.exec(version ?? '')?.[1];
 }
 
-function order(a: string, b: string): number {
+function compareVersions(a: string, b: string): number {
   return a.localeCompare(b, 'en', { numeric: true });
 }

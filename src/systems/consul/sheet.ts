@@ -11,12 +11,19 @@ import type {
 } from '../../core/ports';
 import type { Notice, Row, Sheet, Table } from '../../core/sheet';
 import { counted, countText } from '../../text/figures';
-import { damaged, figure, listNotice, sizeTable, tableOf, verified } from '../shared/sheetParts';
+import {
+  damagedNotice,
+  figure,
+  listNotice,
+  sizeTable,
+  tableOf,
+  verifiedNotice,
+} from '../shared/sheetParts';
 import { toInspectJson, toInspectPretty } from './snapshot/inspectOutput';
 import { KeyStats } from './snapshot/keyStats';
 import type { KeyRows } from './snapshot/keyStats';
 import { snapshotRemarks } from './snapshot/report';
-import { isStateBin, openRecords } from './snapshot/stateBin';
+import { isStateBin, openRecordChecker } from './snapshot/stateBin';
 
 const COPY_HINT = 'The output of “consul snapshot inspect -format=json -kvdetails”';
 
@@ -24,12 +31,12 @@ const COPY_HINT = 'The output of “consul snapshot inspect -format=json -kvdeta
 export async function openInspector(file: KnownFile, query?: KeysQuery): Promise<Inspector> {
   const wanted = file.forPage && isStateBin(file) ? { depth: 2, filter: '' } : query;
   const stats = wanted && new KeyStats(wanted);
-  const records = await openRecords(file, stats?.add.bind(stats));
+  const records = await openRecordChecker(file, stats?.add.bind(stats));
   const describe = (read: ReadBackup): Description => {
     const found = { report: records.partial(), meta: records.meta, keys: stats?.result() };
     const { report, meta, keys } = found;
     const isSnapshot = file.kind.id === 'consul';
-    const isOther = file.kind.id in OTHERS;
+    const isOther = file.kind.id in OTHER_FILE_TEXTS;
     const copyHint = isOther ? undefined : COPY_HINT;
     return {
       sheet: sheetOf(report, file, read, keys),
@@ -56,7 +63,7 @@ function sheetOf(report: SnapshotReport, file: KnownFile, read: ReadBackup, keys
   const remarks = snapshotRemarks(report).map((one) => ({ title: one.title, lines: [one.detail] }));
   return {
     title: read.manifest ? `${title} of ${read.manifest.cluster}` : title,
-    verdict: verdictOn(report, file.kind, read.error),
+    verdict: verdictNotice(report, file.kind, read.error),
     notices: [listNotice('warning', 'Notes on this snapshot', remarks)],
     figures: [
       figure(counts['KVS'], 'key'),
@@ -80,22 +87,22 @@ function sheetOf(report: SnapshotReport, file: KnownFile, read: ReadBackup, keys
 }
 
 /** Explains a file that is from another product or was not recognized. */
-interface Other {
+interface OtherFileText {
   what: string;
   next: string;
 }
 
-const VAULT: Other = {
+const VAULT: OtherFileText = {
   what: 'This is data of HashiCorp Vault or OpenBao with integrated storage. It has the same layout as a Consul snapshot, but its records are encrypted by Vault.',
   next: 'Inspect it with “vault operator raft snapshot inspect” and restore it with “vault operator raft snapshot restore” (OpenBao: “bao operator raft snapshot …”).',
 };
-const NOMAD: Other = {
+const NOMAD: OtherFileText = {
   what: 'This is data of HashiCorp Nomad. It has the same layout as a Consul snapshot, but contains records of Nomad.',
   next: 'Inspect it with “nomad operator snapshot inspect” and restore it with “nomad operator snapshot restore”.',
 };
-const FOREIGN: readonly string[] = ['vault', 'vaultState', 'nomad', 'nomadState', 'openpgp'];
+const FOREIGN_KINDS: readonly string[] = ['vault', 'vaultState', 'nomad', 'nomadState', 'openpgp'];
 
-const OTHERS: Readonly<Record<string, Other>> = {
+const OTHER_FILE_TEXTS: Readonly<Record<string, OtherFileText>> = {
   vault: VAULT,
   vaultState: VAULT,
   nomad: NOMAD,
@@ -122,33 +129,33 @@ const OTHERS: Readonly<Record<string, Other>> = {
   },
 };
 
-function verdictOn(
+function verdictNotice(
   report: SnapshotReport,
   { id, title }: FileKind,
   error: ErrorInfo | undefined,
 ): Notice {
-  const other = OTHERS[id];
+  const other = OTHER_FILE_TEXTS[id];
   if (other !== undefined) {
     const { what: text, next } = other;
-    return FOREIGN.includes(id)
+    return FOREIGN_KINDS.includes(id)
       ? { tone: 'info', title, text, next, code: error?.code }
       : { tone: 'bad', title: 'Not recognised', text, next, code: error?.code };
   }
-  if (error !== undefined) return damaged(error, readableOf(report));
-  const records = recordsOf(report);
+  if (error !== undefined) return damagedNotice(error, readablePartText(report));
+  const records = countRecords(report);
   const decoded = records === 1 ? 'its one record was' : `all ${countText(records)} records were`;
   const checked =
     id === 'consul' ? 'The archive is intact: every checksum matches' : 'It matches its meta.json';
-  return verified(`${checked}, and ${decoded} decoded.`);
+  return verifiedNotice(`${checked}, and ${decoded} decoded.`);
 }
 
-function recordsOf({ stats }: SnapshotReport): number {
+function countRecords({ stats }: SnapshotReport): number {
   return stats.reduce((sum, { count }) => sum + count, 0);
 }
 
 /** Describes how much of a damaged snapshot could be read. */
-function readableOf(report: SnapshotReport): string {
-  const records = recordsOf(report);
+function readablePartText(report: SnapshotReport): string {
+  const records = countRecords(report);
   const isNamed = report.identity.id !== undefined;
   if (records === 0) return isNamed ? 'its identity, but no record.' : 'nothing.';
   const read = `${counted(records, 'record')} of ${counted(report.stats.length, 'type')}`;

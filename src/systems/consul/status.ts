@@ -20,9 +20,9 @@ import type { AutopilotHealth } from './wire';
  * Without a leader, Consul delays requests that need one (here, to resolve the token) for seven seconds before it
  * rejects them. The status does not wait that long.
  */
-const LEADERLESS = 1500;
+const LEADERLESS_TIMEOUT_MS = 1500;
 /** How long an election and the new leader's first health check may take. */
-const ELECTION = 5000;
+const ELECTION_TIMEOUT_MS = 5000;
 
 /** The cluster status, with details that only this adapter needs. */
 export interface ConsulStatus extends ClusterStatus {
@@ -54,12 +54,12 @@ export async function readStatus(client: ConsulClient, signal: AbortSignal): Pro
       signal,
       query: { dc: undefined },
     }),
-    rethrowNobody,
+    rethrowIfUnreachable,
   );
-  checkDatacenter(client, datacenters);
+  assertKnownDatacenter(client, datacenters);
   const leader =
     (await unlessDenied(client.json('/v1/status/leader', leaderSchema, { purpose, signal }))) ?? '';
-  const { agent, health, healthView, missing, denials } = await askWithToken(
+  const { agent, health, healthView, missing, denials } = await readAgentAndHealth(
     client,
     leader,
     signal,
@@ -70,7 +70,7 @@ export async function readStatus(client: ConsulClient, signal: AbortSignal): Pro
   if (missing.length > 0) {
     warnings.add(`The token can't read everything: ${missing.join(' and ')} is missing.`);
   }
-  const ownDatacenter = agent?.Datacenter ?? only(datacenters);
+  const ownDatacenter = agent?.Datacenter ?? soleItem(datacenters);
   const datacenter = target.datacenter ?? ownDatacenter;
   const forwarded = ownDatacenter !== undefined && ownDatacenter !== datacenter;
   if (forwarded) {
@@ -85,7 +85,7 @@ export async function readStatus(client: ConsulClient, signal: AbortSignal): Pro
     ...(version !== undefined && version !== '' && { version }),
     ...defined({ datacenter }),
     ...(leader !== '' && { leader }),
-    ...judge(leader, health, servers),
+    ...assessHealth(leader, health, servers),
     servers,
     ...quorumOf(servers, health),
     warnings: [...warnings],
@@ -104,17 +104,17 @@ export async function readSettledStatus(
   for (;;) {
     const status = await readStatus(client, signal);
     const settled = status.health !== 'noLeader' && status.healthView !== 'pending';
-    if (settled || performance.now() - began >= ELECTION) return status;
+    if (settled || performance.now() - began >= ELECTION_TIMEOUT_MS) return status;
     await pauseFor(1000, signal);
   }
 }
 
 /** Reads the parts that need permissions: the agent's configuration and the health of the servers. */
-async function askWithToken(client: ConsulClient, leader: string, signal: AbortSignal) {
+async function readAgentAndHealth(client: ConsulClient, leader: string, signal: AbortSignal) {
   const purpose = 'report its status';
   const missing: string[] = [];
   const denials: string[] = [];
-  const lacks = (rule: string) => (error: ClusterBackupError) => {
+  const recordDenial = (rule: string) => (error: ClusterBackupError) => {
     if (error.code === 'consul.denied') missing.push(rule);
     if (error.code === 'consul.tokenUnknown') denials.push(error.message);
   };
@@ -123,9 +123,9 @@ async function askWithToken(client: ConsulClient, leader: string, signal: AbortS
       purpose,
       signal,
       query: { dc: undefined },
-      ...(leader === '' && { headersTimeout: LEADERLESS }),
+      ...(leader === '' && { headersTimeout: LEADERLESS_TIMEOUT_MS }),
     }),
-    lacks('agent = "read"'),
+    recordDenial('agent = "read"'),
   );
   const autopilot =
     leader === ''
@@ -137,23 +137,23 @@ async function askWithToken(client: ConsulClient, leader: string, signal: AbortS
             // This endpoint uses 429 for "not healthy", not for a rate limit.
             accept: [429],
           }),
-          lacks('operator = "read"'),
+          recordDenial('operator = "read"'),
         );
-  const [answer, looked] = await Promise.all([self, autopilot]);
+  const [agentSelf, serverHealth] = await Promise.all([self, autopilot]);
   // Unhealthy with an empty server list means that no server has been checked yet.
-  const pending = looked?.Healthy === false && looked.Servers.length === 0;
-  const unseen = looked === undefined && leader !== '';
+  const pending = serverHealth?.Healthy === false && serverHealth.Servers.length === 0;
+  const unseen = serverHealth === undefined && leader !== '';
   const healthView: ConsulStatus['healthView'] = pending ? 'pending' : unseen ? 'denied' : 'seen';
   return {
-    agent: answer?.Config,
-    health: pending ? undefined : looked,
+    agent: agentSelf?.Config,
+    health: pending ? undefined : serverHealth,
     healthView,
     missing: missing.sort(),
     denials,
   };
 }
 
-function checkDatacenter(client: ConsulClient, known: string[] | undefined): void {
+function assertKnownDatacenter(client: ConsulClient, known: string[] | undefined): void {
   const { datacenter, where } = client.target;
   if (datacenter === undefined || known === undefined || known.includes(datacenter)) return;
   throw consulErrors.wrongDatacenter({
@@ -210,7 +210,7 @@ async function readServers(
   return { servers, serverIds: [] };
 }
 
-function judge(
+function assessHealth(
   leader: string,
   health: AutopilotHealth | undefined,
   servers: ServerStatus[],
@@ -245,10 +245,10 @@ function quorumOf(
 }
 
 /** Rethrows errors that mean that no Consul responds, even to a request that needs no leader. */
-function rethrowNobody(error: ClusterBackupError): void {
+function rethrowIfUnreachable(error: ClusterBackupError): void {
   if (error.code === 'consul.notConsul' || error.code === 'http.timeout') throw error;
 }
 
-function only(list: string[] | undefined): string | undefined {
+function soleItem(list: string[] | undefined): string | undefined {
   return list?.length === 1 ? list[0] : undefined;
 }

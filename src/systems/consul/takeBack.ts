@@ -5,31 +5,31 @@ import { pathName } from '../../core/contents/pathName';
 import { coreErrors, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ChangeResult, ItemSelector, RestoreChoices } from '../../core/model';
 import type { PlannedChange } from '../../core/plan';
-import { applying, info, warning } from '../../core/planLines';
+import { applicableLines, info, warning } from '../../core/planLines';
 import type { ItemisedAdapter, ItemisedPlan, ItemisedRequest, RunContext } from '../../core/ports';
 import { counted } from '../../text/figures';
 import { HttpStatusError } from '../shared/http';
 import { differingFields } from './differences';
-import type { Live } from './differences';
-import { consulRecord, isShown, scopeOf } from './contents/records';
-import { recordValue } from './contents/recordValue';
+import type { LiveObjectState } from './differences';
+import { decodeRecord, isBrowsableType, scopePrefixOf } from './contents/records';
+import { decodeMsgpack } from './contents/recordValue';
 import type { RecordFields } from './contents/recordValue';
-import { RecordThing } from './contents/things';
+import { RecordObject } from './contents/things';
 import { consulErrors } from './errors';
 import type { ConsulClient } from './http';
-import { entryOf, Intentions } from './intentions';
+import { withoutLegacyFields, IntentionRestore } from './intentions';
 import { SnapshotReader } from './snapshot/checker';
 import { fieldTable, KVS } from './snapshot/recordTypes';
 import type { RecordSink } from './snapshot/recordTypes';
 import { keyValuesSchema } from './wire';
 
 /** Limited, because all selected objects are kept in memory. */
-const MOST_BYTES = 64 * 1024 * 1024;
+const MAX_SELECTION_BYTES = 64 * 1024 * 1024;
 const KEY = 1;
 const FIELDS = fieldTable({ Key: KEY });
-const KEYS = 'kv/';
+const KV_FOLDER = 'kv/';
 /** A transaction is limited to 512 kB (`txn_max_req_len`), with values in base64. */
-const MOST_IN_TRANSACTION = 350_000;
+const MAX_TRANSACTION_VALUE_BYTES = 350_000;
 
 /** The parts of a key that are restored. */
 interface KeyEntry {
@@ -46,19 +46,19 @@ interface RecordEntry {
 }
 
 /** An object from the backup. A key includes its name, because its path in the tree may be escaped. */
-type Found = KeyEntry | RecordEntry;
+type BackupObject = KeyEntry | RecordEntry;
 
 /**
  * Restores individual objects: keys, configuration entries, intentions and ACL policies. Each is written only if it is
  * unchanged since the plan (check-and-set), so that concurrent writes are not lost. The plan is made again under the
  * lock, with the same client that writes.
  */
-export class TakeBack {
-  readonly #live = new Map<string, Live>();
-  readonly #intentions: Intentions;
+export class ObjectRestore {
+  readonly #plannedStates = new Map<string, LiveObjectState>();
+  readonly #intentions: IntentionRestore;
 
   constructor(private readonly client: ConsulClient) {
-    this.#intentions = new Intentions(client);
+    this.#intentions = new IntentionRestore(client);
   }
 
   async plan(
@@ -66,17 +66,17 @@ export class TakeBack {
     context: RunContext,
   ): Promise<ItemisedPlan> {
     context.progress({ phase: 'Reading the selected objects from the backup' });
-    const things = await this.#find(await open(), choices.only ?? []);
+    const objects = await this.#readSelected(await open(), choices.only ?? []);
     const changes: PlannedChange[] = [];
-    this.#live.clear();
-    for (const [id, thing] of things) {
+    this.#plannedStates.clear();
+    for (const [id, object] of objects) {
       throwIfCancelled(context.signal);
-      changes.push(await this.#planOne(id, thing, choices, context.signal));
+      changes.push(await this.#planOne(id, object, choices, context.signal));
     }
     const policies = changes.filter(({ id, action }) => isPolicy(id) && action === 'create');
     return {
       changes,
-      items: applying(
+      items: applicableLines(
         info(
           'consul.rest',
           'Everything else in the cluster stays as it is',
@@ -97,24 +97,27 @@ export class TakeBack {
     { choices, stream, changes }: Parameters<ItemisedAdapter['applyChanges']>[0],
     context: RunContext,
   ): Promise<ChangeResult[]> {
-    const things = await this.#find(stream, choices.only ?? []);
+    const objects = await this.#readSelected(stream, choices.only ?? []);
     const results: ChangeResult[] = [];
     for (const { id, action, chosen } of changes) {
       if (!chosen) continue;
-      const thing = things.get(id);
-      if (thing === undefined || (action !== 'create' && action !== 'update')) {
+      const object = objects.get(id);
+      if (object === undefined || (action !== 'create' && action !== 'update')) {
         results.push({ id, result: 'left' });
         continue;
       }
       throwIfCancelled(context.signal);
       context.progress({ phase: `Writing ${id}`, done: results.length, total: changes.length });
-      results.push(await this.#write(id, thing, context.signal));
+      results.push(await this.#write(id, object, context.signal));
     }
     return results;
   }
 
-  async #find(snapshot: Readable, only: readonly ItemSelector[]): Promise<Map<string, Found>> {
-    const picker = new Picker(only.map(({ kind, name }) => `${kind}/${name}`));
+  async #readSelected(
+    snapshot: Readable,
+    only: readonly ItemSelector[],
+  ): Promise<Map<string, BackupObject>> {
+    const picker = new RecordPicker(only.map(({ kind, name }) => `${kind}/${name}`));
     const reader = new SnapshotReader(picker);
     try {
       for await (const chunk of snapshot as AsyncIterable<Uint8Array>) await reader.push(chunk);
@@ -128,44 +131,49 @@ export class TakeBack {
 
   async #planOne(
     id: string,
-    thing: Found,
+    object: BackupObject,
     { conflict, conflicts, except }: RestoreChoices,
     signal: AbortSignal,
   ): Promise<PlannedChange> {
     const kind = id.slice(0, id.indexOf('/'));
     const common = { id, kind, name: nameOf(id), chosen: except?.includes(id) !== true };
-    if (!('value' in thing) && !['config', 'intention'].includes(kind) && !isPolicy(id)) {
+    if (!('value' in object) && !['config', 'intention'].includes(kind) && !isPolicy(id)) {
       const reason =
         'Only keys, configuration entries, intentions and ACL policies can be restored individually.';
       return { ...common, action: 'cannot', code: 'notAlone', reason };
     }
-    if ('value' in thing && !Buffer.from(thing.key).equals(thing.name)) {
+    if ('value' in object && !Buffer.from(object.key).equals(object.name)) {
       const reason =
         'Its name is not valid UTF-8. Consul accepts that only in a complete snapshot.';
       return { ...common, action: 'cannot', code: 'notAlone', reason };
     }
     const live =
-      'value' in thing ? await this.#key(thing, signal) : await this.#record(id, thing, signal);
-    this.#live.set(id, live);
+      'value' in object
+        ? await this.#compareKey(object, signal)
+        : await this.#compareRecord(id, object, signal);
+    this.#plannedStates.set(id, live);
     const { differences, reason, cannot } = live;
     if (cannot !== undefined) {
       return { ...common, action: 'cannot', code: 'notAlone', reason: cannot };
     }
-    const told = {
+    const details = {
       ...common,
-      ...('value' in thing && { bytes: thing.value.length }),
+      ...('value' in object && { bytes: object.value.length }),
       ...defined({ reason }),
     };
-    if (live.same) return { ...told, action: 'leave' };
-    if (live.index === 0) return { ...told, action: 'create' };
+    if (live.same) return { ...details, action: 'leave' };
+    if (live.index === 0) return { ...details, action: 'create' };
     // The default is to replace, because the user selected this object explicitly.
     const policy = conflicts?.[id] ?? conflict ?? 'replace';
     return policy === 'replace'
-      ? { ...told, action: 'update', differences, destructive: true }
-      : { ...told, action: 'conflict', differences };
+      ? { ...details, action: 'update', differences, destructive: true }
+      : { ...details, action: 'conflict', differences };
   }
 
-  async #key({ key, value: before, flags }: KeyEntry, signal: AbortSignal): Promise<Live> {
+  async #compareKey(
+    { key, value: before, flags }: KeyEntry,
+    signal: AbortSignal,
+  ): Promise<LiveObjectState> {
     const question = JSON.stringify({ Verb: 'get', Key: key });
     const found = await this.#transaction(question, 'key = "read"', signal);
     if (found === undefined) return { index: 0, same: false, differences: [] };
@@ -178,22 +186,26 @@ export class TakeBack {
     return { index: found.ModifyIndex, same: differences.length === 0, differences };
   }
 
-  async #record(id: string, { json }: RecordEntry, signal: AbortSignal): Promise<Live> {
+  async #compareRecord(
+    id: string,
+    { json }: RecordEntry,
+    signal: AbortSignal,
+  ): Promise<LiveObjectState> {
     if (isIntention(id)) return this.#intentions.live(json, signal);
     const now = isPolicy(id)
-      ? await this.#policyNow(json['Name'], signal)
-      : await this.#ask(configPath(json), signal);
-    const { entry, cut } = entryOf(json);
-    const told = cut === undefined ? {} : { reason: cut };
-    if (now === undefined) return { index: 0, same: false, differences: [], ...told };
-    const differences = differingFields(entry, entryOf(now).entry);
-    return { index: now.ModifyIndex, same: differences.length === 0, differences, ...told };
+      ? await this.#readPolicy(json['Name'], signal)
+      : await this.#readRecord(configPath(json), signal);
+    const { entry, cut } = withoutLegacyFields(json);
+    const details = cut === undefined ? {} : { reason: cut };
+    if (now === undefined) return { index: 0, same: false, differences: [], ...details };
+    const differences = differingFields(entry, withoutLegacyFields(now).entry);
+    return { index: now.ModifyIndex, same: differences.length === 0, differences, ...details };
   }
 
-  async #write(id: string, thing: Found, signal: AbortSignal): Promise<ChangeResult> {
-    const live = this.#live.get(id) ?? { index: 0, same: false, differences: [] };
+  async #write(id: string, object: BackupObject, signal: AbortSignal): Promise<ChangeResult> {
+    const live = this.#plannedStates.get(id) ?? { index: 0, same: false, differences: [] };
     try {
-      const isWritten = await this.#send(id, thing, live, signal);
+      const isWritten = await this.#writeIfUnchanged(id, object, live, signal);
       if (isWritten) return { id, result: 'done' };
       return {
         id,
@@ -207,11 +219,16 @@ export class TakeBack {
   }
 
   /** @returns false if the object has changed since the plan */
-  async #send(id: string, thing: Found, live: Live, signal: AbortSignal): Promise<boolean> {
+  async #writeIfUnchanged(
+    id: string,
+    object: BackupObject,
+    live: LiveObjectState,
+    signal: AbortSignal,
+  ): Promise<boolean> {
     const { index } = live;
-    if ('value' in thing) {
-      const { key, value, flags } = thing;
-      if (value.length > MOST_IN_TRANSACTION) {
+    if ('value' in object) {
+      const { key, value, flags } = object;
+      if (value.length > MAX_TRANSACTION_VALUE_BYTES) {
         const query = { cas: String(index), flags: String(flags) };
         const path = `/v1/kv/${key.split('/').map(encodeURIComponent).join('/')}`;
         return (await this.#put(path, value, signal, query)) === 'true';
@@ -223,24 +240,24 @@ export class TakeBack {
       return (await this.#transaction(set, 'key = "write"', signal)) !== undefined;
     }
     // Later Consul versions compute the hash themselves.
-    const { Hash: _, ...json } = thing.json;
+    const { Hash: _, ...json } = object.json;
     if (isIntention(id)) return this.#intentions.write(json, live, signal);
     if (!isPolicy(id)) {
-      const body = Buffer.from(JSON.stringify(entryOf(json).entry));
+      const body = Buffer.from(JSON.stringify(withoutLegacyFields(json).entry));
       return (await this.#put('/v1/config', body, signal, { cas: String(index) })) !== 'false';
     }
-    return this.#policy(json, index, signal);
+    return this.#writePolicy(json, index, signal);
   }
 
   /**
    * ACL policies have no check-and-set, so the index is checked just before the write. An existing policy keeps its ID.
    */
-  async #policy(
+  async #writePolicy(
     json: Record<string, unknown>,
     index: number,
     signal: AbortSignal,
   ): Promise<boolean> {
-    const { ID: id, ModifyIndex = 0 } = (await this.#policyNow(json['Name'], signal)) ?? {};
+    const { ID: id, ModifyIndex = 0 } = (await this.#readPolicy(json['Name'], signal)) ?? {};
     if (ModifyIndex !== index) return false;
     const { ID: _, ...rest } = json;
     const body = Buffer.from(JSON.stringify(id === undefined ? rest : { ...rest, ID: id }));
@@ -249,15 +266,15 @@ export class TakeBack {
   }
 
   /** Uses the list, because reading a missing policy by name gives the same error as an unknown token. */
-  async #policyNow(name: unknown, signal: AbortSignal) {
+  async #readPolicy(name: unknown, signal: AbortSignal) {
     const question = { purpose: 'list the ACL policies', needs: 'acl = "read"', signal };
     const policies = await this.client.json('/v1/acl/policies', policiesSchema, question);
     const id = policies.find(({ Name }) => Name === name)?.ID;
-    return id === undefined ? undefined : this.#ask(`/v1/acl/policy/${id}`, signal);
+    return id === undefined ? undefined : this.#readRecord(`/v1/acl/policy/${id}`, signal);
   }
 
-  async #ask(path: string, signal: AbortSignal): Promise<LiveRecord | undefined> {
-    const { status, text } = await this.client.ask(path, { purpose: 'show it', signal });
+  async #readRecord(path: string, signal: AbortSignal): Promise<LiveRecord | undefined> {
+    const { status, text } = await this.client.getText(path, { purpose: 'show it', signal });
     return status === 404 ? undefined : recordSchema.parse(JSON.parse(text));
   }
 
@@ -292,9 +309,9 @@ export class TakeBack {
         next: `Use a token whose policy has ${needs} for it.`,
       });
     }
-    const said = (Errors ?? []).map(({ What }) => What).join('; ');
-    if (/doesn't exist|index is stale/.test(said)) return undefined;
-    throw this.client.explain(new HttpStatusError(status, {}, said), purpose, needs);
+    const errorText = (Errors ?? []).map(({ What }) => What).join('; ');
+    if (/doesn't exist|index is stale/.test(errorText)) return undefined;
+    throw this.client.toConsulError(new HttpStatusError(status, {}, errorText), purpose, needs);
   }
 }
 
@@ -333,22 +350,22 @@ function nameOf(path: string): string {
 }
 
 /** Collects the selected records while the snapshot is read and verified. */
-class Picker implements RecordSink {
+class RecordPicker implements RecordSink {
   /** Received bytes that are not yet part of a complete record. */
   #tail: Buffer = Buffer.alloc(0);
   #isFirst = true;
   #key: Buffer = Buffer.alloc(0);
   #bytes = 0;
-  readonly #keys = new Map<string, Found>();
+  readonly #keys = new Map<string, BackupObject>();
   readonly #records = new Map<string, Buffer>();
 
   /** @param selectedPaths paths in the contents tree; those that end with `/` are folders */
-  constructor(private readonly wanted: readonly string[]) {}
+  constructor(private readonly selectedPaths: readonly string[]) {}
 
-  async found(): Promise<Map<string, Found>> {
+  async found(): Promise<Map<string, BackupObject>> {
     const found = new Map(this.#keys);
     for (const [path, record] of this.#records) {
-      const { bytes } = await new RecordThing(path, record).content(true);
+      const { bytes } = await new RecordObject(path, record).content(true);
       found.set(path, { json: JSON.parse(bytes.toString()) as Record<string, unknown> });
     }
     return found;
@@ -371,43 +388,45 @@ class Picker implements RecordSink {
   }
 
   record(type: number, size: number): void {
-    const header = this.#isFirst ? recordValue(this.#tail).end : 0;
+    const header = this.#isFirst ? decodeMsgpack(this.#tail).end : 0;
     this.#isFirst = false;
     const record = this.#tail.subarray(header, size);
     this.#tail = this.#tail.subarray(size);
     if (type === KVS) {
-      const path = KEYS + pathName(this.#key);
+      const path = KV_FOLDER + pathName(this.#key);
       if (!this.#isWanted(path)) return;
-      const fields = recordValue(record, 1).value as RecordFields;
+      const fields = decodeMsgpack(record, 1).value as RecordFields;
       // Skip keys of the same name in other Enterprise namespaces or partitions.
-      if (scopeOf(fields) !== '') return;
+      if (scopePrefixOf(fields) !== '') return;
       const value = Buffer.isBuffer(fields['Value'])
         ? Buffer.from(fields['Value'])
         : Buffer.alloc(0);
       const flags = fields['Flags'];
       const isNumber = typeof flags === 'bigint' || typeof flags === 'number';
-      this.#count(value.length);
+      this.#addBytes(value.length);
       this.#keys.set(path, {
         key: this.#key.toString('utf8'),
         name: Buffer.from(this.#key),
         value,
         flags: isNumber ? flags : 0,
       });
-    } else if (isShown(type)) {
-      const { path } = consulRecord(record);
+    } else if (isBrowsableType(type)) {
+      const { path } = decodeRecord(record);
       if (!this.#isWanted(path)) return;
-      this.#count(size);
+      this.#addBytes(size);
       this.#records.set(path, Buffer.from(record));
     }
   }
 
   #isWanted(path: string): boolean {
-    return this.wanted.some((one) => path === one || (one.endsWith('/') && path.startsWith(one)));
+    return this.selectedPaths.some(
+      (one) => path === one || (one.endsWith('/') && path.startsWith(one)),
+    );
   }
 
-  #count(size: number): void {
+  #addBytes(size: number): void {
     this.#bytes += size;
-    if (this.#bytes <= MOST_BYTES) return;
+    if (this.#bytes <= MAX_SELECTION_BYTES) return;
     throw coreErrors.unsupported({
       message: 'The selection is too large to restore object by object.',
       next: 'Select fewer objects, or restore the whole backup.',

@@ -2,24 +2,24 @@ import type * as z from 'zod';
 import { defined } from '../../core/defined';
 import { hasCode, unlessCancelled, messageOf } from '../../core/errors';
 import type { RunContext } from '../../core/ports';
-import { isStatus, JsonApi } from '../shared/jsonApi';
+import { hasHttpStatus, JsonApi } from '../shared/jsonApi';
 import type { ApiCommand, ApiErrors } from '../shared/jsonApi';
 import { PlatformTask } from '../shared/platformTask';
 import type { Platform } from '../shared/platformTask';
 import { dcosErrors } from './errors';
 import type { DcosTarget } from './login';
-import { expiryOf, tokensFor } from './login';
-import { answerSchema, backupsSchema, errorWords, versionSchema } from './wire';
-import type { WireBackup } from './wire';
+import { tokenExpiryOf, dcosTokenKeeper } from './login';
+import { commandResponseSchema, backupsSchema, dcosErrorText, versionSchema } from './wire';
+import type { ApiBackup } from './wire';
 
-const BACKUPS = '/system/v1/backup/v1';
-const BUSY = /currently busy|lock is already held/i;
-const MARATHON = '/service/marathon';
+const BACKUP_API_PATH = '/system/v1/backup/v1';
+const BUSY_MESSAGE = /currently busy|lock is already held/i;
+const MARATHON_PATH = '/service/marathon';
 /** Errors that the open edition can cause. Naming the edition is then more useful than the error. */
-const MAYBE_OPEN = /^dcos\.(badLogin|denied|noService|notDcos|tokenExpired)$/;
+const OPEN_EDITION_CODES = /^dcos\.(badLogin|denied|noService|notDcos|tokenExpired)$/;
 
 /** Errors that mean that nothing was started. */
-const REFUSALS =
+const REFUSAL_CODES =
   /^dcos\.(refused|busy|denied|badLogin|tokenExpired|openEdition|noService|limited|unknownBackup|badConnection)$|^http\.(unreachable|tls\w*|redirected|badCaFile)$/;
 
 /** The version and edition of DC/OS. Reading them needs no login. */
@@ -39,11 +39,11 @@ export class DcosApi {
     this.where = http.where;
     this.#api = new JsonApi({
       http,
-      errors: errorsFor(login.kind === 'token'),
-      words: errorWords,
+      errors: apiErrorsFor(login.kind === 'token'),
+      parseErrorMessage: dcosErrorText,
       who: login.kind === 'token' ? 'the `token` in the configuration' : `"${login.uid}"`,
       login: {
-        tokens: tokensFor(target),
+        tokens: dcosTokenKeeper(target),
         header: (token) => ({ authorization: `token=${token}` }),
       },
       secrets: secretsOf(target),
@@ -56,22 +56,26 @@ export class DcosApi {
    * @param prefix of the IDs; default: all backups
    * @throws `dcos.*`, `http.*`
    */
-  list(signal: AbortSignal, prefix?: string): Promise<WireBackup[]> {
-    const query = prefix === undefined ? '' : `?prefix=${encoded(prefix)}`;
-    const question = { path: `${BACKUPS}/list${query}`, purpose: 'list its backups', signal };
-    return this.#ofService(signal, () => this.#api.get(question, backupsSchema));
+  list(signal: AbortSignal, prefix?: string): Promise<ApiBackup[]> {
+    const query = prefix === undefined ? '' : `?prefix=${encodePrefix(prefix)}`;
+    const request = {
+      path: `${BACKUP_API_PATH}/list${query}`,
+      purpose: 'list its backups',
+      signal,
+    };
+    return this.#callBackupService(signal, () => this.#api.get(request, backupsSchema));
   }
 
   /**
    * Returns the backup, or undefined if it is not listed. The API can only filter by prefix, which may match several.
    */
-  async one(id: string, signal: AbortSignal): Promise<WireBackup | undefined> {
+  async findBackup(id: string, signal: AbortSignal): Promise<ApiBackup | undefined> {
     return (await this.list(signal, id)).find((backup) => backup.id === id);
   }
 
   /** Requests a backup, without retrying. @returns the backup, if the response contains it @throws as `list` */
-  create(label: string, signal: AbortSignal): Promise<WireBackup | undefined> {
-    const path = `${BACKUPS}/create`;
+  create(label: string, signal: AbortSignal): Promise<ApiBackup | undefined> {
+    const path = `${BACKUP_API_PATH}/create`;
     return this.#command({
       method: 'POST',
       path,
@@ -85,22 +89,22 @@ export class DcosApi {
    * Requests a restore, without retrying. @returns the backup or the restore, if the response contains one @throws as
    * `list`
    */
-  restore(id: string, signal: AbortSignal): Promise<WireBackup | undefined> {
-    const path = `${BACKUPS}/restore`;
+  restore(id: string, signal: AbortSignal): Promise<ApiBackup | undefined> {
+    const path = `${BACKUP_API_PATH}/restore`;
     return this.#command({ method: 'POST', path, purpose: `restore ${id}`, body: { id }, signal });
   }
 
   /** Requests the deletion of a backup, without retrying. @throws as `list` */
   async remove(id: string, signal: AbortSignal): Promise<void> {
-    const path = `${BACKUPS}/delete`;
+    const path = `${BACKUP_API_PATH}/delete`;
     await this.#command({ method: 'DELETE', path, purpose: `delete ${id}`, body: { id }, signal });
   }
 
   /** Needs no login. @throws `dcos.*`, `http.*` */
   async release(signal: AbortSignal): Promise<DcosRelease> {
     const path = '/dcos-metadata/dcos-version.json';
-    const question = { path, purpose: 'report its version', signal, open: true };
-    const { version, 'dcos-variant': variant } = await this.#api.get(question, versionSchema);
+    const request = { path, purpose: 'report its version', signal, open: true };
+    const { version, 'dcos-variant': variant } = await this.#api.get(request, versionSchema);
     return defined({ version, variant });
   }
 
@@ -117,41 +121,45 @@ export class DcosApi {
     schema: T,
     signal: AbortSignal,
   ): Promise<z.infer<T>> {
-    return this.#told(() => this.#api.get({ path: MARATHON + path, purpose, signal }, schema));
+    return this.#withSpecificErrors(() =>
+      this.#api.get({ path: MARATHON_PATH + path, purpose, signal }, schema),
+    );
   }
 
   /** Creates a task that follows work of the backup service. @param subject for messages: "the backup foo" */
-  task(what: string, context: RunContext): PlatformTask {
+  task(subject: string, context: RunContext): PlatformTask {
     const { silence } = this.target;
     const platform: Platform = {
       name: 'DC/OS',
       where: this.where,
       next: 'list the backups to see its status',
       // These errors occur while Marathon, Admin Router or a master restarts.
-      passing: /^dcos\.(failed|limited|notDcos|noService)$/,
-      isRefusal: (error) => hasCode(error, REFUSALS),
-      search: { looks: 3, patient: true },
+      transientCodes: /^dcos\.(failed|limited|notDcos|noService)$/,
+      isRefusal: (error) => hasCode(error, REFUSAL_CODES),
+      search: { attempts: 3, patient: true },
       pauses: { first: Math.min(1000, silence / 50), longest: Math.min(15_000, silence / 10) },
-      silence,
+      stallTimeoutMs: silence,
       silent: dcosErrors.silent,
     };
-    return new PlatformTask(platform, what, context);
+    return new PlatformTask(platform, subject, context);
   }
 
   close(): Promise<void> {
     return this.#api.close();
   }
 
-  #command(command: ApiCommand): Promise<WireBackup | undefined> {
-    return this.#ofService(command.signal, () => this.#api.send(command, answerSchema));
+  #command(command: ApiCommand): Promise<ApiBackup | undefined> {
+    return this.#callBackupService(command.signal, () =>
+      this.#api.send(command, commandResponseSchema),
+    );
   }
 
   /** Calls the backup service, and reports if it fails because this is the open edition. */
-  async #ofService<T>(signal: AbortSignal, ask: () => Promise<T>): Promise<T> {
+  async #callBackupService<T>(signal: AbortSignal, ask: () => Promise<T>): Promise<T> {
     try {
-      return await this.#told(ask);
+      return await this.#withSpecificErrors(ask);
     } catch (error) {
-      if (!hasCode(error, MAYBE_OPEN)) throw error;
+      if (!hasCode(error, OPEN_EDITION_CODES)) throw error;
       const release = await this.release(signal).catch(unlessCancelled((): DcosRelease => ({})));
       if (release.variant !== 'open') throw error;
       const version = release.version === undefined ? '' : ` ${release.version}`;
@@ -163,20 +171,20 @@ export class DcosApi {
   }
 
   /** Sends a request, and throws a more specific error for a busy service or an expired token. */
-  async #told<T>(ask: () => Promise<T>): Promise<T> {
+  async #withSpecificErrors<T>(ask: () => Promise<T>): Promise<T> {
     try {
       return await ask();
     } catch (error) {
       // The service does one thing at a time, and reports that with status 500.
-      if (hasCode(error, 'dcos.failed') && BUSY.test(messageOf(error))) {
+      if (hasCode(error, 'dcos.failed') && BUSY_MESSAGE.test(messageOf(error))) {
         throw dcosErrors.busy({
           message: `${this.where} is busy with another backup or restore.`,
           cause: error,
         });
       }
       const { login } = this.target;
-      if (login.kind !== 'token' || !isStatus(error, 401)) throw error;
-      const expires = expiryOf(login.token);
+      if (login.kind !== 'token' || !hasHttpStatus(error, 401)) throw error;
+      const expires = tokenExpiryOf(login.token);
       if (expires === undefined || expires > Date.now()) throw error;
       throw dcosErrors.tokenExpired({
         message: `${this.where} no longer accepts the token in the configuration: it expired on ${new Date(expires).toISOString()}.`,
@@ -187,14 +195,14 @@ export class DcosApi {
 }
 
 /** Encodes an ID prefix for a URL. It is cut at a lone UTF-16 surrogate, which can't be encoded. */
-function encoded(prefix: string): string {
+function encodePrefix(prefix: string): string {
   return encodeURIComponent(prefix.replace(/\p{Surrogate}.*$/su, ''));
 }
 
-function errorsFor(hasToken: boolean): ApiErrors {
+function apiErrorsFor(hasToken: boolean): ApiErrors {
   return {
     denied: (occurrence) =>
-      hasToken && isStatus(occurrence.cause, 401)
+      hasToken && hasHttpStatus(occurrence.cause, 401)
         ? dcosErrors.tokenExpired(occurrence)
         : dcosErrors.denied(occurrence),
     unknown: dcosErrors.noService,

@@ -2,8 +2,8 @@ import { createPrivateKey } from 'node:crypto';
 import { readSecret } from '../../core/config/secrets';
 import type { KeyObject } from 'node:crypto';
 import type { ConnectedCluster } from '../../core/ports';
-import { readSmallFile, whyUnreadable } from '../../vault/smallFile';
-import { trusting } from '../shared/caFile';
+import { readSmallFile, unreadableReasonText } from '../../vault/smallFile';
+import { loadTlsTrust } from '../shared/caFile';
 import { jsonSettings } from '../shared/jsonApi';
 import { DcosApi } from './api';
 import { dcosConnectionSchema } from './definition';
@@ -26,7 +26,9 @@ export class DcosConnections {
 
   /** @throws `dcos.badConnection`, `http.badCaFile` */
   api(): Promise<DcosApi> {
-    this.#api ??= resolveDcos(this.cluster, this.connection).then((target) => new DcosApi(target));
+    this.#api ??= resolveDcosTarget(this.cluster, this.connection).then(
+      (target) => new DcosApi(target),
+    );
     return this.#api;
   }
 
@@ -41,55 +43,56 @@ export class DcosConnections {
  *
  * @throws `dcos.badConnection`, `http.badCaFile`
  */
-export async function resolveDcos(
+export async function resolveDcosTarget(
   cluster: ConnectedCluster,
   connection: DcosConnection,
 ): Promise<DcosTarget> {
   const { address, caFile, timeouts } = connection;
   const url = new URL(address);
   const where = `DC/OS "${cluster.name}" at ${url.origin}`;
-  const login = await loginOf(cluster, connection);
-  const http = jsonSettings(address, where, await trusting(where, caFile), timeouts);
+  const login = await resolveLogin(cluster, connection);
+  const http = jsonSettings(address, where, await loadTlsTrust(where, caFile), timeouts);
   return { http, login, silence: timeouts.silence * 1000 };
 }
 
 /** @throws `dcos.badConnection` unless exactly one way to log in is configured */
-async function loginOf(
+async function resolveLogin(
   { name, secrets }: ConnectedCluster,
   connection: DcosConnection,
 ): Promise<DcosLogin> {
   const { user, serviceAccount, privateKey, privateKeyFile } = connection;
-  const bad = (why: string, cause?: unknown) =>
+  const badConnection = (why: string, cause?: unknown) =>
     dcosErrors.badConnection({ message: `Cluster "${name}" ${why}.`, cause });
-  const given = {
+  const loginFields = {
     '`user` with `password`': user ?? connection.password,
     '`serviceAccount` with its private key': serviceAccount ?? privateKey ?? privateKeyFile,
     '`token`': connection.token,
   };
-  const ways = Object.keys(given);
-  const taken = Object.entries(given).filter(([, value]) => value !== undefined);
-  if (taken.length !== 1) {
+  const ways = Object.keys(loginFields);
+  const configured = Object.entries(loginFields).filter(([, value]) => value !== undefined);
+  if (configured.length !== 1) {
     const what =
-      taken.length === 0
+      configured.length === 0
         ? 'has no way to log in'
-        : `has ${taken.length} ways to log in: ${taken.map(([way]) => way).join(', ')}`;
-    throw bad(`${what}. Configure exactly one of ${ways.join(', ')}`);
+        : `has ${configured.length} ways to log in: ${configured.map(([way]) => way).join(', ')}`;
+    throw badConnection(`${what}. Configure exactly one of ${ways.join(', ')}`);
   }
   if (connection.token !== undefined) {
-    if (!secrets['token']) throw bad('has an empty `token`');
+    if (!secrets['token']) throw badConnection('has an empty `token`');
     return { kind: 'token', token: secrets['token'].trim() };
   }
   if (user !== undefined || connection.password !== undefined) {
-    if (user === undefined) throw bad('has a `password`, but no `user`');
-    if (!secrets['password']) throw bad('has a `user`, but no `password`');
+    if (user === undefined) throw badConnection('has a `password`, but no `user`');
+    if (!secrets['password']) throw badConnection('has a `user`, but no `password`');
     return { kind: 'password', uid: user, password: secrets['password'] };
   }
-  if (serviceAccount === undefined) throw bad('has a private key, but no `serviceAccount`');
+  if (serviceAccount === undefined)
+    throw badConnection('has a private key, but no `serviceAccount`');
   if (privateKey !== undefined && privateKeyFile !== undefined) {
-    throw bad('has both `privateKey` and `privateKeyFile`; remove one of them');
+    throw badConnection('has both `privateKey` and `privateKeyFile`; remove one of them');
   }
   if (privateKey === undefined && privateKeyFile === undefined) {
-    throw bad('has a `serviceAccount`, but no `privateKey` or `privateKeyFile`');
+    throw badConnection('has a `serviceAccount`, but no `privateKey` or `privateKeyFile`');
   }
   const pem =
     privateKeyFile === undefined
@@ -97,23 +100,23 @@ async function loginOf(
       : await readSmallFile(privateKeyFile).then(
           (bytes) => readSecret(bytes).value,
           (cause: unknown) => {
-            const why = `${privateKeyFile} ${whyUnreadable(cause)}`;
-            throw bad(`can't use its \`privateKeyFile\`: ${why}`, cause);
+            const why = `${privateKeyFile} ${unreadableReasonText(cause)}`;
+            throw badConnection(`can't use its \`privateKeyFile\`: ${why}`, cause);
           },
         );
-  const key = readKey(pem);
+  const key = parsePrivateKey(pem);
   if (key?.asymmetricKeyType !== 'rsa') {
     const which = privateKeyFile ?? '`privateKey`';
     const why = /ENCRYPTED/.test(pem)
       ? 'it is protected with a passphrase'
       : 'it must be an RSA key in PEM format';
-    throw bad(`has no usable private key in ${which} (${why})`);
+    throw badConnection(`has no usable private key in ${which} (${why})`);
   }
   return { kind: 'serviceAccount', uid: serviceAccount, privateKey: pem };
 }
 
 /** Parses PKCS #8 or the older PKCS #1, as the DC/OS command line writes them. */
-function readKey(pem: string): KeyObject | undefined {
+function parsePrivateKey(pem: string): KeyObject | undefined {
   try {
     return createPrivateKey(pem);
   } catch {

@@ -85,14 +85,14 @@ const dcosSetup: readonly SetupQuestion[] = [
 ];
 
 /** Matches the start of a Marathon export (see layout.ts). */
-const HEAD = new RegExp(`^\\s*\\{\\s*"format":\\s*"${MARATHON_FORMAT}"`);
+const EXPORT_START = new RegExp(`^\\s*\\{\\s*"format":\\s*"${MARATHON_FORMAT}"`);
 
-const marathonFiles: FormatInfo = {
+const marathonFormatInfo: FormatInfo = {
   id: 'marathon',
   ending: MARATHON_ENDING,
   packing: 'text',
   identify: (head) =>
-    HEAD.test(head.toString('latin1', 0, 256))
+    EXPORT_START.test(head.toString('latin1', 0, 256))
       ? { id: 'marathon', title: 'Marathon export' }
       : undefined,
   load: async () => (await import('./marathon/checker')).marathonFormat,
@@ -190,25 +190,25 @@ export const dcos: SystemDefinition = {
     },
     announces: true,
   },
-  format: marathonFiles,
+  format: marathonFormatInfo,
   setup: dcosSetup,
   labelProblem: (label) =>
-    LABEL.test(label)
+    LABEL_PATTERN.test(label)
       ? undefined
       : 'DC/OS does not accept a label with "." or "-" in its first two characters.',
   secretBinding: (connection) => new URL(dcosConnectionSchema.parse(connection).address).origin,
   warnings: (connection) => {
     const { protocol, hostname } = new URL(dcosConnectionSchema.parse(connection).address);
-    return protocol === 'https:' || LOCAL.test(hostname) ? [] : [IN_CLEAR];
+    return protocol === 'https:' || LOOPBACK_HOST.test(hostname) ? [] : [UNENCRYPTED_WARNING];
   },
   // POST /restore takes an id and nothing else, and there is no download (mesosphere/dcos-docs-site,
   // pages/mesosphere/dcos/2.1/api/backup-restore.yaml).
-  unrehearsed:
+  noRehearsalAdvice:
     'The API of DC/OS can restore a backup only to the cluster it was made on, where it replaces everything in Marathon. Backups can’t be downloaded. Try the steps on a test cluster, with a backup made there.',
   load: async () => (await import('./adapter')).createDcosAdapter,
 };
 
 /** From the API specification. It is stricter than the text next to it, which only forbids `..` at the start. */
-const LABEL = /^[A-Za-z0-9_][A-Za-z0-9_][A-Za-z0-9_.-]*$/;
-const LOCAL = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])$/;
-const IN_CLEAR = 'The password and the token are sent unencrypted: use https://.';
+const LABEL_PATTERN = /^[A-Za-z0-9_][A-Za-z0-9_][A-Za-z0-9_.-]*$/;
+const LOOPBACK_HOST = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])$/;
+const UNENCRYPTED_WARNING = 'The password and the token are sent unencrypted: use https://.';

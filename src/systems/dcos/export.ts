@@ -8,11 +8,11 @@ import { readGroups, readGroupsWithCounts } from './marathon';
 import { MARATHON_KINDS } from './marathon/layout';
 import type { MarathonKind, MarathonObject, MarathonTree } from './marathon/layout';
 import { exportText, objectText } from './marathon/tree';
-import { marathonInfo } from './marathonFacts';
-import { releaseOf } from './status';
+import { readMarathonInfo } from './marathonFacts';
+import { readRelease } from './status';
 
 /** Notes that are stored with every export. */
-const NOTES = [
+const EXPORT_NOTES = [
   'A Marathon export, not a backup: DC/OS can’t be restored from it.',
   'It contains the groups that this login can see. Environment variables of apps may contain secrets.',
 ];
@@ -31,8 +31,8 @@ export async function exportGroups(
   // Read first, so that a user without the permission gets the error that names it.
   const groups = await readGroups(api, context);
   const [release, { version: marathonVersion }] = await Promise.all([
-    releaseOf(api, context),
-    marathonInfo(api, context),
+    readRelease(api, context),
+    readMarathonInfo(api, context),
   ]);
   const { version } = release;
   const { origin } = new URL(dcos.connection.address);
@@ -46,7 +46,7 @@ export async function exportGroups(
     stream: Readable.from([bytes]),
     size: bytes.length,
     ...defined({ systemVersion: version }),
-    notes: [...NOTES],
+    notes: [...EXPORT_NOTES],
     phase: 'Exporting',
     origin: { address: origin },
   };
@@ -56,7 +56,7 @@ export async function exportGroups(
  * Returns the current text of a group, app or pod as in an export, or undefined if it does not exist. @throws `dcos.*`,
  * `http.*`
  */
-export async function liveText(
+export async function readLiveObjectText(
   dcos: DcosConnections,
   id: string,
   context: RunContext,
@@ -65,7 +65,7 @@ export async function liveText(
 }
 
 /** Reads all of Marathon's groups for the tree view. @throws `dcos.*`, `http.*` */
-export async function readContents(
+export async function readMarathonContents(
   dcos: DcosConnections,
   context: RunContext,
 ): Promise<ContentsGroup[]> {
@@ -82,30 +82,35 @@ function groupItem(group: MarathonTree): ContentsItem {
     ...sorted(apps).map(appItem),
     ...sorted(pods).map(podItem),
   ];
-  const holds = [
+  const childCounts = [
     countText(groups.length, 'group'),
     countText(apps.length, 'app'),
     countText(pods.length, 'pod'),
   ].filter((text) => text !== undefined);
   return {
-    ...itemOf(MARATHON_KINDS.group, group),
-    description: holds.length === 0 ? 'empty' : holds.join(', '),
+    ...baseItem(MARATHON_KINDS.group, group),
+    description: childCounts.length === 0 ? 'empty' : childCounts.join(', '),
     state: children.some(({ state }) => state === 'warning') ? 'warning' : 'good',
     children,
   };
 }
 
 function appItem(app: MarathonObject): ContentsItem {
-  const [wanted, running, unhealthy] = ['instances', 'tasksRunning', 'tasksUnhealthy'].map(
+  const [instances, running, unhealthy] = ['instances', 'tasksRunning', 'tasksUnhealthy'].map(
     (name) => (typeof app[name] === 'number' ? app[name] : undefined),
   );
-  const known = wanted !== undefined && running !== undefined;
-  const sick = unhealthy === undefined || unhealthy === 0 ? '' : `, ${unhealthy} unhealthy`;
+  const hasCounts = instances !== undefined && running !== undefined;
+  const unhealthyText =
+    unhealthy === undefined || unhealthy === 0 ? '' : `, ${unhealthy} unhealthy`;
   const image = imageOf(app);
   return {
-    ...itemOf(MARATHON_KINDS.app, app),
-    ...(known && { description: `${running} of ${wanted} running${sick}` }),
-    state: !known ? 'unknown' : running < wanted || sick !== '' ? 'warning' : 'good',
+    ...baseItem(MARATHON_KINDS.app, app),
+    ...(hasCounts && { description: `${running} of ${instances} running${unhealthyText}` }),
+    state: !hasCounts
+      ? 'unknown'
+      : running < instances || unhealthyText !== ''
+        ? 'warning'
+        : 'good',
     facts: [['Id', app.id], ...(image === undefined ? [] : [['Image', image] as [string, string]])],
   };
 }
@@ -114,13 +119,13 @@ function podItem(pod: MarathonObject): ContentsItem {
   const containers = Array.isArray(pod['containers']) ? pod['containers'].length : 0;
   const counted = countText(containers, 'container');
   return {
-    ...itemOf(MARATHON_KINDS.pod, pod),
+    ...baseItem(MARATHON_KINDS.pod, pod),
     description: counted === undefined ? 'pod' : `pod, ${counted}`,
   };
 }
 
 /** Builds an item with the state "unknown". */
-function itemOf(kind: MarathonKind, { id }: MarathonObject): ContentsItem {
+function baseItem(kind: MarathonKind, { id }: MarathonObject): ContentsItem {
   const name = id === '/' ? '/' : (id.split('/').at(-1) ?? id);
   return { id: `${kind}/${id}`, kind, name, state: 'unknown', facts: [['Id', id]] };
 }
@@ -130,6 +135,6 @@ function imageOf({ container }: MarathonObject): string | undefined {
   return typeof docker?.image === 'string' ? docker.image : undefined;
 }
 
-function countText(count: number, what: string): string | undefined {
-  return count === 0 ? undefined : counted(count, what);
+function countText(count: number, noun: string): string | undefined {
+  return count === 0 ? undefined : counted(count, noun);
 }

@@ -1,6 +1,6 @@
 import { defined } from '../../core/defined';
 import type { HostedBackup, HostedPart, HostedRestore, HostedState } from '../../core/model';
-import type { Further, WireBackup, WireComponent, WireRestore } from './wire';
+import type { ExtraFields, ApiBackup, ApiComponent, ApiRestore } from './wire';
 
 const STATES: Readonly<Record<string, HostedState>> = {
   STATUS_BACKING_UP: 'inProgress',
@@ -8,9 +8,9 @@ const STATES: Readonly<Record<string, HostedState>> = {
   STATUS_ERROR: 'failed',
   STATUS_RESTORING: 'restoring',
 };
-const UUID = /-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
+const UUID_SUFFIX = /-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 /** Names of fields that may contain the reason for a failure. The documentation names none. */
-const REASON = /err|message|reason|cause|detail|fail/i;
+const REASON_FIELD = /err|message|reason|cause|detail|fail/i;
 
 /** Maps a status of the service to a state. */
 export function stateOf(status: string): HostedState {
@@ -19,23 +19,23 @@ export function stateOf(status: string): HostedState {
 
 /** Returns the label of a backup: its ID without the UUID at the end. */
 export function labelOf(id: string): string {
-  return id.replace(UUID, '');
+  return id.replace(UUID_SUFFIX, '');
 }
 
 /** Converts a backup from the API to the common form, and keeps all its fields. */
-export function hostedBackup(backup: WireBackup): HostedBackup {
-  const { id, version, timestamp, status, components, further } = backup;
+export function toHostedBackup(backup: ApiBackup): HostedBackup {
+  const { id, version, timestamp, status, components, extraFields } = backup;
   const state = stateOf(status);
-  const created = fullTime(timestamp);
-  const error = state === 'failed' ? causeOf(backup) : undefined;
+  const created = toNanosecondTime(timestamp);
+  const error = state === 'failed' ? failureReasonOf(backup) : undefined;
   const restores = restoresOf(backup);
-  const facts: Further = [
+  const facts: ExtraFields = [
     ['DC/OS version', version],
     ['Timestamp', timestamp],
-    ...further,
-    ...components.flatMap(({ name, further: more }) => named(name, more)),
-    ...backup.restores.flatMap(({ id: restore, further: more }) =>
-      named(['restore', restore].filter(Boolean).join(' '), more),
+    ...extraFields,
+    ...components.flatMap(({ name, extraFields: more }) => prefixFieldNames(name, more)),
+    ...backup.restores.flatMap(({ id: restore, extraFields: more }) =>
+      prefixFieldNames(['restore', restore].filter(Boolean).join(' '), more),
     ),
   ];
   return {
@@ -43,9 +43,9 @@ export function hostedBackup(backup: WireBackup): HostedBackup {
     name: labelOf(id),
     state,
     stateText: status || 'not reported',
-    ...(components.length > 0 && { parts: components.map(partOf) }),
+    ...(components.length > 0 && { parts: components.map(toHostedPart) }),
     ...(restores.length > 0 && { restores }),
-    restore: restorable(backup),
+    restore: checkRestorable(backup),
     ...defined({ created, error }),
     facts: facts.filter(([, value]) => value !== ''),
   };
@@ -53,75 +53,81 @@ export function hostedBackup(backup: WireBackup): HostedBackup {
 
 /** Sorts newest first, and entries without a time last. */
 export function newestFirst<T extends { timestamp: string }>(list: readonly T[]): T[] {
-  const key = ({ timestamp }: T) => fullTime(timestamp) ?? '';
+  const key = ({ timestamp }: T) => toNanosecondTime(timestamp) ?? '';
   return [...list].sort((a, b) => (key(a) < key(b) ? 1 : key(a) > key(b) ? -1 : 0));
 }
 
 /** Returns the restores of a backup, newest first. Without times, the last one listed counts as the newest. */
-export function restoresOf({ restores }: WireBackup): HostedRestore[] {
+export function restoresOf({ restores }: ApiBackup): HostedRestore[] {
   return newestFirst([...restores].reverse()).map((restore) => {
     const state = restoreState(restore);
     const words = restore.components.map(({ name, status }) => `${name} ${status}`);
-    const at = fullTime(restore.timestamp);
-    const error = state === 'failed' ? causeOf(restore) : undefined;
+    const at = toNanosecondTime(restore.timestamp);
+    const error = state === 'failed' ? failureReasonOf(restore) : undefined;
     return {
       state,
       stateText: restore.status || words.join(', ') || 'not reported',
       ...defined({ at }),
-      parts: restore.components.map(partOf),
+      parts: restore.components.map(toHostedPart),
       ...defined({ error }),
     };
   });
 }
 
 /** Finds the backup that is being made or restored. There is at most one. */
-export function atWork(list: readonly WireBackup[]): WireBackup | undefined {
-  return list.find(isAtWork);
+export function findBusyBackup(list: readonly ApiBackup[]): ApiBackup | undefined {
+  return list.find(isBusy);
 }
 
 /** Whether the backup is being made or restored. */
-export function isAtWork(backup: WireBackup): boolean {
+export function isBusy(backup: ApiBackup): boolean {
   const states = [stateOf(backup.status), ...restoresOf(backup).map(({ state }) => state)];
   return states.some((state) => state === 'inProgress' || state === 'restoring');
 }
 
 /** Returns the service's reason for a failure, from any field that may contain it. */
-export function causeOf(
-  of: Pick<WireBackup, 'components' | 'further'> | WireRestore,
+export function failureReasonOf(
+  operation: Pick<ApiBackup, 'components' | 'extraFields'> | ApiRestore,
 ): string | undefined {
-  const said = of.components.flatMap(({ name, status, further }) => {
-    if (stateOf(status) !== 'failed' && further.every(([key]) => !REASON.test(key))) return [];
-    const reasons = further.filter(([key]) => REASON.test(key));
-    const words = (reasons.length > 0 ? reasons : further).map(([, value]) => value);
+  const componentReasons = operation.components.flatMap(({ name, status, extraFields }) => {
+    if (stateOf(status) !== 'failed' && extraFields.every(([key]) => !REASON_FIELD.test(key)))
+      return [];
+    const reasons = extraFields.filter(([key]) => REASON_FIELD.test(key));
+    const words = (reasons.length > 0 ? reasons : extraFields).map(([, value]) => value);
     return words.length === 0 ? [] : [`${name}: ${words.join('; ')}`];
   });
-  const own = of.further.filter(([key]) => REASON.test(key)).map(([, value]) => value);
-  return [...own, ...said].join('; ') || undefined;
+  const topLevelReasons = operation.extraFields
+    .filter(([key]) => REASON_FIELD.test(key))
+    .map(([, value]) => value);
+  return [...topLevelReasons, ...componentReasons].join('; ') || undefined;
 }
 
 /** Formats the status of a backup and its components: "marathon STATUS_READY". */
-export function wordsOf({ status, components }: Pick<WireBackup, 'status' | 'components'>): string {
+export function backupStatusText({
+  status,
+  components,
+}: Pick<ApiBackup, 'status' | 'components'>): string {
   const parts = components.map(({ name, status: word }) => `${name} ${word}`).join(', ');
   return [status, parts === '' ? '' : `(${parts})`].filter(Boolean).join(' ') || 'nothing';
 }
 
 /** Like `backupStatusText`, with the status of the newest restore. */
-export function allWordsOf(backup: WireBackup): string {
+export function statusTextWithRestore(backup: ApiBackup): string {
   const restore = restoresOf(backup)[0]?.stateText;
-  return wordsOf(backup) + (restore === undefined ? '' : `, restore ${restore}`);
+  return backupStatusText(backup) + (restore === undefined ? '' : `, restore ${restore}`);
 }
 
-function restorable(backup: WireBackup): true | string {
+function checkRestorable(backup: ApiBackup): true | string {
   const { status } = backup;
   const state = stateOf(status);
   if (state === 'inProgress') return 'It is not finished.';
   if (state === 'failed') return 'It failed, so it can’t be restored.';
-  if (isAtWork(backup)) return 'It is being restored.';
+  if (isBusy(backup)) return 'It is being restored.';
   if (state === 'ready') return true;
   return `It has an unknown status: ${status || 'none'}.`;
 }
 
-function restoreState({ status, components }: WireRestore): HostedState {
+function restoreState({ status, components }: ApiRestore): HostedState {
   if (status !== '') return stateOf(status);
   const states = components.map((component) => stateOf(component.status));
   for (const state of ['failed', 'restoring', 'inProgress', 'unknown'] as const) {
@@ -130,11 +136,11 @@ function restoreState({ status, components }: WireRestore): HostedState {
   return states.length > 0 ? 'ready' : 'unknown';
 }
 
-function partOf({ name, status, further }: WireComponent): HostedPart {
+function toHostedPart({ name, status, extraFields }: ApiComponent): HostedPart {
   const state = stateOf(status);
   const error =
     state === 'failed'
-      ? causeOf({ components: [{ name, status, further }], further: [] })
+      ? failureReasonOf({ components: [{ name, status, extraFields }], extraFields: [] })
       : undefined;
   return {
     name,
@@ -144,8 +150,8 @@ function partOf({ name, status, further }: WireComponent): HostedPart {
   };
 }
 
-function named(of: string, further: Further): Further {
-  return further.map(([name, value]) => [`${of}: ${name}`, value]);
+function prefixFieldNames(prefix: string, further: ExtraFields): ExtraFields {
+  return further.map(([name, value]) => [`${prefix}: ${name}`, value]);
 }
 
 const TIME =
@@ -157,7 +163,7 @@ const TIME =
  * @param raw RFC 3339, or as Go prints it: `2019-03-18 23:06:41.836197172 +0000 UTC`
  * @returns ISO 8601; undefined for an invalid time, and for Go's zero time, which means "not set"
  */
-export function fullTime(raw: string): string | undefined {
+export function toNanosecondTime(raw: string): string | undefined {
   const [, date = '', time = '', fraction = '', offset = 'Z'] = TIME.exec(raw.trim()) ?? [];
   const zone = offset.replace(/^([+-]\d\d)(\d\d)$/, '$1:$2');
   const at = new Date(`${date}T${time}${zone}`);

@@ -3,13 +3,13 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { rename, rm } from '../../vault/patient';
-import { readText } from '../../vault/smallFile';
+import { readSmallText } from '../../vault/smallFile';
 import type { RunContext } from '../../core/ports';
 import { labelOf } from './hostedBackup';
-import type { WireBackup } from './wire';
+import type { ApiBackup } from './wire';
 
 /** How long to warn about a backup that is no longer listed. */
-const REMEMBERED = 24 * 60 * 60 * 1000;
+const REMEMBER_MS = 24 * 60 * 60 * 1000;
 
 /** When each backup was last listed, by ID, in milliseconds since 1970. */
 const seenSchema = z.record(z.string(), z.number());
@@ -18,7 +18,7 @@ const seenSchema = z.record(z.string(), z.number());
  * Remembers the backups that were listed for this user. A backup is stored on the master that made it, so a missing one
  * may mean that another master responded.
  */
-export class ListedBefore {
+export class SeenBackups {
   readonly #file: string;
 
   /** @param state absolute folder of this user's state */
@@ -33,21 +33,21 @@ export class ListedBefore {
    * Stores a complete list, and returns a warning for each backup that is missing from it. Never fails: the warnings
    * are optional.
    */
-  async warnings(list: readonly WireBackup[], { clock, log }: RunContext): Promise<string[]> {
+  async warnings(list: readonly ApiBackup[], { clock, log }: RunContext): Promise<string[]> {
     const now = clock.now().getTime();
     const before = await this.#read();
     const listed = new Set(list.map(({ id }) => id));
-    const gone = Object.entries(before).filter(
-      ([id, at]) => !listed.has(id) && now - at < REMEMBERED,
+    const missing = Object.entries(before).filter(
+      ([id, at]) => !listed.has(id) && now - at < REMEMBER_MS,
     );
     const seen = {
-      ...Object.fromEntries(gone),
+      ...Object.fromEntries(missing),
       ...Object.fromEntries([...listed].map((id) => [id, now])),
     };
     await this.#write(seen).catch((error: unknown) => {
       log.debug(`The list of backups could not be saved: ${String(error)}`);
     });
-    return gone.map(([id, at]) => {
+    return missing.map(([id, at]) => {
       const when = new Date(at).toISOString().slice(0, 16).replace('T', ' ');
       return `${labelOf(id)} (${id}) was listed at ${when} UTC, but is not listed now: somebody deleted it, or another master responds behind the load balancer.`;
     });
@@ -61,7 +61,7 @@ export class ListedBefore {
 
   async #read(): Promise<Record<string, number>> {
     try {
-      return seenSchema.parse(JSON.parse(await readText(this.#file)));
+      return seenSchema.parse(JSON.parse(await readSmallText(this.#file)));
     } catch {
       return {};
     }
@@ -69,13 +69,13 @@ export class ListedBefore {
 
   /** Writes atomically, because other windows read the file. */
   async #write(seen: Record<string, number>): Promise<void> {
-    const half = `${this.#file}.${randomUUID()}`;
+    const tempFile = `${this.#file}.${randomUUID()}`;
     await mkdir(join(this.#file, '..'), { recursive: true });
     try {
-      await writeFile(half, JSON.stringify(seen));
-      await rename(half, this.#file);
+      await writeFile(tempFile, JSON.stringify(seen));
+      await rename(tempFile, this.#file);
     } finally {
-      await rm(half, { force: true });
+      await rm(tempFile, { force: true });
     }
   }
 }

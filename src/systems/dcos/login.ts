@@ -4,27 +4,30 @@ import { defined } from '../../core/defined';
 import type { HttpSettings } from '../shared/http';
 import { parseJson, postLogin } from '../shared/jsonApi';
 import type { ApiErrors } from '../shared/jsonApi';
-import { sharedTokens, TokenKeeper } from '../shared/tokens';
+import { sharedTokenCache, TokenCache } from '../shared/tokens';
 import type { Token } from '../shared/tokens';
 import { dcosErrors } from './errors';
-import { errorWords } from './wire';
+import { dcosErrorText } from './wire';
 
 /** How long before its expiry a token is renewed. A token is valid for 5 days by default. */
-const MARGIN = 60_000;
+const RENEW_MARGIN_MS = 60_000;
 /** How long the login token of a service account is valid. The DC/OS command line uses the same time. */
-const LOGIN_TOKEN_HOLDS = 300;
+const LOGIN_TOKEN_SECONDS = 300;
 
 const loginSchema = z.looseObject({ token: z.string().min(1).max(65_536) });
 
 /** Provides tokens: logs in on first use, and again before the token expires. A configured token is used as it is. */
-export function tokensFor(target: DcosTarget): TokenKeeper {
+export function dcosTokenKeeper(target: DcosTarget): TokenCache {
   const { login, http } = target;
   if (login.kind === 'token') {
     // The cluster's clock decides whether the token has expired.
-    return new TokenKeeper(() => Promise.resolve({ value: login.token }), 0);
+    return new TokenCache(() => Promise.resolve({ value: login.token }), 0);
   }
   const credentials = [JSON.stringify(http), JSON.stringify(login)];
-  return sharedTokens(credentials, () => new TokenKeeper(() => logIn(target, login), MARGIN));
+  return sharedTokenCache(
+    credentials,
+    () => new TokenCache(() => logIn(target, login), RENEW_MARGIN_MS),
+  );
 }
 
 /**
@@ -41,11 +44,17 @@ async function logIn(
   const body =
     login.kind === 'password'
       ? { uid, password: login.password }
-      : { uid, token: loginToken(uid, login.privateKey, Date.now()) };
+      : { uid, token: signLoginToken(uid, login.privateKey, Date.now()) };
   const secrets = [secret, ...('token' in body ? [body.token] : [])];
-  const target = { http, errors: loginErrors(login), words: errorWords, who: `"${uid}"`, secrets };
+  const target = {
+    http,
+    errors: loginErrors(login),
+    parseErrorMessage: dcosErrorText,
+    who: `"${uid}"`,
+    secrets,
+  };
   const { token } = await postLogin(target, { path: '/acs/api/v1/auth/login', body }, loginSchema);
-  return { value: token, ...defined({ expires: expiryOf(token) }) };
+  return { value: token, ...defined({ expires: tokenExpiryOf(token) }) };
 }
 
 function loginErrors(login: DcosLogin): ApiErrors {
@@ -71,8 +80,8 @@ function loginErrors(login: DcosLogin): ApiErrors {
  * @param pem private key, PKCS #8 or PKCS #1
  * @param now milliseconds since 1970
  */
-export function loginToken(uid: string, pem: string, now: number): string {
-  const claims = { uid, exp: Math.floor(now / 1000) + LOGIN_TOKEN_HOLDS };
+export function signLoginToken(uid: string, pem: string, now: number): string {
+  const claims = { uid, exp: Math.floor(now / 1000) + LOGIN_TOKEN_SECONDS };
   const signed = [{ alg: 'RS256', typ: 'JWT' }, claims]
     .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
     .join('.');
@@ -80,7 +89,7 @@ export function loginToken(uid: string, pem: string, now: number): string {
 }
 
 /** Returns when a token expires, in milliseconds since 1970, or undefined if it has no expiry. */
-export function expiryOf(token: string): number | undefined {
+export function tokenExpiryOf(token: string): number | undefined {
   const claims = Buffer.from(token.split('.')[1] ?? '', 'base64url').toString();
   const parsed = parseJson(claims, z.object({ exp: z.number() }));
   return parsed && parsed.exp * 1000;

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { unlessCancelled } from '../../core/errors';
 import type { RunContext } from '../../core/ports';
 import type { DcosApi } from './api';
-import { GROUPS } from './marathon';
+import { GROUPS_PATH } from './marathon';
 import { isTooDeep } from './marathon/tree';
 
 const MAX_TEXT = 4096;
@@ -27,10 +27,10 @@ interface GroupNode {
   pods?: unknown[] | undefined;
   groups?: GroupNode[] | undefined;
 }
-const many = z.array(z.unknown()).optional().catch(undefined);
+const optionalList = z.array(z.unknown()).optional().catch(undefined);
 const groupSchema: z.ZodType<GroupNode> = z.looseObject({
-  apps: many,
-  pods: many,
+  apps: optionalList,
+  pods: optionalList,
   get groups() {
     return z.array(groupSchema).optional().catch(undefined);
   },
@@ -49,16 +49,16 @@ export interface MarathonInfo {
 }
 
 /** @throws `dcos.*`, `http.*` */
-export function marathonInfo(api: DcosApi, { signal }: RunContext): Promise<MarathonInfo> {
+export function readMarathonInfo(api: DcosApi, { signal }: RunContext): Promise<MarathonInfo> {
   return api.marathon('/v2/info', 'report the status of Marathon', infoSchema, signal);
 }
 
 /** Lists the deployments in progress. On failure, logs a warning and returns undefined. */
-export function deployments(api: DcosApi, { signal, log }: RunContext) {
+export function listDeployments(api: DcosApi, { signal, log }: RunContext) {
   const purpose = 'list Marathon’s deployments';
   return api.marathon('/v2/deployments', purpose, deploymentsSchema, signal).catch(
-    unlessCancelled((why) => {
-      log.warn(`It is not known whether Marathon has deployments under way: ${why}`);
+    unlessCancelled((reason) => {
+      log.warn(`It is not known whether Marathon has deployments under way: ${reason}`);
       return undefined;
     }),
   );
@@ -69,15 +69,15 @@ export async function countGroups(
   api: DcosApi,
   { signal }: RunContext,
 ): Promise<{ apps: number; pods: number; groups: number }> {
-  const root = await api.marathon(GROUPS, 'list Marathon’s groups', rootSchema, signal);
+  const root = await api.marathon(GROUPS_PATH, 'list Marathon’s groups', rootSchema, signal);
   const counts = { apps: 0, pods: 0, groups: -1 };
   // A stack instead of recursion, because groups may be nested deeply.
-  const left = [root];
-  for (let group = left.pop(); group !== undefined; group = left.pop()) {
+  const pending = [root];
+  for (let group = pending.pop(); group !== undefined; group = pending.pop()) {
     counts.apps += group.apps?.length ?? 0;
     counts.pods += group.pods?.length ?? 0;
     counts.groups += 1;
-    left.push(...(group.groups ?? []));
+    pending.push(...(group.groups ?? []));
   }
   return counts;
 }

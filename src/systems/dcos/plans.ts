@@ -1,7 +1,7 @@
 import { toErrorInfo } from '../../core/errors';
 import type { HostedBackup } from '../../core/model';
 import type { PlanLine, RemovePlan } from '../../core/plan';
-import { warning, info, applying, blocker, blockerOf } from '../../core/planLines';
+import { warning, info, applicableLines, blocker, blockerOf } from '../../core/planLines';
 import type {
   RunContext,
   BackupRequest,
@@ -9,14 +9,14 @@ import type {
   HostedRestoreRequest,
   HostedRestoreLines,
 } from '../../core/ports';
-import { counted, someText } from '../../text/figures';
+import { counted, truncatedListText } from '../../text/figures';
 import type { DcosApi } from './api';
 import type { DcosConnections } from './connections';
 import { dcosErrors } from './errors';
-import { isAtWork, stateOf, hostedBackup } from './hostedBackup';
-import { deployments } from './marathonFacts';
-import { releaseOf } from './status';
-import type { WireBackup } from './wire';
+import { isBusy, stateOf, toHostedBackup } from './hostedBackup';
+import { listDeployments } from './marathonFacts';
+import { readRelease } from './status';
+import type { ApiBackup } from './wire';
 
 /** Applies to both backups and restores. */
 const MARATHON_RESTARTS = warning(
@@ -25,29 +25,31 @@ const MARATHON_RESTARTS = warning(
   'Running tasks continue. Until Marathon has a leader again, nothing can be launched, scaled, deployed or restarted, and Admin Router may return errors.',
 );
 
-const COVERS = info(
+const SCOPE_LINE = info(
   'dcos.covers',
   'A backup contains only the state of the root Marathon',
   'That is its apps, pods and groups, but not the data of tasks, Mesos, users, secrets, or other services, such as a Marathon on Marathon.',
 );
 
 /** Returns a blocker if the service is busy: it makes or restores one backup at a time. */
-function busyLines(list: readonly WireBackup[], but?: string): PlanLine[] {
-  const busy = list.find((backup) => backup.id !== but && isAtWork(backup));
+function busyLines(list: readonly ApiBackup[], exceptId?: string): PlanLine[] {
+  const busy = list.find((backup) => backup.id !== exceptId && isBusy(backup));
   const detail = 'It does only one thing at a time. Wait until it has finished.';
-  return applying(busy && blocker('dcos.busy', `The service is ${doing(busy)} ${busy.id}`, detail));
+  return applicableLines(
+    busy && blocker('dcos.busy', `The service is ${busyText(busy)} ${busy.id}`, detail),
+  );
 }
 
 /** Describes what the service is doing with a busy backup. */
-export function doing({ status }: WireBackup): string {
+export function busyText({ status }: ApiBackup): string {
   return stateOf(status) === 'inProgress' ? 'making the backup' : 'restoring the backup';
 }
 
 /** Warns about deployments that the restart of Marathon would interrupt, if they can be read. */
 async function deploymentLines(api: DcosApi, context: RunContext): Promise<PlanLine[]> {
-  const running = await deployments(api, context);
+  const running = await listDeployments(api, context);
   if (running === undefined || running.length === 0) return [];
-  const shown = someText([...new Set(running.flatMap(({ affects }) => affects))]);
+  const shown = truncatedListText([...new Set(running.flatMap(({ affects }) => affects))]);
   return [
     warning(
       'dcos.deploying',
@@ -68,7 +70,7 @@ export async function planDcosBackup(
   { mode }: Pick<BackupRequest, 'mode'>,
   context: RunContext,
 ): Promise<BackupPlan> {
-  if (mode === 'export') return { items: EXPORT };
+  if (mode === 'export') return { items: EXPORT_LINES };
   const api = await dcos.api();
   const [list, deploying] = await Promise.all([
     api.list(context.signal).then(busyLines, (error: unknown) => {
@@ -77,16 +79,16 @@ export async function planDcosBackup(
     }),
     deploymentLines(api, context),
   ]);
-  return { items: [...list, MARATHON_RESTARTS, ...deploying, COVERS, STAYS_THERE] };
+  return { items: [...list, MARATHON_RESTARTS, ...deploying, SCOPE_LINE, STORED_ON_MASTER_LINE] };
 }
 
-const STAYS_THERE = info(
+const STORED_ON_MASTER_LINE = info(
   'dcos.staysThere',
   'The backup is written to the disk of a master and stays there',
   'DC/OS can’t copy it to another place: if that disk is lost, so is the backup. A Marathon export is stored in the vault instead.',
 );
 
-const EXPORT: PlanLine[] = [
+const EXPORT_LINES: PlanLine[] = [
   info(
     'dcos.exportOnly',
     'A Marathon export is not a backup: DC/OS can’t be restored from it',
@@ -99,7 +101,7 @@ const EXPORT: PlanLine[] = [
  *
  * @throws `dcos.unknownBackup`, `dcos.*`, `http.*`
  */
-export async function planHostedRestore(
+export async function planDcosRestore(
   api: DcosApi,
   { ref }: Pick<HostedRestoreRequest, 'ref'>,
   context: RunContext,
@@ -107,30 +109,30 @@ export async function planHostedRestore(
   context.progress({ phase: 'Listing the backups of DC/OS' });
   const [list, release, deploying] = await Promise.all([
     api.list(context.signal),
-    releaseOf(api, context),
+    readRelease(api, context),
     deploymentLines(api, context),
   ]);
-  const backup = chosen(api, list, ref.id);
-  const listed = hostedBackup(backup);
+  const backup = requireBackup(api, list, ref.id);
+  const listed = toHostedBackup(backup);
   return {
     backup: listed,
-    items: applying(
+    items: applicableLines(
       typeof listed.restore === 'string' &&
         blocker('dcos.notReady', `The backup is not ready (${listed.stateText})`, listed.restore),
       ...busyLines(list, listed.restore === true ? undefined : listed.id),
       ...versionLines(backup.version, release.version),
       MARATHON_RESTARTS,
-      killedLine(listed),
+      killedTasksLine(listed),
       ...deploying,
       info('dcos.noHistory', 'Backups do not contain the earlier versions of apps'),
-      COVERS,
+      SCOPE_LINE,
     ),
     safety: { mode: 'service', label: 'before-restore' },
   };
 }
 
 /** @throws `dcos.unknownBackup` */
-export function chosen(api: DcosApi, list: readonly WireBackup[], id: string): WireBackup {
+export function requireBackup(api: DcosApi, list: readonly ApiBackup[], id: string): ApiBackup {
   const backup = list.find((one) => one.id === id);
   if (backup !== undefined) return backup;
   throw dcosErrors.unknownBackup({ message: `${api.where} lists no backup ${id}.` });
@@ -155,7 +157,7 @@ function isSameRelease(one: string, other: string): boolean {
   return a.slice(0, length).join('.') === b.slice(0, length).join('.');
 }
 
-function killedLine({ created }: HostedBackup): PlanLine {
+function killedTasksLine({ created }: HostedBackup): PlanLine {
   const when =
     created === undefined ? 'the backup' : created.slice(0, 19).replace('T', ' ') + ' UTC';
   return warning(
@@ -167,19 +169,19 @@ function killedLine({ created }: HostedBackup): PlanLine {
 }
 
 /** Plans the deletion of a backup. @throws `dcos.unknownBackup`, `dcos.*`, `http.*` */
-export async function planHostedRemove(
+export async function planDcosDeletion(
   api: DcosApi,
   id: string,
   context: RunContext,
 ): Promise<RemovePlan<HostedBackup>> {
   const list = await api.list(context.signal);
-  const backup = chosen(api, list, id);
+  const backup = requireBackup(api, list, id);
   const items: PlanLine[] = [];
-  if (isAtWork(backup)) {
+  if (isBusy(backup)) {
     items.push(
       blocker(
         'dcos.notFinished',
-        `The service is ${doing(backup)}`,
+        `The service is ${busyText(backup)}`,
         'Wait until it has finished, then delete it.',
       ),
     );
@@ -195,5 +197,5 @@ export async function planHostedRemove(
       ),
     );
   }
-  return { backup: hostedBackup(backup), items };
+  return { backup: toHostedBackup(backup), items };
 }

@@ -4,27 +4,28 @@ import type { ClusterStatus, Inventory } from '../../core/model';
 import type { RunContext } from '../../core/ports';
 import type { DcosApi, DcosRelease } from './api';
 import type { DcosConnections } from './connections';
-import { countGroups, marathonInfo } from './marathonFacts';
+import { countGroups, readMarathonInfo } from './marathonFacts';
 import type { MarathonInfo } from './marathonFacts';
 
 /** A missing permission for Marathon is not a failure. A failed login is one. */
-const UNREADABLE = 'dcos.denied';
+const DENIED_CODE = 'dcos.denied';
 /** Errors that mean that DC/OS responds, but Marathon does not. */
-const AWAY = /^(dcos\.(failed|notDcos|noService|limited)|http\.(timeout|reset|cut|stalled))$/;
+const MARATHON_DOWN_CODES =
+  /^(dcos\.(failed|notDcos|noService|limited)|http\.(timeout|reset|cut|stalled))$/;
 
 /**
  * Reads the version of DC/OS and the status of Marathon.
  *
  * @throws `dcos.badConnection`, `dcos.badLogin`, `dcos.tokenExpired`, `http.*`
  */
-export async function readStatus(
+export async function readDcosStatus(
   dcos: DcosConnections,
   context: RunContext,
 ): Promise<ClusterStatus> {
   const api = await dcos.api();
-  const release = await releaseOf(api, context);
-  const { info, reason, warnings } = await marathonOf(api, context);
-  const open =
+  const release = await readRelease(api, context);
+  const { info, reason, warnings } = await readMarathonStatus(api, context);
+  const editionWarnings =
     release.variant === 'open'
       ? [
           'This is the open edition of DC/OS: it has no backup service, so only a Marathon export is possible.',
@@ -35,12 +36,12 @@ export async function readStatus(
     health: reason === undefined ? 'healthy' : 'degraded',
     ...defined({ reason }),
     servers: [],
-    warnings: [...open, ...warnings],
+    warnings: [...editionWarnings, ...warnings],
   };
 }
 
 /** Reads the version and edition. The result is empty if the response is not understood. */
-export async function releaseOf(api: DcosApi, { signal, log }: RunContext): Promise<DcosRelease> {
+export async function readRelease(api: DcosApi, { signal, log }: RunContext): Promise<DcosRelease> {
   try {
     return await api.release(signal);
   } catch (error) {
@@ -51,18 +52,18 @@ export async function releaseOf(api: DcosApi, { signal, log }: RunContext): Prom
   }
 }
 
-async function marathonOf(
+async function readMarathonStatus(
   api: DcosApi,
   context: RunContext,
 ): Promise<{ info?: MarathonInfo; reason?: string; warnings: string[] }> {
   try {
-    return { info: await marathonInfo(api, context), warnings: [] };
+    return { info: await readMarathonInfo(api, context), warnings: [] };
   } catch (error) {
     if (!isClusterBackupError(error)) throw error;
-    if (error.code === UNREADABLE) {
+    if (error.code === DENIED_CODE) {
       return { warnings: [`The status of Marathon is unknown: ${error.message}`] };
     }
-    if (!AWAY.test(error.code)) throw error;
+    if (!MARATHON_DOWN_CODES.test(error.code)) throw error;
     return { reason: `Marathon does not respond: ${error.message}`, warnings: [] };
   }
 }
@@ -77,7 +78,7 @@ export async function countInventory(
     return { counts: { Groups: groups, Apps: apps, Pods: pods } };
   } catch (error) {
     if (isCancellation(error) || !isClusterBackupError(error)) throw error;
-    if (error.code !== UNREADABLE && !AWAY.test(error.code)) throw error;
+    if (error.code !== DENIED_CODE && !MARATHON_DOWN_CODES.test(error.code)) throw error;
     context.log.warn(`The contents of Marathon were not counted: ${error.message}`);
     return { counts: {} };
   }

@@ -10,36 +10,36 @@ import { isTooDeep } from './marathon/tree';
  */
 
 /** All other fields of a response, unchanged. */
-export type Further = [name: string, value: string][];
+export type ExtraFields = [name: string, value: string][];
 
 /** A component of a backup or of a restore. */
-export interface WireComponent {
+export interface ApiComponent {
   name: string;
   status: string;
-  further: Further;
+  extraFields: ExtraFields;
 }
 
 /** A restore, which the documentation only mentions: `restores.component_status.marathon`. */
-export interface WireRestore {
+export interface ApiRestore {
   id: string;
   timestamp: string;
   /** Empty if only the components have a status. */
   status: string;
-  components: WireComponent[];
-  further: Further;
+  components: ApiComponent[];
+  extraFields: ExtraFields;
 }
 
 /** A backup. The API calls it BackupMetadata. */
-export interface WireBackup {
+export interface ApiBackup {
   id: string;
   version: string;
   /** RFC 3339, with up to nine digits of a second. */
   timestamp: string;
   status: string;
-  components: WireComponent[];
+  components: ApiComponent[];
   /** In the order of the response; empty if it has none. */
-  restores: WireRestore[];
-  further: Further;
+  restores: ApiRestore[];
+  extraFields: ExtraFields;
 }
 
 type Fields = Record<string, unknown>;
@@ -51,21 +51,21 @@ const fieldsSchema = z.record(z.string(), z.unknown());
 /** A backup in a response. Only the ID is required. */
 export const backupSchema = z
   .looseObject({ id: z.string().min(1).max(256) })
-  .transform(({ id, ...rest }): WireBackup => {
+  .transform(({ id, ...rest }): ApiBackup => {
     const { dcos_version, timestamp, status, component_status, restores, ...others } = rest;
     return {
       id,
       version: textOf(dcos_version),
       timestamp: textOf(timestamp),
       status: textOf(status),
-      components: componentsOf(component_status),
-      restores: restoresOf(restores),
-      further: furtherOf(others),
+      components: parseComponents(component_status),
+      restores: parseRestores(restores),
+      extraFields: extraFieldsOf(others),
     };
   });
 
 /** Unwraps `backup_info`, which the vendor's test expects. The field is missing if there are no backups. */
-function unwrapped(value: unknown): unknown {
+function unwrapBackupInfo(value: unknown): unknown {
   const fields = fieldsSchema.safeParse(value);
   if (!fields.success || Array.isArray(value)) return value;
   const { backup_info: info } = fields.data;
@@ -74,7 +74,7 @@ function unwrapped(value: unknown): unknown {
 
 /** Go encodes an empty list as null. */
 export const backupsSchema = z.preprocess(
-  unwrapped,
+  unwrapBackupInfo,
   z
     .array(backupSchema)
     .max(100_000)
@@ -84,7 +84,10 @@ export const backupsSchema = z.preprocess(
 );
 
 /** The response to a command: a backup, or a restore with its own ID. Optional, because the list is polled anyway. */
-export const answerSchema = z.preprocess(unwrapped, backupSchema.optional().catch(undefined));
+export const commandResponseSchema = z.preprocess(
+  unwrapBackupInfo,
+  backupSchema.optional().catch(undefined),
+);
 
 /** `GET /dcos-metadata/dcos-version.json` */
 export const versionSchema = z.looseObject({
@@ -92,31 +95,31 @@ export const versionSchema = z.looseObject({
   'dcos-variant': z.string().max(MAX_TEXT).optional().catch(undefined),
 });
 
-function componentsOf(value: unknown): WireComponent[] {
+function parseComponents(value: unknown): ApiComponent[] {
   const components = fieldsSchema.safeParse(value);
   if (!components.success) return [];
-  return Object.entries(components.data).map(([name, said]) => {
-    const fields = fieldsSchema.safeParse(said);
-    if (!fields.success) return { name, status: textOf(said), further: [] };
+  return Object.entries(components.data).map(([name, raw]) => {
+    const fields = fieldsSchema.safeParse(raw);
+    if (!fields.success) return { name, status: textOf(raw), extraFields: [] };
     const { status, ...others } = fields.data;
-    return { name, status: textOf(status), further: furtherOf(others) };
+    return { name, status: textOf(status), extraFields: extraFieldsOf(others) };
   });
 }
 
 /** Accepts one restore, a list, or a map of restores. */
-function restoresOf(value: unknown): WireRestore[] {
-  if (Array.isArray(value)) return value.flatMap((one) => restoreOf(one) ?? []);
-  const one = restoreOf(value);
+function parseRestores(value: unknown): ApiRestore[] {
+  if (Array.isArray(value)) return value.flatMap((one) => parseRestore(one) ?? []);
+  const one = parseRestore(value);
   if (one !== undefined) return [one];
   const many = fieldsSchema.safeParse(value);
   if (!many.success) return [];
-  return Object.entries(many.data).flatMap(([id, said]) => {
-    const restore = restoreOf(said);
+  return Object.entries(many.data).flatMap(([id, raw]) => {
+    const restore = parseRestore(raw);
     return restore === undefined ? [] : [{ ...restore, id: restore.id || id }];
   });
 }
 
-function restoreOf(value: unknown): WireRestore | undefined {
+function parseRestore(value: unknown): ApiRestore | undefined {
   const fields = fieldsSchema.safeParse(value);
   if (!fields.success) return undefined;
   const { id, timestamp, status, component_status, ...others } = fields.data;
@@ -125,12 +128,12 @@ function restoreOf(value: unknown): WireRestore | undefined {
     id: textOf(id),
     timestamp: textOf(timestamp),
     status: textOf(status),
-    components: componentsOf(component_status),
-    further: furtherOf(others),
+    components: parseComponents(component_status),
+    extraFields: extraFieldsOf(others),
   };
 }
 
-function furtherOf(fields: Fields): Further {
+function extraFieldsOf(fields: Fields): ExtraFields {
   return Object.entries(fields)
     .map(([name, value]): [string, string] => [name, textOf(value)])
     .filter(([, value]) => value !== '');
@@ -157,8 +160,8 @@ const errorSchema = z.looseObject({
  * Extracts the message of an error response: `{"errors":["…"]}` of the backup service, `{"title","description"}` of the
  * login, or `{"message"}` of Marathon. Returns undefined for anything else.
  */
-export function errorWords(text: string): string | undefined {
+export function dcosErrorText(text: string): string | undefined {
   const { errors = [], title, description, message } = parseJson(text, errorSchema) ?? {};
-  const said = [...errors.map(textOf), title, description, message];
-  return said.filter((word) => word !== undefined && word !== '').join('; ') || undefined;
+  const raw = [...errors.map(textOf), title, description, message];
+  return raw.filter((word) => word !== undefined && word !== '').join('; ') || undefined;
 }

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { decodeText } from '../../core/config/textFile';
-import { readSmallFile, whyUnreadable } from '../../vault/smallFile';
+import { readSmallFile, unreadableReasonText } from '../../vault/smallFile';
 import { httpErrors } from './httpErrors';
 import type { TlsSettings } from './http';
 
@@ -13,34 +13,37 @@ const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*(-----END CERTIFICATE-----)
  * @param where for messages: `DC/OS "prod" at https://master.example.com`
  * @throws `http.badCaFile`
  */
-export async function trusting(where: string, caFile: string | undefined): Promise<TlsSettings> {
+export async function loadTlsTrust(
+  where: string,
+  caFile: string | undefined,
+): Promise<TlsSettings> {
   if (caFile === undefined) return { rejectUnauthorized: true };
-  const bad = (why: string, cause?: unknown) =>
-    httpErrors.badCaFile({ message: `${caFile}, needed for ${where}, ${why}.`, cause });
+  const badCaFileError = (reason: string, cause?: unknown) =>
+    httpErrors.badCaFile({ message: `${caFile}, needed for ${where}, ${reason}.`, cause });
   let bytes: Buffer;
   try {
     bytes = await readSmallFile(caFile);
   } catch (cause) {
-    throw bad(whyUnreadable(cause), cause);
+    throw badCaFileError(unreadableReasonText(cause), cause);
   }
   // OpenSSL silently accepts a file without certificates, and then trusts no server.
   const { text } = decodeText(bytes);
   const certificates = text.match(CERTIFICATE);
   if (certificates === null) {
-    const ca = fromDer(bytes);
-    if (ca === undefined) throw bad(whatElse(bytes, text));
+    const ca = derToPem(bytes);
+    if (ca === undefined) throw badCaFileError(describeNonCertificate(bytes, text));
     return { rejectUnauthorized: true, ca: [ca] };
   }
   try {
     for (const certificate of certificates) new X509Certificate(certificate);
   } catch (cause) {
-    throw bad('contains a damaged certificate', cause);
+    throw badCaFileError('contains a damaged certificate', cause);
   }
   return { rejectUnauthorized: true, ca: [text] };
 }
 
 /** Converts a DER certificate, as Windows exports it (`.cer`, `.der`), to PEM. */
-function fromDer(bytes: Buffer): string | undefined {
+function derToPem(bytes: Buffer): string | undefined {
   try {
     return new X509Certificate(bytes).toString();
   } catch {
@@ -53,7 +56,7 @@ const PKCS12 = /^30(?:[0-7].|81..|82.{4}|83.{6}|84.{8}|80)020103/;
 /** `signedData`, RFC 2315 section 14. */
 const PKCS7 = /^30.{2,10}06092a864886f70d010702/;
 
-function whatElse(bytes: Buffer, text: string): string {
+function describeNonCertificate(bytes: Buffer, text: string): string {
   if (text.trim() === '') return 'is empty';
   const head = bytes.subarray(0, 32).toString('hex');
   if (PKCS12.test(head)) {

@@ -3,15 +3,15 @@ import type { buildConnector } from 'undici';
 type Undici = typeof import('./undici');
 
 /** A small number is enough, because an error is looked up right after it occurs. */
-const REMEMBERED = 32;
+const MAX_RECORDED_ERRORS = 32;
 
 /**
  * Wraps undici's connector, and records the first error of each connection. A TLS 1.3 server rejects a client
  * certificate only after the handshake, with an alert followed by the end of the stream. undici reports only the end.
  */
-export class RememberingConnector {
+export class ErrorRecordingConnector {
   readonly connect: buildConnector.connector;
-  readonly #ends = new Map<number, Error>();
+  readonly #errorsByPort = new Map<number, Error>();
 
   constructor(undici: Undici, options: buildConnector.BuildOptions) {
     const plain = undici.buildConnector(options);
@@ -20,8 +20,8 @@ export class RememberingConnector {
         const socket = result[1];
         const port = socket?.localPort;
         if (socket !== null && port !== undefined) {
-          this.#ends.delete(port);
-          socket.prependOnceListener('error', (error: Error) => this.#remember(port, error));
+          this.#errorsByPort.delete(port);
+          socket.prependOnceListener('error', (error: Error) => this.#recordError(port, error));
         }
         done(...result);
       });
@@ -31,12 +31,13 @@ export class RememberingConnector {
   causeOf(error: unknown): unknown {
     if (!(error instanceof Error) || !('socket' in error)) return error;
     const port = (error.socket as { localPort?: number } | null | undefined)?.localPort;
-    return (port === undefined ? undefined : this.#ends.get(port)) ?? error;
+    return (port === undefined ? undefined : this.#errorsByPort.get(port)) ?? error;
   }
 
-  #remember(port: number, error: Error): void {
-    const oldest = this.#ends.keys().next().value;
-    if (this.#ends.size >= REMEMBERED && oldest !== undefined) this.#ends.delete(oldest);
-    this.#ends.set(port, error);
+  #recordError(port: number, error: Error): void {
+    const oldest = this.#errorsByPort.keys().next().value;
+    if (this.#errorsByPort.size >= MAX_RECORDED_ERRORS && oldest !== undefined)
+      this.#errorsByPort.delete(oldest);
+    this.#errorsByPort.set(port, error);
   }
 }

@@ -3,12 +3,12 @@ import type { Readable } from 'node:stream';
 import type { Dispatcher, Pool } from 'undici';
 import { defined } from '../../core/defined';
 import { throwIfCancelled } from '../../core/errors';
-import { RememberingConnector } from './connector';
-import { connectionError, httpErrors, seconds, stalled } from './httpErrors';
-import type { Occasion } from './httpErrors';
-import { Pace } from './pace';
-import { retryAfter, withRetries } from './retry';
-import { readAnswer } from './smallAnswer';
+import { ErrorRecordingConnector } from './connector';
+import { connectionError, httpErrors, timeoutText, stalledError } from './httpErrors';
+import type { ConnectionErrorContext } from './httpErrors';
+import { StallDetector } from './pace';
+import { parseRetryAfter, withRetries } from './retry';
+import { readResponseText } from './smallAnswer';
 
 /** The TLS settings of one cluster. Process-wide settings are never changed. */
 export interface TlsSettings {
@@ -51,7 +51,7 @@ export interface HttpRequest {
   /** The response is still being produced, so any byte counts as progress. */
   isLive?: boolean;
   /** The size limit of the response. Default: none. */
-  mostBytes?: number;
+  maxBytes?: number;
   signal: AbortSignal;
 }
 
@@ -87,24 +87,24 @@ export interface HttpUpload extends HttpRequest {
   size?: number | undefined;
   contentType: string;
   /** Called with the number of bytes written to the connection, and whether that is all of them. */
-  told?: (bytes: number, whole: boolean) => void;
+  onProgress?: (bytes: number, isComplete: boolean) => void;
 }
 
-interface Line {
+interface Transport {
   pool: Pool;
-  connector: RememberingConnector;
+  connector: ErrorRecordingConnector;
 }
 
 /** Size limits for an error response, and for a response that is read as text. */
-const FAILURE_BYTES = 64 * 1024;
-const SMALL_BYTES = 64 * 1024 * 1024;
-const CONNECTIONS = 6;
+const MAX_ERROR_BYTES = 64 * 1024;
+const MAX_TEXT_BYTES = 64 * 1024 * 1024;
+const DEFAULT_CONNECTIONS = 6;
 /** Statuses that may be temporary. */
-const PASSING = [429, 502, 503, 504];
+const TRANSIENT_STATUSES = [429, 502, 503, 504];
 
 /** An HTTP client for one server. It follows no redirects, and retries only read-only requests. */
 export class HttpClient {
-  #line: Promise<Line> | undefined;
+  #transport: Promise<Transport> | undefined;
 
   constructor(private readonly settings: HttpSettings) {}
 
@@ -114,17 +114,17 @@ export class HttpClient {
    * @throws HttpStatusError for statuses not accepted; `http.*`; `core.cancelled`
    */
   get(request: HttpRequest): Promise<HttpReply> {
-    return withRetries(() => this.#getOnce(request), this.#judge, request.signal);
+    return withRetries(() => this.#getOnce(request), this.#shouldRetry, request.signal);
   }
 
   /** Like `get`, but reads the whole response into memory as text. */
   getText(request: HttpRequest): Promise<HttpText> {
-    const once = async () => {
+    const attempt = async () => {
       // Reading the text has its own time limit for the whole body.
       const { body, ...head } = await this.#getOnce({ ...request, isLive: true });
-      return { ...head, text: await this.#read(body, SMALL_BYTES, request) };
+      return { ...head, text: await this.#readText(body, MAX_TEXT_BYTES, request) };
     };
-    return withRetries(once, this.#judge, request.signal);
+    return withRetries(attempt, this.#shouldRetry, request.signal);
   }
 
   /**
@@ -140,11 +140,11 @@ export class HttpClient {
       highWaterMark: 256 * 1024,
       transform(chunk: Buffer, _encoding, done) {
         sent += chunk.length;
-        request.told?.(sent, false);
+        request.onProgress?.(sent, false);
         done(null, chunk);
       },
       flush(done) {
-        request.told?.(sent, true);
+        request.onProgress?.(sent, true);
         done();
       },
     });
@@ -156,10 +156,10 @@ export class HttpClient {
     });
     outgoing.on('error', () => body.destroy());
     // Use a new connection, because the server may close a keep-alive one just as the body is sent.
-    const line = await this.#open(1);
+    const transport = await this.#open(1);
     try {
       body.pipe(outgoing);
-      const reply = await this.#send(line, request, {
+      const reply = await this.#send(transport, request, {
         method: request.method ?? 'PUT',
         headers: {
           'content-type': request.contentType,
@@ -167,9 +167,9 @@ export class HttpClient {
         },
         body: outgoing,
       });
-      const limit = reply.status < 300 ? SMALL_BYTES : FAILURE_BYTES;
-      const text = await this.#read(reply.body, limit, request);
-      this.#refuse(request, reply, text);
+      const limit = reply.status < 300 ? MAX_TEXT_BYTES : MAX_ERROR_BYTES;
+      const text = await this.#readText(reply.body, limit, request);
+      this.#assertAcceptedStatus(request, reply, text);
       return { status: reply.status, headers: reply.headers, text };
     } catch (error) {
       throwIfCancelled(request.signal);
@@ -177,28 +177,32 @@ export class HttpClient {
     } finally {
       body.destroy();
       outgoing.destroy();
-      await line.pool.destroy();
+      await transport.pool.destroy();
     }
   }
 
   /** Aborts running requests and closes the connections. */
   async close(): Promise<void> {
-    const line = this.#line;
-    this.#line = undefined;
-    await (await line)?.pool.destroy();
+    const transport = this.#transport;
+    this.#transport = undefined;
+    await (await transport)?.pool.destroy();
   }
 
   async #getOnce(request: HttpRequest): Promise<HttpReply> {
-    this.#line ??= this.#open(this.settings.connections ?? CONNECTIONS);
-    const reply = await this.#send(await this.#line, request, { method: 'GET' });
+    this.#transport ??= this.#open(this.settings.connections ?? DEFAULT_CONNECTIONS);
+    const reply = await this.#send(await this.#transport, request, { method: 'GET' });
     const { status } = reply;
     if (status < 300 || request.accept?.includes(status)) return reply;
-    this.#refuse(request, reply, await this.#read(reply.body, FAILURE_BYTES, request));
+    this.#assertAcceptedStatus(
+      request,
+      reply,
+      await this.#readText(reply.body, MAX_ERROR_BYTES, request),
+    );
     return reply;
   }
 
   async #send(
-    { pool, connector }: Line,
+    { pool, connector }: Transport,
     request: HttpRequest,
     options: Pick<Dispatcher.RequestOptions, 'method' | 'body'> & {
       headers?: Record<string, string>;
@@ -210,7 +214,11 @@ export class HttpClient {
       ...settings.timeouts,
       headers: request.headersTimeout ?? settings.timeouts.headers,
     };
-    const occasion: Occasion = { where: settings.where, signal: request.signal, timeouts };
+    const errorContext: ConnectionErrorContext = {
+      where: settings.where,
+      signal: request.signal,
+      timeouts,
+    };
     try {
       const reply = await pool.request({
         ...options,
@@ -223,39 +231,39 @@ export class HttpClient {
       });
       return {
         status: reply.statusCode,
-        headers: flat(reply.headers),
-        body: guarded(reply.body, occasion, connector, request),
+        headers: flattenHeaders(reply.headers),
+        body: guardBody(reply.body, errorContext, connector, request),
       };
     } catch (error) {
-      throw connectionError(connector.causeOf(error), occasion);
+      throw connectionError(connector.causeOf(error), errorContext);
     }
   }
 
-  #refuse(request: HttpRequest, reply: Omit<HttpReply, 'body'>, text: string): void {
+  #assertAcceptedStatus(request: HttpRequest, reply: Omit<HttpReply, 'body'>, text: string): void {
     const { status, headers } = reply;
     if (status < 300 || request.accept?.includes(status)) return;
     if (status < 400) {
       throw httpErrors.redirected({
-        message: `${this.settings.where} redirects (status ${status}) to ${originOf(headers['location'])}.`,
+        message: `${this.settings.where} redirects (status ${status}) to ${redirectTargetText(headers['location'])}.`,
       });
     }
     throw new HttpStatusError(status, headers, text);
   }
 
-  readonly #judge = (error: unknown) => {
+  readonly #shouldRetry = (error: unknown) => {
     if (error instanceof HttpStatusError) {
-      return PASSING.includes(error.status)
-        ? { after: retryAfter(error.headers['retry-after'], Date.now()) }
+      return TRANSIENT_STATUSES.includes(error.status)
+        ? { after: parseRetryAfter(error.headers['retry-after'], Date.now()) }
         : undefined;
     }
     const code = (error as { code?: unknown }).code;
     return code === 'http.reset' || code === 'http.cut' ? {} : undefined;
   };
 
-  async #open(connections: number): Promise<Line> {
+  async #open(connections: number): Promise<Transport> {
     const undici = await import('./undici');
     const { origin, socketPath, tls, timeouts } = this.settings;
-    const connector = new RememberingConnector(undici, {
+    const connector = new ErrorRecordingConnector(undici, {
       timeout: timeouts.connect,
       ...defined({ socketPath }),
       ...tls,
@@ -265,16 +273,16 @@ export class HttpClient {
     return { pool, connector };
   }
 
-  #read(body: Readable, size: number, request: HttpRequest): Promise<string> {
+  #readText(body: Readable, size: number, request: HttpRequest): Promise<string> {
     const { where, timeouts } = this.settings;
     const time = request.headersTimeout ?? timeouts.headers;
-    return readAnswer(body, {
+    return readResponseText(body, {
       size,
       time,
-      tooLarge: () => tooLarge(where, size),
+      tooLarge: () => tooLargeError(where, size),
       tooSlow: () =>
         httpErrors.timeout({
-          message: `${where} started to respond, but did not finish within ${seconds(time)}.`,
+          message: `${where} started to respond, but did not finish within ${timeoutText(time)}.`,
         }),
     });
   }
@@ -284,21 +292,21 @@ export class HttpClient {
  * Wraps a body so that it fails with `http.*` errors, also if it stalls or is too large. undici itself handles aborted
  * connections and cancellation.
  */
-function guarded(
+function guardBody(
   body: Readable,
-  occasion: Occasion,
-  connector: RememberingConnector,
-  { isLive = false, mostBytes = Infinity }: HttpRequest,
+  errorContext: ConnectionErrorContext,
+  connector: ErrorRecordingConnector,
+  { isLive = false, maxBytes = Infinity }: HttpRequest,
 ): Readable {
-  const { idle } = occasion.timeouts;
-  const pace = isLive ? new Pace(idle, 0) : new Pace(idle);
+  const { idle } = errorContext.timeouts;
+  const pace = isLive ? new StallDetector(idle, 0) : new StallDetector(idle);
   let received = 0;
   const out = new Transform({
     highWaterMark: 256 * 1024,
     transform(chunk: Buffer, _encoding, done) {
       received += chunk.length;
       pace.received(chunk.length);
-      if (received > mostBytes) done(tooLarge(occasion.where, mostBytes));
+      if (received > maxBytes) done(tooLargeError(errorContext.where, maxBytes));
       else done(null, chunk);
     },
     destroy(error, done) {
@@ -309,23 +317,25 @@ function guarded(
   });
   const timer = setInterval(() => {
     if (out.writableNeedDrain) pace.restart();
-    else if (pace.hasStalled()) out.destroy(stalled(occasion, received));
-  }, pace.every);
+    else if (pace.hasStalled()) out.destroy(stalledError(errorContext, received));
+  }, pace.checkIntervalMs);
   body.once('end', () => clearInterval(timer));
   body.on('error', (error) => {
-    out.destroy(connectionError(connector.causeOf(error), { ...occasion, received }));
+    out.destroy(connectionError(connector.causeOf(error), { ...errorContext, received }));
   });
   body.pipe(out);
   return out;
 }
 
-function tooLarge(where: string, size: number) {
+function tooLargeError(where: string, size: number) {
   return httpErrors.tooLarge({
     message: `${where} responds to a small request with more than ${size / 1024} KiB.`,
   });
 }
 
-function flat(headers: Record<string, string | string[] | undefined>): Record<string, string> {
+function flattenHeaders(
+  headers: Record<string, string | string[] | undefined>,
+): Record<string, string> {
   const pairs = Object.entries(headers).map(([name, value]) => [
     name.toLowerCase(),
     Array.isArray(value) ? value.join(', ') : (value ?? ''),
@@ -341,7 +351,7 @@ function queryText(query: Record<string, string | undefined>): string {
   return parts.length === 0 ? '' : `?${parts.join('&')}`;
 }
 
-function originOf(location: string | undefined): string {
+function redirectTargetText(location: string | undefined): string {
   if (location === undefined) return 'nowhere';
   return URL.canParse(location) ? new URL(location).origin : 'another path';
 }

@@ -74,7 +74,7 @@ export const httpErrors = errorTable('http', {
 });
 
 /** The details of a request that its error messages need. */
-export interface Occasion {
+export interface ConnectionErrorContext {
   /** E.g. `Consul "prod" at https://10.0.0.1:8501`. */
   where: string;
   signal: AbortSignal;
@@ -84,7 +84,7 @@ export interface Occasion {
   timeouts: { connect: number; headers: number; idle: number };
 }
 
-const UNTRUSTED = new Set([
+const UNTRUSTED_CODES = new Set([
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
   'UNABLE_TO_GET_ISSUER_CERT',
   'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
@@ -95,8 +95,8 @@ const UNTRUSTED = new Set([
   'CERT_REJECTED',
   'INVALID_CA',
 ]);
-const EXPIRED = new Set(['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID']);
-const REACHED_NOBODY: Record<string, string> = {
+const EXPIRED_CODES = new Set(['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID']);
+const UNREACHABLE_REASONS: Record<string, string> = {
   ECONNREFUSED: 'nothing is listening at this address',
   ENOTFOUND: 'the host name is unknown',
   EAI_AGAIN: 'the host name could not be looked up',
@@ -108,7 +108,7 @@ const REACHED_NOBODY: Record<string, string> = {
   EPERM: 'this user is not allowed to open the socket',
   ENOTSOCK: 'this is not a socket',
 };
-const BROKEN = new Set(['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET', 'ECONNABORTED']);
+const RESET_CODES = new Set(['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET', 'ECONNABORTED']);
 /** Alerts with which a TLS server rejects the client certificate (RFC 8446, section 6.2). */
 const CLIENT_ALERT =
   /CERTIFICATE_REQUIRED|BAD_CERTIFICATE|HANDSHAKE_FAILURE|ALERT_UNKNOWN_CA|ACCESS_DENIED|CERTIFICATE_UNKNOWN|CERTIFICATE_EXPIRED/;
@@ -116,71 +116,77 @@ const CLIENT_ALERT =
 /**
  * Converts an error of undici, Node or OpenSSL into an `http.*` error. A `ClusterBackupError` is returned unchanged.
  */
-export function connectionError(error: unknown, occasion: Occasion): ClusterBackupError {
+export function connectionError(
+  error: unknown,
+  context: ConnectionErrorContext,
+): ClusterBackupError {
   if (isClusterBackupError(error)) return error;
-  if (occasion.signal.aborted) return coreErrors.cancelled({ message: 'Cancelled.', cause: error });
-  const { where, timeouts } = occasion;
+  if (context.signal.aborted) return coreErrors.cancelled({ message: 'Cancelled.', cause: error });
+  const { where, timeouts } = context;
   const code = codeOf(error);
-  const said = { cause: error };
-  if (UNTRUSTED.has(code)) {
+  const withCause = { cause: error };
+  if (UNTRUSTED_CODES.has(code)) {
     const message = `${where} has a certificate that is not signed by a trusted CA (${code}).`;
-    return httpErrors.tlsUntrusted({ message, ...said });
+    return httpErrors.tlsUntrusted({ message, ...withCause });
   }
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
-    const message = `The certificate of ${where} is for another name: ${wordsOf(error)}.`;
-    return httpErrors.tlsName({ message, ...said });
+    const message = `The certificate of ${where} is for another name: ${errorText(error)}.`;
+    return httpErrors.tlsName({ message, ...withCause });
   }
-  if (EXPIRED.has(code)) {
+  if (EXPIRED_CODES.has(code)) {
     const message = `The certificate of ${where} has expired or is not valid yet (${code}).`;
-    return httpErrors.tlsExpired({ message, ...said });
+    return httpErrors.tlsExpired({ message, ...withCause });
   }
   if (code.startsWith('ERR_SSL') || code === 'EPROTO' || code.startsWith('ERR_TLS')) {
     if (
       CLIENT_ALERT.test(code) ||
-      CLIENT_ALERT.test(wordsOf(error).toUpperCase().replaceAll(' ', '_'))
+      CLIENT_ALERT.test(errorText(error).toUpperCase().replaceAll(' ', '_'))
     ) {
       const message = `${where} requires a client certificate that it trusts.`;
-      return httpErrors.tlsClientCertificate({ message, ...said });
+      return httpErrors.tlsClientCertificate({ message, ...withCause });
     }
-    return httpErrors.tls({ message: `No TLS connection with ${where}: ${code}.`, ...said });
+    return httpErrors.tls({ message: `No TLS connection with ${where}: ${code}.`, ...withCause });
   }
-  const nobody = REACHED_NOBODY[code];
-  if (nobody !== undefined) {
+  const unreachableReason = UNREACHABLE_REASONS[code];
+  if (unreachableReason !== undefined) {
     return httpErrors.unreachable({
-      message: `Could not connect to ${where.replace(/^The /, 'the ')}: ${nobody} (${code}).`,
-      ...said,
+      message: `Could not connect to ${where.replace(/^The /, 'the ')}: ${unreachableReason} (${code}).`,
+      ...withCause,
     });
   }
   if (code === 'UND_ERR_CONNECT_TIMEOUT' || code === 'ETIMEDOUT') {
-    const message = `${where} did not accept a connection within ${seconds(timeouts.connect)}.`;
-    return httpErrors.unreachable({ message, ...said });
+    const message = `${where} did not accept a connection within ${timeoutText(timeouts.connect)}.`;
+    return httpErrors.unreachable({ message, ...withCause });
   }
   if (code === 'UND_ERR_HEADERS_TIMEOUT') {
-    const message = `${where} accepted the request, but did not respond within ${seconds(timeouts.headers)}.`;
-    return httpErrors.timeout({ message, ...said });
+    const message = `${where} accepted the request, but did not respond within ${timeoutText(timeouts.headers)}.`;
+    return httpErrors.timeout({ message, ...withCause });
   }
-  if (occasion.received !== undefined) {
-    const message = `${where} ended its response early, after ${occasion.received} bytes (${code}).`;
-    return httpErrors.cut({ message, ...said });
+  if (context.received !== undefined) {
+    const message = `${where} ended its response early, after ${context.received} bytes (${code}).`;
+    return httpErrors.cut({ message, ...withCause });
   }
-  if (BROKEN.has(code)) {
+  if (RESET_CODES.has(code)) {
     const message = `${where} closed the connection without a response (${code}).`;
-    return httpErrors.reset({ message, ...said });
+    return httpErrors.reset({ message, ...withCause });
   }
   if (code.startsWith('HPE_')) {
     const message = `${where} responds with something that is not HTTP (${code}).`;
-    return httpErrors.tls({ message, ...said });
+    return httpErrors.tls({ message, ...withCause });
   }
   return httpErrors.reset({
-    message: `The connection with ${where} failed: ${wordsOf(error)}.`,
-    ...said,
+    message: `The connection with ${where} failed: ${errorText(error)}.`,
+    ...withCause,
   });
 }
 
 /** Creates the error for a body that delivers too little data. */
-export function stalled({ where, timeouts }: Occasion, received: number): ClusterBackupError {
+export function stalledError(
+  { where, timeouts }: ConnectionErrorContext,
+  received: number,
+): ClusterBackupError {
   return httpErrors.stalled({
-    message: `${where} sent almost no data for ${seconds(timeouts.idle)} after ${received} bytes.`,
+    message: `${where} sent almost no data for ${timeoutText(timeouts.idle)} after ${received} bytes.`,
   });
 }
 
@@ -191,10 +197,10 @@ function codeOf(error: unknown): string {
   return 'code' in error && typeof error.code === 'string' ? error.code : error.name;
 }
 
-function wordsOf(error: unknown): string {
+function errorText(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-export function seconds(milliseconds: number): string {
+export function timeoutText(milliseconds: number): string {
   return milliseconds === 1000 ? '1 second' : `${milliseconds / 1000} seconds`;
 }

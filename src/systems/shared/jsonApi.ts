@@ -5,44 +5,44 @@ import type { ClusterBackupError, ErrorOccurrence } from '../../core/errors';
 import { redact } from '../../core/redact';
 import { HttpClient, HttpStatusError } from './http';
 import type { HttpReply, HttpSettings, TlsSettings } from './http';
-import { retryAfter, withRetries } from './retry';
-import type { TokenKeeper } from './tokens';
+import { parseRetryAfter, withRetries } from './retry';
+import type { TokenCache } from './tokens';
 
-type Make = (occurrence: ErrorOccurrence) => ClusterBackupError;
+type ErrorFactory = (occurrence: ErrorOccurrence) => ClusterBackupError;
 
 /** The errors that a system uses for the responses of its API. */
 export interface ApiErrors {
   /** 401 and 403. */
-  denied: Make;
+  denied: ErrorFactory;
   /** 404. */
-  unknown: Make;
+  unknown: ErrorFactory;
   /** 429, after the retries. */
-  limited: Make;
+  limited: ErrorFactory;
   /** Any other status of 400 to 499. */
-  refused: Make;
+  refused: ErrorFactory;
   /** 500 and above. */
-  failed: Make;
+  failed: ErrorFactory;
   /** HTML, or JSON in an unknown format: the address belongs to another server. */
-  notApi: Make;
+  notApi: ErrorFactory;
 }
 
 interface JsonApiTarget {
   http: HttpSettings;
   errors: ApiErrors;
   /** Extracts the API's message from an error response, or returns undefined. */
-  words(text: string): string | undefined;
+  parseErrorMessage(text: string): string | undefined;
   /** The user, for messages: `"admin"`. */
   who: string;
   /** Authenticates each request. Omitted if the API needs no login. */
   login?: {
-    tokens: TokenKeeper;
+    tokens: TokenCache;
     header(token: string): Readonly<Record<string, string>>;
   };
   /** Values to redact from messages. */
   secrets: readonly string[];
 }
 
-interface ApiQuestion {
+interface ApiRequest {
   /** Encoded, including the query. */
   path: string;
   /** For messages: "list its backups". */
@@ -52,7 +52,7 @@ interface ApiQuestion {
   open?: boolean;
 }
 
-export interface ApiCommand extends ApiQuestion {
+export interface ApiCommand extends ApiRequest {
   method: 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   /** Sent as JSON, also with DELETE. */
   body?: unknown;
@@ -78,19 +78,19 @@ export class JsonApi {
   }
 
   /** Sends a GET, and retries temporary failures. @throws the system's `ApiErrors`, `http.*` */
-  async get<T extends z.ZodType>(question: ApiQuestion, schema: T): Promise<z.infer<T>> {
-    const { path, signal } = question;
-    const text = await this.#authorised(question, async (headers) => {
+  async get<T extends z.ZodType>(request: ApiRequest, schema: T): Promise<z.infer<T>> {
+    const { path, signal } = request;
+    const text = await this.#withLogin(request, async (headers) => {
       const reply = await this.#http.getText({ path, headers, signal });
       return reply.text;
     });
-    return this.#parse(text, schema, question);
+    return this.#parse(text, schema, request);
   }
 
   /** Like `get`, but streams the response, e.g. a log that is still being written. @throws like `get` */
-  stream(question: ApiQuestion): Promise<HttpReply> {
-    const { path, signal } = question;
-    return this.#authorised(question, (headers) =>
+  stream(request: ApiRequest): Promise<HttpReply> {
+    const { path, signal } = request;
+    return this.#withLogin(request, (headers) =>
       this.#http.get({ path, headers, signal, isLive: true }),
     );
   }
@@ -120,10 +120,10 @@ export class JsonApi {
           });
           return reply.text;
         },
-        repeatAt([429, ...again]),
+        retryOnStatuses([429, ...again]),
         signal,
       );
-    const text = await this.#authorised(command, once);
+    const text = await this.#withLogin(command, once);
     return text.trim() === '' ? undefined : this.#parse(text, schema, command);
   }
 
@@ -131,25 +131,25 @@ export class JsonApi {
     return this.#http.close();
   }
 
-  async #authorised<T>(
-    question: ApiQuestion,
+  async #withLogin<T>(
+    request: ApiRequest,
     ask: (headers: Readonly<Record<string, string>>) => Promise<T>,
   ): Promise<T> {
-    const login = question.open === true ? undefined : this.target.login;
+    const login = request.open === true ? undefined : this.target.login;
     // Many parallel requests share this signal and remove their listeners again, so Node's leak warning would be wrong.
-    setMaxListeners(0, question.signal);
+    setMaxListeners(0, request.signal);
     try {
       if (login === undefined) return await ask({});
-      const token = await this.#token(question.signal);
+      const token = await this.#token(request.signal);
       try {
         return await ask(login.header(token));
       } catch (error) {
         if (!isStatusError(error, 401)) throw error;
         await login.tokens.drop(token);
       }
-      return await ask(login.header(await this.#token(question.signal)));
+      return await ask(login.header(await this.#token(request.signal)));
     } catch (error) {
-      throw this.#told(error, question);
+      throw this.#toApiError(error, request);
     }
   }
 
@@ -159,7 +159,7 @@ export class JsonApi {
     return token;
   }
 
-  #parse<T extends z.ZodType>(text: string, schema: T, { purpose }: ApiQuestion): z.infer<T> {
+  #parse<T extends z.ZodType>(text: string, schema: T, { purpose }: ApiRequest): z.infer<T> {
     const notApi = (what: string, cause: unknown) =>
       this.target.errors.notApi({
         message: `${this.where} was asked to ${purpose}, but responded with ${what}.`,
@@ -169,7 +169,7 @@ export class JsonApi {
     try {
       value = JSON.parse(text);
     } catch (cause) {
-      throw notApi(isPage(text) ? 'a page of HTML' : 'something that is not JSON', cause);
+      throw notApi(isHtml(text) ? 'a page of HTML' : 'something that is not JSON', cause);
     }
     const parsed = schema.safeParse(value);
     if (!parsed.success) throw notApi('JSON in an unknown format', parsed.error);
@@ -177,35 +177,44 @@ export class JsonApi {
   }
 
   /** Converts an error status into one of the system's errors. Other errors are returned unchanged. */
-  #told(error: unknown, { purpose }: ApiQuestion): unknown {
+  #toApiError(error: unknown, { purpose }: ApiRequest): unknown {
     if (!(error instanceof HttpStatusError)) return error;
     const { errors, who } = this.target;
     const { status } = error;
-    const said = `status ${status}: ${this.#words(error)}`;
-    const as = (make: Make, message: string) => make({ message, cause: error });
+    const serverMessage = `status ${status}: ${this.#serverMessageOf(error)}`;
+    const as = (make: ErrorFactory, message: string) => make({ message, cause: error });
     if (status === 401 || status === 403) {
-      const why = status === 401 ? 'is not logged in' : 'does not have permission';
-      return as(errors.denied, `${this.where} refused to ${purpose}: ${who} ${why} (${said}).`);
+      const reason = status === 401 ? 'is not logged in' : 'does not have permission';
+      return as(
+        errors.denied,
+        `${this.where} refused to ${purpose}: ${who} ${reason} (${serverMessage}).`,
+      );
     }
     if (status === 404) {
-      return as(errors.unknown, `${this.where} could not ${purpose}: not found (${said}).`);
+      return as(
+        errors.unknown,
+        `${this.where} could not ${purpose}: not found (${serverMessage}).`,
+      );
     }
     if (status === 429) {
       const after = error.headers['retry-after'];
       const when = after === undefined ? '' : ` It asks to wait ${after} seconds.`;
       return as(
         errors.limited,
-        `${this.where} has reached its request limit and did not ${purpose} (${said}).${when}`,
+        `${this.where} has reached its request limit and did not ${purpose} (${serverMessage}).${when}`,
       );
     }
-    if (status < 500) return as(errors.refused, `${this.where} refused to ${purpose} (${said}).`);
-    return as(errors.failed, `${this.where} failed to ${purpose} (${said}).`);
+    if (status < 500)
+      return as(errors.refused, `${this.where} refused to ${purpose} (${serverMessage}).`);
+    return as(errors.failed, `${this.where} failed to ${purpose} (${serverMessage}).`);
   }
 
   /** Returns the server's message as one line, without secrets or HTML. */
-  #words({ text }: HttpStatusError): string {
-    const said = isPage(text) ? 'a page of HTML' : (this.target.words(text) ?? text);
-    const line = said.replace(/\s+/g, ' ').trim();
+  #serverMessageOf({ text }: HttpStatusError): string {
+    const serverMessage = isHtml(text)
+      ? 'a page of HTML'
+      : (this.target.parseErrorMessage(text) ?? text);
+    const line = serverMessage.replace(/\s+/g, ' ').trim();
     return redact(line === '' ? 'no text' : line, this.#secrets).slice(0, 300);
   }
 }
@@ -239,10 +248,10 @@ export async function postLogin<T extends z.ZodType>(
 }
 
 /** Returns a policy for `withRetries` that retries after these statuses and honors `Retry-After`. */
-export function repeatAt(statuses: readonly number[]) {
+export function retryOnStatuses(statuses: readonly number[]) {
   return (error: unknown) =>
     error instanceof HttpStatusError && statuses.includes(error.status)
-      ? { after: retryAfter(error.headers['retry-after'], Date.now()) }
+      ? { after: parseRetryAfter(error.headers['retry-after'], Date.now()) }
       : undefined;
 }
 
@@ -257,15 +266,15 @@ export function parseJson<T extends z.ZodType>(text: string, schema: T): z.infer
 
 /** For `catch`: returns undefined for status 404, and rethrows all other errors. */
 export function ifNotFound(error: unknown): undefined {
-  if (!isStatus(error, 404)) throw error;
+  if (!hasHttpStatus(error, 404)) throw error;
 }
 
-function isPage(text: string): boolean {
+function isHtml(text: string): boolean {
   return /^\s*</.test(text);
 }
 
 /** Whether an error, or its cause, is a response with this status. */
-export function isStatus(error: unknown, status: number): boolean {
+export function hasHttpStatus(error: unknown, status: number): boolean {
   return (
     error instanceof Error && (isStatusError(error, status) || isStatusError(error.cause, status))
   );

@@ -1,12 +1,12 @@
 import type { ErrorOccurrence } from '../../core/errors';
-import { isCancellation, reworded, hasCode, coreErrors } from '../../core/errors';
+import { isCancellation, rewordError, hasCode, coreErrors } from '../../core/errors';
 import type { ProgressUpdate, RunContext } from '../../core/ports';
 import { capitalised, counted } from '../../text/figures';
-import { repeatAt } from './jsonApi';
+import { retryOnStatuses } from './jsonApi';
 import { pauseFor } from './retry';
 
 /** How to poll the tasks of a platform. Times are in milliseconds. */
-export interface Platform extends Pick<Followed<unknown>, 'pauses' | 'silence'> {
+export interface Platform extends Pick<PollOptions<unknown>, 'pauses' | 'stallTimeoutMs'> {
   /** For use inside a sentence: "DC/OS", "the platform". */
   name: string;
   /** Names the cluster and its address in messages. */
@@ -14,15 +14,15 @@ export interface Platform extends Pick<Followed<unknown>, 'pauses' | 'silence'> 
   /** What the user can do about a task that is no longer followed: "list the backups to see its status". */
   next: string;
   /** The platform's error codes that may be temporary during a task. Connection errors always count as temporary. */
-  passing: RegExp;
+  transientCodes: RegExp;
   /** Whether this error proves that the request started nothing. */
   isRefusal: (error: unknown) => boolean;
   /** How many times to search for a task whose response was lost. With `patient`, failed searches do not count. */
-  search: { looks: number; patient: boolean };
+  search: { attempts: number; patient: boolean };
   silent: (occurrence: ErrorOccurrence) => Error;
 }
 
-interface Start<T> {
+interface StartOptions<T> {
   /** Resolves to undefined if the response does not identify the task. */
   send: () => Promise<T | undefined>;
   /** Searches for the task. `lost` is the error of the request, if it failed. */
@@ -31,9 +31,9 @@ interface Start<T> {
   unconfirmed: (lost: Error | undefined) => unknown;
 }
 
-interface Watch<T> {
+interface FollowOptions<T> {
   /** Resolves to undefined if the platform does not list the task. */
-  look: () => Promise<T | undefined>;
+  poll: () => Promise<T | undefined>;
   isOver: (seen: T) => boolean;
   /** Returns the status as the platform names it. */
   status: (seen: T) => string;
@@ -44,12 +44,12 @@ interface Watch<T> {
   /** Replaces the default error for a stalled task. */
   silent?: (occurrence: ErrorOccurrence) => Error;
   /** Marks additional errors as temporary. */
-  passes?: (error: unknown) => boolean;
+  isTransient?: (error: unknown) => boolean;
 }
 
-const CONNECTION = /^http\.(unreachable|timeout|reset|cut|stalled)$/;
+const CONNECTION_ERROR_CODES = /^http\.(unreachable|timeout|reset|cut|stalled)$/;
 /** A new task may not be listed yet, and servers behind a load balancer may differ. */
-const MISSING_LOOKS = 5;
+const MAX_MISSING_POLLS = 5;
 
 /** A task that runs on a platform. It is requested once, and then polled until it ends. */
 export class PlatformTask {
@@ -68,7 +68,7 @@ export class PlatformTask {
    *
    * @throws the platform's refusal, the error of `unconfirmed`, `core.cancelled`
    */
-  async start<T>({ send, find, unconfirmed }: Start<T>): Promise<T> {
+  async start<T>({ send, find, unconfirmed }: StartOptions<T>): Promise<T> {
     const { what, context, platform } = this;
     context.progress({ phase: `${capitalised(platform.name)} is starting ${what}` });
     let lost: Error | undefined;
@@ -83,10 +83,10 @@ export class PlatformTask {
       lost = error instanceof Error ? error : new Error(String(error));
       context.log.warn(`Checking whether ${what} has started: ${lost.message}`);
     }
-    const { looks, patient } = platform.search;
-    let left = looks;
+    const { attempts, patient } = platform.search;
+    let left = attempts;
     const { found } = await this.#follow({
-      look: async () => ({
+      poll: async () => ({
         found: await find(lost).catch((error: unknown) => {
           if (patient || left === 1 || isCancellation(error)) throw error;
           return undefined;
@@ -94,7 +94,7 @@ export class PlatformTask {
         left: --left,
       }),
       isOver: (seen) => seen.found !== undefined || seen.left === 0,
-      passes: (error) => patient && this.#passes(error),
+      isTransient: (error) => patient && this.#isTransient(error),
       silent: () => lost ?? unconfirmed(lost),
       progress: (elapsed) => ({ phase: `Checking whether ${what} has started (${elapsed})` }),
     });
@@ -108,32 +108,33 @@ export class PlatformTask {
    * @returns the last state, which the caller checks for success
    * @throws the errors of `vanished` and `stalledError`, `core.cancelled`, or a permanent failure
    */
-  async follow<T>(watch: Watch<T>): Promise<T> {
+  async follow<T>(watch: FollowOptions<T>): Promise<T> {
     const { what, platform } = this;
-    const { name, where, silence } = platform;
+    const { name, where, stallTimeoutMs } = platform;
     const { status, vanished = platform.silent, silent = platform.silent } = watch;
     let missing = 0;
-    let known: T | undefined;
+    let lastState: T | undefined;
     const last = await this.#follow({
-      look: async () => {
-        const seen = await watch.look();
+      poll: async () => {
+        const seen = await watch.poll();
         missing = seen === undefined ? missing + 1 : 0;
         // Keep the last state: counting a missing task as a change would keep resetting the stall timer.
-        known = seen ?? known;
-        return { known, isGone: missing >= MISSING_LOOKS };
+        lastState = seen ?? lastState;
+        return { known: lastState, isGone: missing >= MAX_MISSING_POLLS };
       },
       isOver: ({ isGone }) =>
-        isGone || (known !== undefined && missing === 0 && watch.isOver(known)),
-      passes: (error) => this.#passes(error) || watch.passes?.(error) === true,
+        isGone || (lastState !== undefined && missing === 0 && watch.isOver(lastState)),
+      isTransient: (error) => this.#isTransient(error) || watch.isTransient?.(error) === true,
       progress: (elapsed) => {
         const doing =
-          known === undefined ? `starting ${what}` : `working on ${what}: ${status(known)}`;
-        const own = known === undefined ? undefined : watch.progress?.(known, elapsed);
-        return own ?? { phase: `${capitalised(name)} is ${doing} (${elapsed})` };
+          lastState === undefined ? `starting ${what}` : `working on ${what}: ${status(lastState)}`;
+        const customProgress =
+          lastState === undefined ? undefined : watch.progress?.(lastState, elapsed);
+        return customProgress ?? { phase: `${capitalised(name)} is ${doing} (${elapsed})` };
       },
       silent: ({ trouble: cause }) => {
-        const span = counted(silence / 1000, 'second');
-        const state = `Last status: ${known === undefined ? 'none' : status(known)}.`;
+        const span = counted(stallTimeoutMs / 1000, 'second');
+        const state = `Last status: ${lastState === undefined ? 'none' : status(lastState)}.`;
         const message =
           cause instanceof Error
             ? `No response about ${what} for ${span}: ${cause.message} ${state}`
@@ -146,20 +147,20 @@ export class PlatformTask {
   }
 
   #follow<T>(
-    steps: Pick<Followed<T>, 'look' | 'isOver' | 'passes' | 'silent'> & {
+    steps: Pick<PollOptions<T>, 'poll' | 'isOver' | 'isTransient' | 'silent'> & {
       progress: (elapsed: string) => ProgressUpdate;
     },
   ): Promise<T> {
-    const { name, pauses, silence } = this.platform;
+    const { name, pauses, stallTimeoutMs } = this.platform;
     const { signal, log, progress } = this.context;
     const what = capitalised(this.what);
     let askedPause = 0;
-    return follow({
+    return pollUntilDone({
       ...steps,
-      look: () =>
-        steps.look().catch((error: unknown) => {
-          if (!this.mayRun || isCancellation(error) || steps.passes(error)) throw error;
-          throw reworded(error, ({ message, next }) => ({
+      poll: () =>
+        steps.poll().catch((error: unknown) => {
+          if (!this.mayRun || isCancellation(error) || steps.isTransient(error)) throw error;
+          throw rewordError(error, ({ message, next }) => ({
             message: `${message} ${what} can no longer be followed. If it has already started, ${name} will finish it.`,
             next: `${next} Then ${this.platform.next}.`,
           }));
@@ -171,20 +172,20 @@ export class PlatformTask {
           progress(steps.progress(span));
           return;
         }
-        askedPause = Math.min(silence, repeatAt([429])(trouble.cause)?.after ?? 0);
+        askedPause = Math.min(stallTimeoutMs, retryOnStatuses([429])(trouble.cause)?.after ?? 0);
         log.warn(`${what} could not be checked: ${trouble.message}`);
         progress({ phase: `Waiting for ${name} to respond again (${span})` });
       },
       pause: (milliseconds) => pauseFor(Math.max(milliseconds, askedPause), signal),
       cancelled: (error) => (this.mayRun ? this.#cancelled(error) : error),
       pauses,
-      silence,
+      stallTimeoutMs,
       signal,
     });
   }
 
-  #passes(error: unknown): boolean {
-    return hasCode(error, CONNECTION) || hasCode(error, this.platform.passing);
+  #isTransient(error: unknown): boolean {
+    return hasCode(error, CONNECTION_ERROR_CODES) || hasCode(error, this.platform.transientCodes);
   }
 
   #cancelled(cause: unknown): Error {
@@ -200,15 +201,15 @@ function elapsedText(milliseconds: number): string {
 }
 
 /** What to poll, and for how long. Times are in milliseconds. */
-export interface Followed<T> {
-  look(): Promise<T>;
+export interface PollOptions<T> {
+  poll(): Promise<T>;
   isOver(seen: T): boolean;
   /** Whether an error may be temporary, so that polling continues. A cancellation never is. */
-  passes(error: unknown): boolean;
+  isTransient(error: unknown): boolean;
   /** The first and the longest pause between polls. The pause is reset whenever the state changes. */
   pauses: { first: number; longest: number };
   /** How long the state may stay unchanged or unavailable. */
-  silence: number;
+  stallTimeoutMs: number;
   /** Called after each poll with the state or the temporary error, and the time since the start. */
   report(now: { seen: T | undefined; trouble: unknown; elapsed: number }): void;
   /** Creates the error for exceeding `stallTimeoutMs`. */
@@ -226,15 +227,15 @@ export interface Followed<T> {
  *
  * @returns the last state
  */
-export async function follow<T>(followed: Followed<T>): Promise<T> {
-  const { pauses, silence, signal, now = Date.now, pause: sleep = pauseFor } = followed;
+export async function pollUntilDone<T>(options: PollOptions<T>): Promise<T> {
+  const { pauses, stallTimeoutMs, signal, now = Date.now, pause: sleep = pauseFor } = options;
   const begun = now();
   let changed = begun;
   let last: { seen: T | undefined; text: string } = { seen: undefined, text: '' };
   for (let pause = pauses.first; ; pause = Math.min(pauses.longest, pause * 1.5)) {
     let trouble: unknown;
     try {
-      const seen = await followed.look();
+      const seen = await options.poll();
       const text = JSON.stringify(seen);
       if (text !== last.text) {
         changed = now();
@@ -242,20 +243,20 @@ export async function follow<T>(followed: Followed<T>): Promise<T> {
       }
       last = { seen, text };
     } catch (error) {
-      if (isCancellation(error)) throw followed.cancelled(error);
-      if (!followed.passes(error)) throw error;
+      if (isCancellation(error)) throw options.cancelled(error);
+      if (!options.isTransient(error)) throw error;
       trouble = error;
     }
-    followed.report({ seen: last.seen, trouble, elapsed: now() - begun });
-    if (trouble === undefined && last.seen !== undefined && followed.isOver(last.seen)) {
+    options.report({ seen: last.seen, trouble, elapsed: now() - begun });
+    if (trouble === undefined && last.seen !== undefined && options.isOver(last.seen)) {
       return last.seen;
     }
     const waited = now() - changed;
-    if (waited > silence) throw followed.silent({ seen: last.seen, trouble });
+    if (waited > stallTimeoutMs) throw options.silent({ seen: last.seen, trouble });
     try {
-      await sleep(Math.min(pause, Math.max(0, silence - waited) + 1), signal);
+      await sleep(Math.min(pause, Math.max(0, stallTimeoutMs - waited) + 1), signal);
     } catch (error) {
-      throw followed.cancelled(error);
+      throw options.cancelled(error);
     }
   }
 }

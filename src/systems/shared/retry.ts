@@ -2,13 +2,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { throwIfCancelled } from '../../core/errors';
 
 /** Includes the first attempt. */
-const ATTEMPTS = 4;
-const FIRST_PAUSE = 250;
+const MAX_ATTEMPTS = 4;
+const FIRST_PAUSE_MS = 250;
 /** If a server asks for a longer pause, the error is reported instead. */
-const LONGEST_PAUSE = 30_000;
+const MAX_PAUSE_MS = 30_000;
 
 /** The decision to retry after a failure. */
-interface Repeat {
+interface RetryDecision {
   /** Milliseconds that the server asked to wait (`Retry-After`), if any. */
   after?: number | undefined;
 }
@@ -21,7 +21,7 @@ interface Repeat {
  */
 export async function withRetries<T>(
   attempt: () => Promise<T>,
-  judge: (error: unknown) => Repeat | undefined,
+  shouldRetry: (error: unknown) => RetryDecision | undefined,
   signal: AbortSignal,
 ): Promise<T> {
   for (let failures = 1; ; failures++) {
@@ -30,9 +30,9 @@ export async function withRetries<T>(
       return await attempt();
     } catch (error) {
       throwIfCancelled(signal);
-      const repeat = judge(error);
-      const pause = repeat?.after ?? backOff(failures);
-      if (repeat === undefined || failures === ATTEMPTS || pause > LONGEST_PAUSE) throw error;
+      const retry = shouldRetry(error);
+      const pause = retry?.after ?? backOffMs(failures);
+      if (retry === undefined || failures === MAX_ATTEMPTS || pause > MAX_PAUSE_MS) throw error;
       await pauseFor(pause, signal);
     }
   }
@@ -51,14 +51,14 @@ export async function pauseFor(milliseconds: number, signal: AbortSignal): Promi
  *
  * @param now milliseconds since 1970
  */
-export function retryAfter(header: string | undefined, now: number): number | undefined {
+export function parseRetryAfter(header: string | undefined, now: number): number | undefined {
   if (header === undefined) return undefined;
   if (/^\d+$/.test(header.trim())) return Number(header) * 1000;
   const date = Date.parse(header);
   return Number.isNaN(date) ? undefined : Math.max(0, date - now);
 }
 
-function backOff(failures: number): number {
+function backOffMs(failures: number): number {
   // Jitter of 50% to 100%, so that many callers do not retry at the same moment.
-  return FIRST_PAUSE * 2 ** (failures - 1) * (0.5 + Math.random() / 2);
+  return FIRST_PAUSE_MS * 2 ** (failures - 1) * (0.5 + Math.random() / 2);
 }

@@ -3,16 +3,16 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { throwIfCancelled } from '../../core/errors';
 
 /** How long a rehearsal system may take until it responds. */
-const START_MS = 60_000;
-const KEPT = 2000;
+const START_TIMEOUT_MS = 60_000;
+const MAX_OUTPUT_LENGTH = 2000;
 /** The exit code of a shell for a missing program. */
-const NOT_FOUND = 127;
+const EXIT_NOT_FOUND = 127;
 
 /**
  * A shell script that runs its arguments as a program until standard input closes, so that the program ends with its
  * parent process, even after a crash. It then deletes the folder in `$0`, if there is one.
  */
-export const WHILE_HELD = `
+export const RUN_UNTIL_STDIN_CLOSES = `
 exec 3<&0
 "$@" </dev/null &
 program=$!
@@ -26,39 +26,41 @@ kill "$holder" 2>/dev/null
 exit "$ended"`;
 
 /** A program that was started for a rehearsal. */
-export interface ScratchProgram {
+export interface RehearsalProgram {
   /** Returns the program's last output line once it has ended. */
   ended: () => { words: string; isMissing: boolean } | undefined;
   stop: () => Promise<void>;
 }
 
 /** Starts a program that ends with this process at the latest. Its folder is then deleted. */
-export function startProgram(
+export function startRehearsalProgram(
   folder: string,
   program: string,
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
-): ScratchProgram {
+): RehearsalProgram {
   const isWindows = process.platform === 'win32';
-  const held = ['-c', WHILE_HELD, folder, program, ...args];
-  const child = spawn(isWindows ? program : '/bin/sh', isWindows ? args : held, {
+  const shellArgs = ['-c', RUN_UNTIL_STDIN_CLOSES, folder, program, ...args];
+  const child = spawn(isWindows ? program : '/bin/sh', isWindows ? args : shellArgs, {
     env: { ...env },
     stdio: 'pipe',
     windowsHide: true,
   });
   child.stdin.on('error', () => undefined);
-  let said = '';
+  let output = '';
   for (const stream of [child.stdout, child.stderr]) {
-    stream.setEncoding('utf8').on('data', (text: string) => (said = (said + text).slice(-KEPT)));
+    stream
+      .setEncoding('utf8')
+      .on('data', (text: string) => (output = (output + text).slice(-MAX_OUTPUT_LENGTH)));
   }
   let end: { words: string; isMissing: boolean } | undefined;
-  const over = new Promise<void>((resolve) => {
+  const exited = new Promise<void>((resolve) => {
     child.once('error', ({ message, code }: NodeJS.ErrnoException) => {
       end = { words: message, isMissing: code === 'ENOENT' };
       resolve();
     });
     child.once('close', (code) => {
-      end ??= { words: lastWords(said), isMissing: code === NOT_FOUND };
+      end ??= { words: lastOutputLine(output), isMissing: code === EXIT_NOT_FOUND };
       resolve();
     });
   });
@@ -67,13 +69,13 @@ export function startProgram(
     stop: async () => {
       if (isWindows) child.kill('SIGKILL');
       child.stdin.end();
-      await over;
+      await exited;
     },
   };
 }
 
-export function lastWords(said: string): string {
-  return said.trim().split('\n').at(-1) ?? '';
+export function lastOutputLine(output: string): string {
+  return output.trim().split('\n').at(-1) ?? '';
 }
 
 /**
@@ -81,18 +83,19 @@ export function lastWords(said: string): string {
  *
  * @returns undefined on success, otherwise the reason for the failure
  */
-export async function noAnswer(
-  ask: () => Promise<boolean>,
+export async function waitOrExplainFailure(
+  probe: () => Promise<boolean>,
   ended: () => { words: string } | undefined,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const until = Date.now() + START_MS;
+  const deadline = Date.now() + START_TIMEOUT_MS;
   for (;;) {
     throwIfCancelled(signal);
     const end = ended();
     if (end !== undefined) return end.words;
-    if (await ask()) return undefined;
-    if (Date.now() > until) return `it did not respond within ${START_MS / 1000} seconds`;
+    if (await probe()) return undefined;
+    if (Date.now() > deadline)
+      return `it did not respond within ${START_TIMEOUT_MS / 1000} seconds`;
     await delay(100);
   }
 }

@@ -2,16 +2,16 @@ import type { ErrorInfo } from '../../core/errors';
 import type { Action, Column, Notice, Row, Table } from '../../core/sheet';
 
 /** Returns a figure for a sheet, or undefined if the count is zero. */
-export function figure(count: number | undefined, one: string, many = `${one}s`) {
-  return count ? ([count, count === 1 ? one : many] as const) : undefined;
+export function figure(count: number | undefined, singular: string, plural = `${singular}s`) {
+  return count ? ([count, count === 1 ? singular : plural] as const) : undefined;
 }
 
-export function verified(text: string): Notice {
+export function verifiedNotice(text: string): Notice {
   return { tone: 'good', title: 'Verified', text };
 }
 
 /** @param readable how much of the backup could be read */
-export function damaged(error: ErrorInfo, readable?: string, title = 'Damaged'): Notice {
+export function damagedNotice(error: ErrorInfo, readable?: string, title = 'Damaged'): Notice {
   const { message: text, next, code } = error;
   return { tone: 'bad', title, text, next, code, facts: [['What can still be read', readable]] };
 }

@@ -2,10 +2,10 @@ import type { Readable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 
 /** The time limit grows with the size of the response at this rate. */
-const SLOWEST = 32 * 1024;
-const BLOCK = 64 * 1024;
+const MIN_BYTES_PER_SECOND = 32 * 1024;
+const BLOCK_BYTES = 64 * 1024;
 
-interface AnswerLimits {
+interface ResponseLimits {
   /** The maximum size in bytes. */
   size: number;
   /** Milliseconds for a response of a few bytes. `Infinity` means no limit. */
@@ -20,16 +20,16 @@ interface AnswerLimits {
  *
  * @throws `tooLarge`, `tooSlow`, or the error of the stream
  */
-export async function readAnswer(body: Readable, limits: AnswerLimits): Promise<string> {
+export async function readResponseText(body: Readable, limits: ResponseLimits): Promise<string> {
   const blocks: Buffer[] = [];
-  let block = Buffer.allocUnsafe(BLOCK);
+  let block = Buffer.allocUnsafe(BLOCK_BYTES);
   const begun = performance.now();
   let [filled, received] = [0, 0];
-  const look = (): void => {
-    const allowed = limits.time + (received / SLOWEST) * 1000;
+  const checkDeadline = (): void => {
+    const allowed = limits.time + (received / MIN_BYTES_PER_SECOND) * 1000;
     if (performance.now() - begun > allowed) body.destroy(limits.tooSlow());
   };
-  const timer = setInterval(look, Math.min(500, limits.time / 4));
+  const timer = setInterval(checkDeadline, Math.min(500, limits.time / 4));
   try {
     for await (const chunk of body as AsyncIterable<Buffer>) {
       received += chunk.length;
@@ -38,21 +38,21 @@ export async function readAnswer(body: Readable, limits: AnswerLimits): Promise<
         const copied = chunk.copy(block, filled, at);
         at += copied;
         filled += copied;
-        if (filled < BLOCK) continue;
+        if (filled < BLOCK_BYTES) continue;
         blocks.push(block);
-        block = Buffer.allocUnsafe(BLOCK);
+        block = Buffer.allocUnsafe(BLOCK_BYTES);
         filled = 0;
       }
     }
     blocks.push(block.subarray(0, filled));
-    return textOf(blocks);
+    return decodeBlocks(blocks);
   } finally {
     clearInterval(timer);
   }
 }
 
 /** Decodes the blocks, and releases each one as soon as it is decoded. */
-function textOf(blocks: Buffer[]): string {
+function decodeBlocks(blocks: Buffer[]): string {
   const decoder = new StringDecoder('utf8');
   blocks.reverse();
   let text = '';

@@ -1,8 +1,8 @@
 import { errorTable } from '../../core/errors';
 
-const DAMAGED =
+const DAMAGED_ADVICE =
   'Do not restore it. Make a new backup, or use an older one that passes verification.';
-const HOSTILE =
+const HOSTILE_ADVICE =
   'Do not restore this volume, and find out where the file came from: Docker does not write files like this.';
 
 /** Why the content of a backup is refused. The editor and `inspect` still show what could be read before the damage. */
@@ -13,16 +13,16 @@ export const snapshotErrors = errorTable('snapshot', {
     next: 'Choose the original file from the cluster. If it was compressed again afterwards, decompress it once.',
   },
   /** The compressed data is damaged. */
-  badGzip: { category: 'refused', next: DAMAGED },
+  badGzip: { category: 'refused', next: DAMAGED_ADVICE },
   /** The end of the file is missing. During a backup: the cluster or a proxy ended the response too early. */
   truncated: {
     category: 'refused',
     next: 'Get the file again: its end is missing. Do not restore this one.',
   },
   /** The archive inside is damaged. */
-  badTar: { category: 'refused', next: DAMAGED },
+  badTar: { category: 'refused', next: DAMAGED_ADVICE },
   /** `meta.json`, `state.bin` or `SHA256SUMS` is missing in the snapshot. */
-  missingMember: { category: 'refused', next: DAMAGED },
+  missingMember: { category: 'refused', next: DAMAGED_ADVICE },
   /** The snapshot contains a file that does not belong in a snapshot. */
   unexpectedMember: {
     category: 'refused',
@@ -39,15 +39,15 @@ export const snapshotErrors = errorTable('snapshot', {
     next: 'Do not unpack this file by hand, and find out where it came from.',
   },
   /** `meta.json` does not have the format that Raft writes. */
-  badMeta: { category: 'refused', next: DAMAGED },
+  badMeta: { category: 'refused', next: DAMAGED_ADVICE },
   /** `SHA256SUMS` is not a list of the two files. */
-  badSums: { category: 'refused', next: DAMAGED },
+  badSums: { category: 'refused', next: DAMAGED_ADVICE },
   /** A file does not match its checksum. */
-  badChecksum: { category: 'refused', next: DAMAGED },
+  badChecksum: { category: 'refused', next: DAMAGED_ADVICE },
   /** `meta.json` states a size that differs from that of `state.bin`. */
-  sizeMismatch: { category: 'refused', next: DAMAGED },
+  sizeMismatch: { category: 'refused', next: DAMAGED_ADVICE },
   /** A record can't be decoded, although the checksums may match. The message says at which byte. */
-  badRecord: { category: 'refused', next: DAMAGED },
+  badRecord: { category: 'refused', next: DAMAGED_ADVICE },
   /** The snapshot states impossible lengths. */
   tooLarge: {
     category: 'refused',
@@ -64,20 +64,20 @@ export const snapshotErrors = errorTable('snapshot', {
     next: 'Use the tool of the product that wrote it.',
   },
   /** `manifest.json` of a swarm backup does not have the format that Cluster Backup writes. */
-  badManifest: { category: 'refused', next: DAMAGED },
+  badManifest: { category: 'refused', next: DAMAGED_ADVICE },
   /** `summary.json` of a swarm backup does not have the format that Cluster Backup writes. */
-  badSummary: { category: 'refused', next: DAMAGED },
+  badSummary: { category: 'refused', next: DAMAGED_ADVICE },
   /** A definition in a swarm backup is not JSON, or describes another object than its name says. */
-  badDefinition: { category: 'refused', next: DAMAGED },
+  badDefinition: { category: 'refused', next: DAMAGED_ADVICE },
   /** A file of a swarm backup is in the wrong position. */
   badOrder: {
     category: 'refused',
     next: 'Use the original file, with its parts in their original order.',
   },
   /** Numbers in the manifest or summary of a swarm backup do not match its contents. */
-  countMismatch: { category: 'refused', next: DAMAGED },
+  countMismatch: { category: 'refused', next: DAMAGED_ADVICE },
   /** A file of a volume would be written outside the volume, or through a link. None of it was sent. */
-  escapes: { category: 'refused', next: HOSTILE },
+  escapes: { category: 'refused', next: HOSTILE_ADVICE },
   /**
    * A volume contains a device. It is not restored, because it would give anyone who can write to the volume access
    * to the node's hardware.
@@ -87,9 +87,9 @@ export const snapshotErrors = errorTable('snapshot', {
     next: 'Restore without this volume, or unpack it by hand on a machine where you can create devices.',
   },
   /** A file of a volume has a name that is not possible on Linux. */
-  badName: { category: 'refused', next: HOSTILE },
+  badName: { category: 'refused', next: HOSTILE_ADVICE },
   /** A volume would need far more files or space than the size of its backup can explain. */
-  bomb: { category: 'refused', next: HOSTILE },
+  bomb: { category: 'refused', next: HOSTILE_ADVICE },
   /** The file is not a backup of UCP or MKE. The message says what it is. */
   notUcp: {
     category: 'refused',

@@ -3,8 +3,8 @@
  * `AbortSignal.any` refers to, and the limit then never applies.
  */
 export function withTimeLimit(signal: AbortSignal, milliseconds: number): AbortSignal {
-  const late = AbortSignal.timeout(milliseconds);
+  const timeout = AbortSignal.timeout(milliseconds);
   // A listener keeps it alive until it aborts.
-  late.addEventListener('abort', () => undefined, { once: true });
-  return AbortSignal.any([signal, late]);
+  timeout.addEventListener('abort', () => undefined, { once: true });
+  return AbortSignal.any([signal, timeout]);
 }

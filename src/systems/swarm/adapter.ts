@@ -2,29 +2,33 @@ import * as z from 'zod';
 import { isCancellation, messageOf } from '../../core/errors';
 import type { ClusterStatus, Inventory } from '../../core/model';
 import type {
-  AdapterPlaces,
+  AdapterFolders,
   ConnectedCluster,
   ItemisedAdapter,
   RunContext,
 } from '../../core/ports';
 import type { Environment, ReachedEngines } from '../shared/docker/cluster/engines';
-import { heldServices } from '../shared/docker/cluster/heldServices';
+import { stoppedServiceWarnings } from '../shared/docker/cluster/heldServices';
 import { readJournals } from '../shared/docker/cluster/journal';
-import { saysLeaderless, sharedHostNames, swarmHealth } from '../shared/docker/cluster/nodes';
 import {
-  interruptedRuns as interruptedHere,
+  isLeaderlessError,
+  sharedHostNameNotes,
+  swarmHealth,
+} from '../shared/docker/cluster/nodes';
+import {
+  describeInterruptedRuns as interruptedHere,
   resumeRuns as resumeHere,
 } from '../shared/docker/cluster/resume';
 import { nodesSchema, serviceSchema, swarmSchema } from '../shared/docker/cluster/wire';
-import { readRecovery, takeRecoveryStep } from '../shared/docker/recovery/recovery';
+import { readRecovery, runRecoveryStep } from '../shared/docker/recovery/recovery';
 import { startBackup } from './backup';
 import { SwarmConnections } from './connections';
 import { interruptedReplacements, resumeReplacements } from './containers/replace';
-import { readContents } from './contents';
+import { readClusterTree } from './contents';
 import { swarm as definition } from './definition';
-import { liveText, readDefinitions } from './definitions';
-import { leftPauses, leftText, resumeLeft } from './pause/records';
-import { planLines } from './planLines';
+import { readLiveText, readDefinitions } from './definitions';
+import { findAbandonedPauses, abandonedPauseText, resumeAbandonedPauses } from './pause/records';
+import { planBackupNotices } from './planLines';
 import { applyChanges } from './restore/application';
 import { planChanges } from './restore/plan';
 
@@ -32,17 +36,17 @@ import { planChanges } from './restore/plan';
 export function createSwarmAdapter(
   cluster: ConnectedCluster,
   env: Environment,
-  places: AdapterPlaces,
-  pauses?: readonly number[],
+  folders: AdapterFolders,
+  retryDelaysMs?: readonly number[],
 ): ItemisedAdapter {
-  const { state, vault, scratch } = places;
-  const swarm = new SwarmConnections(cluster, env, state, pauses, vault, scratch);
+  const { state, vault, openTempFile } = folders;
+  const swarm = new SwarmConnections(cluster, env, state, retryDelaysMs, vault, openTempFile);
   return {
     status: (context) => readStatus(swarm, context),
     inventory: (context) => countDefinitions(swarm, context),
-    contents: (context) => readContents(swarm, context),
-    liveText: (id, context) => liveText(swarm, id, context),
-    planBackup: (request, context) => planLines(swarm, request, context),
+    contents: (context) => readClusterTree(swarm, context),
+    liveText: (id, context) => readLiveText(swarm, id, context),
+    planBackup: (request, context) => planBackupNotices(swarm, request, context),
     backup: (request, context) => startBackup(swarm, request, context),
     interrupted: async () => [
       ...(await interruptedRuns(swarm)),
@@ -56,33 +60,33 @@ export function createSwarmAdapter(
     comparesContent: true,
     applyChanges: (request, context) => applyChanges(swarm, request, context),
     recovery: (context) => readRecovery(swarm, context),
-    recover: (step, answers, context) => takeRecoveryStep(swarm, step, answers, context),
+    recover: (step, answers, context) => runRecoveryStep(swarm, step, answers, context),
     close: () => swarm.close(),
   };
 }
 
 /** The time that the engines get to report paused containers. Everything else works without that report. */
-const PATIENCE = 10_000;
+const PAUSE_CHECK_TIMEOUT_MS = 10_000;
 
 /**
  * Lists what interrupted runs left behind, from this machine's journals and from the records that backups of any
  * machine write on the engines. Engines that do not respond are skipped.
  */
 async function interruptedRuns(connections: SwarmConnections): Promise<string[]> {
-  const signal = AbortSignal.timeout(PATIENCE);
-  const dead = await deadRuns(connections);
+  const signal = AbortSignal.timeout(PAUSE_CHECK_TIMEOUT_MS);
+  const dead = await interruptedRunIds(connections);
   const [here, left] = await Promise.all([
     interruptedHere(connections),
     connections
       .reach(signal)
-      .then((reached) => leftPauses(reached, signal, dead))
+      .then((reached) => findAbandonedPauses(reached, signal, dead))
       .catch(() => []),
   ]);
-  return [...here, ...left.map(leftText)];
+  return [...here, ...left.map(abandonedPauseText)];
 }
 
 /** Returns the IDs of this machine's interrupted runs. */
-async function deadRuns({ journals }: SwarmConnections): Promise<Set<string>> {
+async function interruptedRunIds({ journals }: SwarmConnections): Promise<Set<string>> {
   const left = await readJournals(journals);
   return new Set(left.filter(({ alive }) => !alive).map(({ run }) => run));
 }
@@ -93,20 +97,20 @@ async function deadRuns({ journals }: SwarmConnections): Promise<Set<string>> {
  */
 async function resumeRuns(connections: SwarmConnections, context: RunContext): Promise<string[]> {
   const { signal, log } = context;
-  const said: string[] = [];
+  const messages: string[] = [];
   try {
     const reached = await connections.reach(signal, log);
-    const left = await leftPauses(reached, signal, await deadRuns(connections));
-    said.push(...(await resumeLeft(left, context)));
+    const left = await findAbandonedPauses(reached, signal, await interruptedRunIds(connections));
+    messages.push(...(await resumeAbandonedPauses(left, context)));
   } catch (error) {
     if (signal.aborted || isCancellation(error)) throw error;
     log.warn(`It is not known whether a backup left containers paused: ${messageOf(error)}`);
   }
-  return [...said, ...(await resumeHere(connections, context))];
+  return [...messages, ...(await resumeHere(connections, context))];
 }
 
 /** The time that a manager gets to report that it has no leader. */
-const LEADERLESS = 15;
+const NO_LEADER_TIMEOUT_SECONDS = 15;
 
 /**
  * Reads the status of the cluster.
@@ -118,21 +122,21 @@ export async function readStatus(
   { signal, log }: RunContext,
 ): Promise<ClusterStatus> {
   const reached = await connections.reach(signal, log);
-  const left = await leftPauses(reached, signal).catch((error: unknown) => {
+  const left = await findAbandonedPauses(reached, signal).catch((error: unknown) => {
     log.warn(`It is not known whether a backup left containers paused: ${String(error)}`);
     return [];
   });
   const warnings = [
-    ...left.map(leftText),
+    ...left.map(abandonedPauseText),
     ...definition.warnings(connections.connection),
-    ...reachWarnings(reached),
+    ...unreachableWarnings(reached),
   ];
   const { main, manager } = reached;
   const version = main.info.ServerVersion;
   const common = { ...(version && { version }), warnings };
   if (manager === undefined) return { ...common, ...swarmHealth(reached, undefined) };
   try {
-    const request = { purpose: 'say how its swarm is', signal, timeout: LEADERLESS };
+    const request = { purpose: 'say how its swarm is', signal, timeout: NO_LEADER_TIMEOUT_SECONDS };
     const [nodeList, swarm, services] = await Promise.all([
       manager.engine.json('/nodes', request, nodesSchema),
       manager.engine.json('/swarm', request, swarmSchema),
@@ -143,10 +147,10 @@ export async function readStatus(
         'Autolock is on: without the unlock key, nobody can start a manager again or read a copy of its Raft state.',
       );
     }
-    warnings.push(...heldServices(services ?? []), ...sharedHostNames(nodeList));
+    warnings.push(...stoppedServiceWarnings(services ?? []), ...sharedHostNameNotes(nodeList));
     return { ...common, ...swarmHealth(reached, nodeList) };
   } catch (error) {
-    if (!saysLeaderless(error)) throw error;
+    if (!isLeaderlessError(error)) throw error;
     return { ...common, ...swarmHealth(reached, undefined) };
   }
 }
@@ -166,16 +170,16 @@ async function countDefinitions(
     Node: 'node',
   };
   const counts: Record<string, number> = {};
-  const own = { Container: 'container', Network: 'network', Volume: 'volume' };
-  const hasOwn = definitions.some(({ kind }) => kind === 'container');
-  const always = hasOwn ? own : { Volume: 'volume' };
+  const standaloneKinds = { Container: 'container', Network: 'network', Volume: 'volume' };
+  const hasContainers = definitions.some(({ kind }) => kind === 'container');
+  const always = hasContainers ? standaloneKinds : { Volume: 'volume' };
   for (const [name, kind] of Object.entries({ ...(swarm && kinds), ...always })) {
     counts[name] = definitions.filter((one) => one.kind === kind).length;
   }
   return { counts };
 }
 
-function reachWarnings({ unreached }: ReachedEngines): string[] {
+function unreachableWarnings({ unreached }: ReachedEngines): string[] {
   return unreached.map(
     ({ where, node, reason }) =>
       `The engine of ${node ?? where} was not reached, so its volumes are not seen: ${reason}`,

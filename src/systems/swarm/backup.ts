@@ -2,16 +2,16 @@ import { defined } from '../../core/defined';
 import { ClusterBackupError, coreErrors, isClusterBackupError } from '../../core/errors';
 import type { BackupRequest, BackupSource, RunContext } from '../../core/ports';
 import { streamArchive, type SwarmArchiveWriter } from './archive/archiveWriter';
-import { isNothing, planBackup, type BackupPlan } from './backupPlan';
-import { coldBackup } from './raftState';
-import { ContentReader } from './contentReader';
+import { isEmptyBackup, planBackup, type BackupPlan } from './backupPlan';
+import { startColdBackup } from './raftState';
+import { ContentCopier } from './contentReader';
 import { Journal } from '../shared/docker/cluster/journal';
 import type { DockerEngine } from '../shared/docker/engine/engine';
 import { volumeFolder } from './archive/layout';
-import { groupText } from './pause/groups';
-import { HeldContents } from './pause/heldContents';
-import { QuietReading } from './pause/quietReading';
-import { partsOf } from './scope';
+import { volumeGroupText } from './pause/groups';
+import { ContentSpool } from './pause/heldContents';
+import { PausingReader } from './pause/quietReading';
+import { requestedParts } from './scope';
 import type { SwarmConnections } from './connections';
 import { writeServiceParts } from './services';
 
@@ -30,19 +30,19 @@ export async function startBackup(
   if (mode !== 'live' && mode !== 'consistent') {
     throw coreErrors.unsupported({ message: `Docker Swarm has no backup mode "${mode}".` });
   }
-  const parts = partsOf(scope);
+  const parts = requestedParts(scope);
   if (parts.includes('raft')) {
     const { swarmFolder } = connections.connection;
-    const silence = await connections.main(context.signal).then(
+    const connectError = await connections.main(context.signal).then(
       () => undefined,
       (error: unknown) => {
         if (!isClusterBackupError(error) || error.category === 'cancelled') throw error;
         return error;
       },
     );
-    if (silence !== undefined) {
-      if (parts.length > 1 || swarmFolder === undefined) throw stopped(silence);
-      return coldBackup(connections, swarmFolder, context);
+    if (connectError !== undefined) {
+      if (parts.length > 1 || swarmFolder === undefined) throw withColdBackupHint(connectError);
+      return startColdBackup(connections, swarmFolder, context);
     }
   }
   context.progress({ phase: 'Reading the definitions' });
@@ -51,7 +51,12 @@ export async function startBackup(
 }
 
 /** Extends the error for an unreachable engine with how to back up the Raft state of a stopped engine. */
-function stopped({ code, category, message, next }: ClusterBackupError): ClusterBackupError {
+function withColdBackupHint({
+  code,
+  category,
+  message,
+  next,
+}: ClusterBackupError): ClusterBackupError {
   const cold =
     'To copy the Raft state while the engine is stopped, back up only this part (`--part raft --no-part definitions ' +
     '--no-part volumes`), with `swarmFolder` set in the cluster’s entry.';
@@ -66,12 +71,12 @@ function streamBackup(
   const notes = [...plan.manifest.notes];
   const incomplete = [...plan.incomplete];
   const readLive: string[] = [];
-  const { stream, report, over } = streamArchive(context, async (archive, run) => {
+  const { stream, report, done } = streamArchive(context, async (archive, run) => {
     await archive.manifest(plan.manifest);
     for (const definition of plan.definitions) await archive.definition(definition);
-    for (const [id, value] of plan.more.secrets) await archive.secret(id, value);
+    for (const [id, value] of plan.serviceParts.secrets) await archive.secret(id, value);
     for (const { name, yaml } of plan.stacks) await archive.stack(name, yaml);
-    const { dumps, images } = plan.more;
+    const { dumps, images } = plan.serviceParts;
     if (plan.groups.length + dumps.length + images.length > 0 || plan.raft !== undefined) {
       const { failed, live } = await writeContents(connections, plan, archive, run, (text) =>
         notes.push(text),
@@ -81,12 +86,12 @@ function streamBackup(
       const [reason] = failed.values();
       const isLost =
         failed.size === plan.manifest.volumes.length + (plan.raft === undefined ? 0 : 1);
-      if (reason !== undefined && isLost && isNothing(plan.definitions, [], undefined))
+      if (reason !== undefined && isLost && isEmptyBackup(plan.definitions, [], undefined))
         throw reason;
     }
     await archive.finish(context.clock.now());
   });
-  connections.keepFor(over);
+  connections.keepOpenUntil(done);
   return {
     stream,
     report,
@@ -115,45 +120,46 @@ async function writeContents(
 }> {
   const { engineOf, rules, sizes, groups, raft } = plan;
   const journal = await Journal.begin(connections.journals, 'backup', context.log);
-  const reader = new ContentReader(archive, journal.run, connections.pauses, context, note);
+  const reader = new ContentCopier(archive, journal.run, connections.retryDelaysMs, context, note);
   const helpers = (engine: DockerEngine) => reader.helpersOn(engine);
   const quiet =
     rules === undefined
       ? undefined
-      : new QuietReading({ connections, rules, engineOf, helpers, sizes, note }, context);
+      : new PausingReader({ connections, rules, engineOf, helpers, sizes, note }, context);
   const live: string[] = [];
   try {
     for (const group of groups) {
       if (quiet === undefined) {
-        await reader.volumes(group.volumes, engineOf);
+        await reader.copyVolumes(group.volumes, engineOf);
         continue;
       }
       // Prepare as much as possible before any container is paused.
       for (const volume of group.volumes) await reader.prepare(engineOf(volume), volume);
-      const held = HeldContents.open(archive, connections.scratch, context.log);
-      const why = await quiet
+      const buffered = ContentSpool.open(archive, connections.openTempFile, context.log);
+      const liveReason = await quiet
         .read(group, (done, isPaused) =>
-          reader.volumes(group.volumes, engineOf, done, held?.during(isPaused)),
+          reader.copyVolumes(group.volumes, engineOf, done, buffered?.whilePaused(isPaused)),
         )
-        .finally(() => held?.close());
+        .finally(() => buffered?.close());
       const volumes = group.volumes.filter(({ id }) => !reader.failed.has(id));
-      if (why === undefined || volumes.length === 0) continue;
+      if (liveReason === undefined || volumes.length === 0) continue;
       live.push(...volumes.map(({ id }) => id));
-      for (const { node = '', name } of volumes) archive.readLive(volumeFolder(node, name), why);
-      note(`Read live: ${groupText(volumes)}. ${why}`);
+      for (const { node = '', name } of volumes)
+        archive.readLive(volumeFolder(node, name), liveReason);
+      note(`Read live: ${volumeGroupText(volumes)}. ${liveReason}`);
     }
-    const missing = await writeServiceParts(plan.more, plan.engines, archive, context);
+    const missing = await writeServiceParts(plan.serviceParts, plan.engines, archive, context);
     for (const [id, reason] of missing) {
       reader.failed.set(id, new Error(reason));
       note(`Left out: ${id}. ${reason}`);
     }
-    if (raft !== undefined) await reader.folder(raft.engine, raft.path);
-    await quiet?.healthy();
+    if (raft !== undefined) await reader.copyRaftFolder(raft.engine, raft.path);
+    await quiet?.waitUntilHealthy();
   } finally {
     await quiet?.close();
     const clean = await reader.close();
     if (clean) await journal.clear();
-    else journal.leave();
+    else journal.leaveForCleanup();
   }
   return { failed: reader.failed, live };
 }

@@ -1,9 +1,9 @@
-import type { HandRestore, HandStep } from '../../core/ports';
+import type { ManualRestore, ManualStep } from '../../core/ports';
 import { shellWord } from '../../text/escape';
 import { engineEntries } from '../shared/docker/engine/fields';
 
 /** Returns the steps that restore as much of an archive as possible with the docker command alone. */
-export function swarmByHand({ plain, connection, env }: HandRestore): HandStep[] {
+export function swarmManualRestoreSteps({ plain, connection, env }: ManualRestore): ManualStep[] {
   const docker = dockerCommand(connection, env);
   return [
     {

@@ -1,7 +1,7 @@
-import type { ConnectedCluster, Scratch } from '../../core/ports';
+import type { ConnectedCluster, EncryptedTempFile } from '../../core/ports';
 import { ClusterEngines, type Environment } from '../shared/docker/cluster/engines';
 import { swarmConnectionSchema, type SwarmConnection } from './definition';
-import { PAUSES } from './retries';
+import { VOLUME_RETRY_DELAYS_MS } from './retries';
 
 /** The engines of a swarm cluster, and its other connection settings. */
 export class SwarmConnections extends ClusterEngines {
@@ -16,9 +16,9 @@ export class SwarmConnections extends ClusterEngines {
     cluster: ConnectedCluster,
     env: Environment,
     state: string,
-    readonly pauses: readonly number[] = PAUSES,
+    readonly retryDelaysMs: readonly number[] = VOLUME_RETRY_DELAYS_MS,
     readonly vault?: string,
-    readonly scratch?: () => Scratch,
+    readonly openTempFile?: () => EncryptedTempFile,
   ) {
     super(cluster, env, state);
     this.connection = swarmConnectionSchema.parse(cluster.connection);

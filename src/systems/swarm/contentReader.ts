@@ -6,21 +6,21 @@ import type { DockerEngine } from '../shared/docker/engine/engine';
 import { pauseFor } from '../shared/retry';
 import { swarmErrors } from '../shared/docker/cluster/errors';
 import { HelperContainers, type HelperMount } from '../shared/docker/cluster/helperContainers';
-import type { HeldContents } from './pause/heldContents';
-import { isFinal, isVolumeFailure } from './retries';
+import type { ContentSpool } from './pause/heldContents';
+import { isPermanentFailure, isVolumeFailure } from './retries';
 import type { EngineOf } from './volumes';
 
 /** The maximum number of attempts to read a volume, even if each gets further than the last. */
-const GOES = 20;
+const MAX_ATTEMPTS = 20;
 
 /** A content that is being copied. */
-interface Reading {
+interface ContentCopy {
   id: string;
   /** For messages: "volume data on node1". */
-  what: string;
+  subject: string;
   content: ContentWriter;
   /** Whether the content is buffered until the containers are resumed. */
-  isHeld: boolean;
+  isBuffered: boolean;
   tar: JoinedTar;
 }
 
@@ -28,7 +28,7 @@ interface Reading {
  * Copies volumes and folders from engines into an archive, one at a time. If an engine is busy or does not respond, the
  * copy is retried and continued. A content that still can't be read is marked in the archive, and the rest follow.
  */
-export class ContentReader {
+export class ContentCopier {
   /** The errors of the contents that could not be read, by ID. */
   readonly failed = new Map<string, Error>();
   readonly #helpers = new Map<DockerEngine, HelperContainers>();
@@ -43,7 +43,7 @@ export class ContentReader {
   constructor(
     private readonly archive: SwarmArchiveWriter,
     private readonly run: string,
-    private readonly pauses: readonly number[],
+    private readonly retryDelaysMs: readonly number[],
     private readonly context: RunContext,
     private readonly note: (text: string) => void,
   ) {}
@@ -54,24 +54,24 @@ export class ContentReader {
    * @param done called when the last byte has arrived from the engine
    * @param buffer stores the contents until then
    */
-  async volumes(
+  async copyVolumes(
     volumes: readonly Definition[],
     engineOf: EngineOf,
     done?: () => Promise<void>,
-    held?: HeldContents,
+    buffer?: ContentSpool,
   ): Promise<void> {
     const ends: Promise<void>[] = [];
     for (const volume of volumes) {
-      const reading = this.#begin(volume, held);
+      const reading = this.#begin(volume, buffer);
       const end = await this.#read(engineOf(volume), { volume: volume.name }, reading);
       if (volume === volumes.at(-1)) await done?.();
       const ended = end();
       // `release` reports the error.
       ended.catch(() => undefined);
-      if (held?.isHolding === true) ends.push(ended);
+      if (buffer?.isSpooling === true) ends.push(ended);
       else await ended;
     }
-    await held?.release();
+    await buffer?.flush();
     await Promise.all(ends);
   }
 
@@ -94,7 +94,7 @@ export class ContentReader {
   }
 
   /** Copies the Raft state from a folder on the engine's machine. */
-  async folder(engine: DockerEngine, folder: string): Promise<void> {
+  async copyRaftFolder(engine: DockerEngine, folder: string): Promise<void> {
     const reading = this.#open('raft', `the Raft state on ${engine.where}`, RAFT_FOLDER);
     const end = await this.#read(engine, { folder }, reading);
     await end();
@@ -108,64 +108,65 @@ export class ContentReader {
     return closed.every(({ status }) => status === 'fulfilled');
   }
 
-  #begin({ id, name, node }: Definition, held?: HeldContents): Reading {
+  #begin({ id, name, node }: Definition, buffer?: ContentSpool): ContentCopy {
     const where = node === undefined ? '' : ` on ${node}`;
-    return this.#open(id, `volume ${name}${where}`, volumeFolder(node ?? '', name), held);
+    return this.#open(id, `volume ${name}${where}`, volumeFolder(node ?? '', name), buffer);
   }
 
-  #open(id: string, what: string, folder: string, held?: HeldContents): Reading {
-    const content = (held ?? this.archive).content(folder);
+  #open(id: string, subject: string, folder: string, buffer?: ContentSpool): ContentCopy {
+    const content = (buffer ?? this.archive).content(folder);
     const tar = new JoinedTar(`The tar of ${folder}`);
-    return { id, what, content, isHeld: held !== undefined, tar };
+    return { id, subject, content, isBuffered: buffer !== undefined, tar };
   }
 
   /** @returns a function that ends the content; call it once */
   async #read(
     engine: DockerEngine,
     mount: HelperMount,
-    reading: Reading,
+    reading: ContentCopy,
   ): Promise<() => Promise<void>> {
     const { signal, progress, log } = this.context;
-    const { what, content, tar } = reading;
-    for (let tries = 0, goes = 1; ; goes++) {
+    const { subject, content, tar } = reading;
+    for (let retries = 0, attempt = 1; ; attempt++) {
       signal.throwIfAborted();
-      progress({ phase: `Reading ${what}` });
-      const before = tar.place;
+      progress({ phase: `Reading ${subject}` });
+      const before = tar.resumeKey;
       try {
-        await this.#go(engine, mount, reading);
+        await this.#readOnce(engine, mount, reading);
         break;
       } catch (error) {
         if (signal.aborted || !isVolumeFailure(error)) throw error;
-        for (const zeros of tar.cut()) await content.write(zeros);
+        for (const zeros of tar.abortAttempt()) await content.write(zeros);
         // Progress resets the retry count.
-        if (tar.place !== before) tries = 0;
-        const pause = this.pauses[tries++];
-        if (pause === undefined || goes === GOES || isFinal(error)) {
-          const reason = error.code === 'snapshot.truncated' ? cut(what, error) : error;
+        if (tar.resumeKey !== before) retries = 0;
+        const delayMs = this.retryDelaysMs[retries++];
+        if (delayMs === undefined || attempt === MAX_ATTEMPTS || isPermanentFailure(error)) {
+          const reason =
+            error.code === 'snapshot.truncated' ? fileShrankError(subject, error) : error;
           await this.#giveUp(reading, reason);
           return async () => {
             await content.end(reason.message);
           };
         }
-        log.info(`Reading ${what} again in ${pause / 1000} s: ${error.message}`);
-        progress({ phase: `Waiting to read ${what} again` });
-        await pauseFor(pause, signal);
+        log.info(`Reading ${subject} again in ${delayMs / 1000} s: ${error.message}`);
+        progress({ phase: `Waiting to read ${subject} again` });
+        await pauseFor(delayMs, signal);
       }
     }
-    for (const path of tar.torn) {
+    for (const path of tar.truncatedFiles) {
       this.note(
-        `In ${what}, ${JSON.stringify(path)} became shorter while it was read, and was then deleted.`,
+        `In ${subject}, ${JSON.stringify(path)} became shorter while it was read, and was then deleted.`,
       );
     }
     return async () => {
       const { bytes, files } = await content.end();
-      log.info(`Read ${what}: ${files} files, ${bytes} bytes of tar.`);
+      log.info(`Read ${subject}: ${files} files, ${bytes} bytes of tar.`);
     };
   }
 
   /** Makes one attempt to read the content. */
-  async #go(engine: DockerEngine, mount: HelperMount, reading: Reading) {
-    const { id, what, content, isHeld, tar } = reading;
+  async #readOnce(engine: DockerEngine, mount: HelperMount, reading: ContentCopy) {
+    const { id, subject, content, isBuffered, tar } = reading;
     const { signal, progress, log } = this.context;
     const helpers = this.helpersOn(engine);
     const container = this.#prepared.get(id) ?? (await helpers.create(mount, signal));
@@ -175,7 +176,7 @@ export class ContentReader {
       for await (const chunk of body as AsyncIterable<Buffer>) {
         for (const part of tar.push(chunk)) await content.write(part);
         // While the content is buffered, nothing else reports progress.
-        if (isHeld) progress({ phase: `Reading ${what}` });
+        if (isBuffered) progress({ phase: `Reading ${subject}` });
       }
       for (const part of tar.end()) await content.write(part);
     } finally {
@@ -184,7 +185,7 @@ export class ContentReader {
         .remove(container)
         .catch((error: unknown) => {
           log.warn(
-            `The container that ${what} was read through could not be removed: ${String(error)}`,
+            `The container that ${subject} was read through could not be removed: ${String(error)}`,
           );
         })
         .finally(() => this.#removals.delete(removal));
@@ -192,18 +193,18 @@ export class ContentReader {
     }
   }
 
-  async #giveUp({ id, what, content, tar }: Reading, reason: Error): Promise<void> {
+  async #giveUp({ id, subject, content, tar }: ContentCopy, reason: Error): Promise<void> {
     await content.write(await tar.giveUp());
     this.failed.set(id, reason);
-    this.context.log.warn(`Left out: ${what}. ${reason.message}`);
-    this.note(`Left out: ${what}. ${reason.message}`);
+    this.context.log.warn(`Left out: ${subject}. ${reason.message}`);
+    this.note(`Left out: ${subject}. ${reason.message}`);
   }
 }
 
 /** The engine cuts off the tar without an error if a file shrinks while it is read. */
-function cut(what: string, cause: unknown) {
+function fileShrankError(subject: string, cause: unknown) {
   return swarmErrors.changedMeanwhile({
-    message: `The engine stopped reading ${what}, because a file became shorter while it was read.`,
+    message: `The engine stopped reading ${subject}, because a file became shorter while it was read.`,
     cause,
   });
 }

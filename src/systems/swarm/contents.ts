@@ -2,17 +2,17 @@ import * as z from 'zod';
 import type { ContentsGroup, ContentsItem } from '../../core/model';
 import type { RunContext } from '../../core/ports';
 import type { Definition } from './archive/layout';
-import { containerFacts, containerState, ownLabels } from './containers/facts';
-import { volumesOf } from './containers/references';
+import { containerFacts, containerState, containerUserLabels } from './containers/facts';
+import { containerVolumes } from './containers/references';
 import type { ReachedEngines } from '../shared/docker/cluster/engines';
 import { readDefinitions } from './definitions';
-import { HELD_LABEL } from '../shared/docker/cluster/heldServices';
+import { STOPPED_LABEL } from '../shared/docker/cluster/heldServices';
 import {
-  volumeSizes,
-  servicesOf,
+  readVolumeSizes,
+  parseServices,
   unreachedNodes,
-  unreachedVolumes,
-  usersOf,
+  findUnreachedVolumes,
+  servicesMounting,
   type VolumeSize,
 } from './volumes';
 import {
@@ -25,43 +25,44 @@ import { bytesText, counted } from '../../text/figures';
 import type { SwarmConnections } from './connections';
 
 /** The time limit for measuring volumes. After that, the tree shows no sizes. */
-const SIZES = 5;
+const VOLUME_SIZES_TIMEOUT_SECONDS = 5;
 
 /** Reads a cluster's objects for the tree: nodes, stacks and services, and volumes. */
-export async function readContents(
+export async function readClusterTree(
   connections: SwarmConnections,
   { signal, log }: RunContext,
 ): Promise<ContentsGroup[]> {
   const reached = await connections.reach(signal, log);
   const cluster = await readDefinitions(reached, signal);
   const [sizes, states, unreached] = await Promise.all([
-    volumeSizes(reached, cluster.nodes, SIZES, signal),
+    readVolumeSizes(reached, cluster.nodes, VOLUME_SIZES_TIMEOUT_SECONDS, signal),
     serviceStates(reached, signal),
-    unreachedVolumes(reached, cluster, signal),
+    findUnreachedVolumes(reached, cluster, signal),
   ]);
-  const of = (kind: Definition['kind']) => cluster.definitions.filter((one) => one.kind === kind);
-  const outside = noSwarm(reached);
-  const containers = of('container');
+  const ofKind = (kind: Definition['kind']) =>
+    cluster.definitions.filter((one) => one.kind === kind);
+  const swarmWarning = noSwarmWarning(reached);
+  const containers = ofKind('container');
   const nodes: ContentsGroup = {
     id: 'nodes',
     title: 'Nodes',
-    items: of('node').map(nodeItem),
-    ...outside,
+    items: ofKind('node').map(nodeItem),
+    ...swarmWarning,
   };
   const stacks: ContentsGroup = {
     id: 'stacks',
     title: 'Stacks and Services',
     items: stackItems(cluster.definitions, states),
     // An engine with containers and no swarm needs no warning here.
-    ...(!(reached.main.state === 'inactive' && containers.length > 0) && outside),
+    ...(!(reached.main.state === 'inactive' && containers.length > 0) && swarmWarning),
   };
-  const services = servicesOf(cluster.definitions);
-  const lost = unreachedNodes(reached, cluster.nodes);
+  const services = parseServices(cluster.definitions);
+  const unreachableNodes = unreachedNodes(reached, cluster.nodes);
   const volumes: ContentsGroup = {
     id: 'volumes',
     title: 'Volumes',
     items: [
-      ...of('volume').map((volume) =>
+      ...ofKind('volume').map((volume) =>
         volumeItem(volume, volumeUsers(volume, services, containers), sizes.get(volume.id)),
       ),
       ...unreached.map(({ node, name, services: users }): ContentsItem => ({
@@ -77,7 +78,7 @@ export async function readContents(
         ],
       })),
     ],
-    ...lostWarning(lost, reached),
+    ...unreachableWarning(unreachableNodes, reached),
   };
   return [nodes, stacks, volumes];
 }
@@ -92,7 +93,7 @@ async function serviceStates(
   return new Map((list ?? []).map((service) => [service.ID, service]));
 }
 
-function noSwarm({ main, manager }: ReachedEngines): { warning?: string } {
+function noSwarmWarning({ main, manager }: ReachedEngines): { warning?: string } {
   if (manager !== undefined) return {};
   return {
     warning:
@@ -104,8 +105,14 @@ function noSwarm({ main, manager }: ReachedEngines): { warning?: string } {
   };
 }
 
-function lostWarning(lost: string[], { unreached }: ReachedEngines): { warning?: string } {
-  const named = lost.length > 0 ? lost : unreached.map(({ node, where }) => node ?? where);
+function unreachableWarning(
+  unreachableNodes: string[],
+  { unreached }: ReachedEngines,
+): { warning?: string } {
+  const named =
+    unreachableNodes.length > 0
+      ? unreachableNodes
+      : unreached.map(({ node, where }) => node ?? where);
   if (named.length === 0) return {};
   return {
     warning:
@@ -121,17 +128,17 @@ function nodeItem({ id, name, value }: Definition): ContentsItem {
   const reachable = manager === undefined || manager.Reachability === 'reachable';
   const role = manager?.Leader === true ? 'leader' : manager === undefined ? 'worker' : 'manager';
   const availability = node.Spec.Availability ?? 'active';
-  const words = [role];
-  if (!up) words.push(node.Status?.State ?? 'unknown');
-  else if (!reachable) words.push('unreachable');
-  if (availability !== 'active') words.push(availability);
+  const details = [role];
+  if (!up) details.push(node.Status?.State ?? 'unknown');
+  else if (!reachable) details.push('unreachable');
+  if (availability !== 'active') details.push(availability);
   return {
     id,
     kind: 'node',
     name,
-    description: words.join(', '),
+    description: details.join(', '),
     state: !up ? 'bad' : !reachable || availability !== 'active' ? 'warning' : 'good',
-    facts: facts({
+    facts: factRows({
       Id: node.ID,
       Role: node.Spec.Role,
       State: node.Status?.State,
@@ -177,7 +184,7 @@ function stackItems(
         kind: 'stack',
         name,
         description: counts.join(', '),
-        state: worst([...services, ...containers]),
+        state: worstState([...services, ...containers]),
         facts: [],
         children,
       };
@@ -198,21 +205,21 @@ function serviceItem(
   const running = status?.RunningTasks ?? 0;
   const desired = status?.DesiredTasks ?? 0;
   const isJob = Spec.Mode?.ReplicatedJob !== undefined || Spec.Mode?.GlobalJob !== undefined;
-  const held = Spec.Labels?.[HELD_LABEL] !== undefined;
+  const isScaledDown = Spec.Labels?.[STOPPED_LABEL] !== undefined;
   const state = running >= desired ? 'good' : running > 0 ? 'warning' : 'bad';
   return {
     id,
     kind: 'service',
     name,
     ...(status !== undefined && {
-      description: held
+      description: isScaledDown
         ? 'scaled to zero by a restore'
         : isJob
           ? `job, ${running} running`
           : `${running} of ${desired} running`,
     }),
-    state: status === undefined ? 'unknown' : held ? 'warning' : isJob ? 'good' : state,
-    facts: facts({
+    state: status === undefined ? 'unknown' : isScaledDown ? 'warning' : isJob ? 'good' : state,
+    facts: factRows({
       Image: Spec.TaskTemplate?.ContainerSpec?.Image?.replace(/@sha256:.*/, ''),
       Mode: Object.keys(Spec.Mode ?? {})[0],
     }),
@@ -221,19 +228,19 @@ function serviceItem(
 
 function containerItem({ id, name, node, value }: Definition): ContentsItem {
   const { image, service, networks } = containerFacts(value);
-  const { words, state } = containerState(value);
+  const { text, state } = containerState(value);
   return {
     id,
     kind: 'container',
     name,
-    description: words,
+    description: text,
     state,
-    facts: facts({
+    facts: factRows({
       Image: image,
       Node: node,
       Service: service,
       Networks: networks.join(', '),
-      Labels: labelText(ownLabels(value)),
+      Labels: labelText(containerUserLabels(value)),
     }),
   };
 }
@@ -245,16 +252,16 @@ function volumeUsers(
   containers: readonly Definition[],
 ): string[] {
   return [
-    ...usersOf(services, name).map(({ Spec }) => Spec.Name),
+    ...servicesMounting(services, name).map(({ Spec }) => Spec.Name),
     ...containers
-      .filter((one) => one.node === node && volumesOf(one.value).includes(name))
+      .filter((one) => one.node === node && containerVolumes(one.value).includes(name))
       .map((one) => one.name),
   ];
 }
 
 function plainItem({ id, kind, name, value }: Definition): ContentsItem {
   const driver = typeof value.Driver === 'string' ? value.Driver : undefined;
-  return { id, kind, name, description: kind, state: 'good', facts: facts({ Driver: driver }) };
+  return { id, kind, name, description: kind, state: 'good', facts: factRows({ Driver: driver }) };
 }
 
 function volumeItem(
@@ -270,7 +277,7 @@ function volumeItem(
     name,
     description: size === undefined ? where : `${bytesText(size.bytes)} ${where}`,
     state: 'good',
-    facts: facts({
+    facts: factRows({
       Node: node,
       Size: size === undefined ? undefined : bytesText(size.bytes),
       Driver: volume.Driver,
@@ -281,14 +288,14 @@ function volumeItem(
   };
 }
 
-function worst(items: readonly ContentsItem[]): ContentsItem['state'] {
+function worstState(items: readonly ContentsItem[]): ContentsItem['state'] {
   for (const state of ['bad', 'warning', 'unknown'] as const) {
     if (items.some((item) => item.state === state)) return state;
   }
   return 'good';
 }
 
-function facts(values: Record<string, string | null | undefined>): [string, string][] {
+function factRows(values: Record<string, string | null | undefined>): [string, string][] {
   return Object.entries(values).filter((entry): entry is [string, string] => !!entry[1]);
 }
 

@@ -1,23 +1,23 @@
 import * as z from 'zod';
 import type { FormatInfo, SystemDefinition } from '../../core/ports';
 import {
-  bindingOf,
+  engineSecretBinding,
   dockerConnectionFields,
   dockerPathFields,
   engineEntries,
   enginesField,
-  warningsOf,
+  dockerConnectionWarnings,
 } from '../shared/docker/engine/fields';
 import { swarmSetup } from '../shared/docker/setup';
 import { nameField } from '../shared/tar/tarHeaders';
-import { DEFINITION_KINDS, MANIFEST_MEMBER, SWARM_ENDING } from './archive/layout';
-import { swarmByHand } from './byHand';
+import { DEFINITION_KINDS, MANIFEST_MEMBER, SWARM_EXTENSION } from './archive/layout';
+import { swarmManualRestoreSteps } from './byHand';
 import { dumpsField } from './dumps/commands';
 
 /** The file format of swarm backups. See layout.ts. */
 const swarmFiles: FormatInfo = {
   id: 'swarm',
-  ending: SWARM_ENDING,
+  ending: SWARM_EXTENSION,
   packing: 'tar',
   editors: ['clusterBackup.swarmArchive'],
   identify(head) {
@@ -174,9 +174,9 @@ export const swarm: SystemDefinition = {
   format: swarmFiles,
   setup: swarmSetup,
   find: async (env) => (await import('../shared/docker/find')).findEngines(env),
-  byHand: swarmByHand,
-  scratch: async () => (await import('./scratch')).startScratch,
-  scratchHost: dockerConnectionFields.host.describe(
+  manualRestoreSteps: swarmManualRestoreSteps,
+  loadRehearsal: async () => (await import('./scratch')).startRehearsalSystem,
+  rehearsalHostSchema: dockerConnectionFields.host.describe(
     "Address of a Docker engine for a swarm's rehearsals, as a cluster's `host`. It must not be in a swarm or have volumes, and " +
       'is empty again afterwards. Default: an engine that is started here.',
   ),
@@ -184,7 +184,9 @@ export const swarm: SystemDefinition = {
     (swarmConnectionSchema.parse(connection).dumps ?? []).map(
       ({ service, command }) => `${command} (service ${service})`,
     ),
-  secretBinding: (connection) => bindingOf(engineEntries(connection)[0]),
-  warnings: (connection) => [...new Set(engineEntries(connection).flatMap(warningsOf))],
+  secretBinding: (connection) => engineSecretBinding(engineEntries(connection)[0]),
+  warnings: (connection) => [
+    ...new Set(engineEntries(connection).flatMap(dockerConnectionWarnings)),
+  ],
   load: async () => (await import('./adapter')).createSwarmAdapter,
 };

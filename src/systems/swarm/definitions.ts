@@ -2,7 +2,11 @@ import * as z from 'zod';
 import { defined } from '../../core/defined';
 import type { RunContext } from '../../core/ports';
 import { maskSharePasswords } from '../../core/redact';
-import { isNewer, type NodeEngine, type ReachedEngines } from '../shared/docker/cluster/engines';
+import {
+  isNewerEngineVersion,
+  type NodeEngine,
+  type ReachedEngines,
+} from '../shared/docker/cluster/engines';
 import { nodeNames } from '../shared/docker/cluster/nodes';
 import {
   listSchema,
@@ -12,14 +16,14 @@ import {
   serviceSchema,
   volumesSchema,
 } from '../shared/docker/cluster/wire';
-import { isOlder } from '../shared/docker/engine/apiText';
+import { isOlderApiVersion } from '../shared/docker/engine/apiText';
 import type { DockerEngine } from '../shared/docker/engine/engine';
 import { dockerErrors, unlessNotFound } from '../shared/docker/engine/errors';
-import { byCode, listAt, objectAt, textAt } from './archive/jsonValues';
+import { compareCodeUnits, listAt, objectAt, textAt } from './archive/jsonValues';
 import {
   DEFINITION_KINDS,
   definitionId,
-  stackIn,
+  stackFromLabels,
   type Definition,
   type DefinitionKind,
 } from './archive/layout';
@@ -27,19 +31,24 @@ import { nameMapOf, ON_NODES, portable, portableText } from './archive/portable'
 import { VXLAN_IDS } from './archive/references';
 import type { SwarmConnections } from './connections';
 import { readMountedFiles, type MountedFile } from './containers/mountedFiles';
-import { labelsOf, nameOf } from './containers/order';
+import { containerLabels, containerNameOf } from './containers/order';
 import { readContainers, readLocalNetworks } from './containers/read';
 
 /** Docker creates these networks on every node, and reserves their names (moby `runconfig`, `daemon/network`). */
-const NAMES: ReadonlySet<string> = new Set(['bridge', 'host', 'none', 'docker_gwbridge']);
+const PREDEFINED_NETWORKS: ReadonlySet<string> = new Set([
+  'bridge',
+  'host',
+  'none',
+  'docker_gwbridge',
+]);
 
 /** swarmkit's label for the per-node networks that services can use (`manager/allocator/networkallocator`). */
-const LABEL = 'com.docker.swarm.predefined';
+const PREDEFINED_LABEL = 'com.docker.swarm.predefined';
 
 /** Whether a network exists on every engine. Such a network is never created, changed or deleted. */
 export function isPredefinedNetwork({ name, value }: Pick<Definition, 'name' | 'value'>): boolean {
   const labels = value['Labels'] as Record<string, unknown> | null | undefined;
-  return NAMES.has(name) || labels?.[LABEL] === 'true';
+  return PREDEFINED_NETWORKS.has(name) || labels?.[PREDEFINED_LABEL] === 'true';
 }
 
 type Value = Record<string, unknown>;
@@ -48,7 +57,7 @@ type Value = Record<string, unknown>;
  * Merges per-node networks by name: the first node's value, with each node's own under `OnNodes`. They usually differ,
  * for example in the range of addresses that a node may assign.
  */
-function networksOfNodes(found: readonly { node: string; value: Value }[]): Value[] {
+function mergeNodeNetworks(found: readonly { node: string; value: Value }[]): Value[] {
   const byName = new Map<unknown, Value>();
   for (const { node, value } of found) {
     const known = byName.get(value.Name) ?? { ...value, [ON_NODES]: {} };
@@ -59,10 +68,10 @@ function networksOfNodes(found: readonly { node: string; value: Value }[]): Valu
 }
 
 /** The default subnets of the ingress network: the current one, and that before 18.09. */
-const USUAL_SUBNETS = ['10.0.0.0/24', '10.255.0.0/16'];
+const DEFAULT_INGRESS_SUBNETS = ['10.0.0.0/24', '10.255.0.0/16'];
 
 /** Whether it is the ingress network that a swarm creates itself. Only a custom one is backed up. */
-function isUsualIngress(network: Value, swarm: Value): boolean {
+function isDefaultIngress(network: Value, swarm: Value): boolean {
   if (network.Ingress !== true) return false;
   const options = Object.keys(objectAt(network, 'Options')).filter((key) => key !== VXLAN_IDS);
   const labels = Object.keys(objectAt(network, 'Labels'));
@@ -72,7 +81,7 @@ function isUsualIngress(network: Value, swarm: Value): boolean {
   );
   return listAt(network, 'IPAM', 'Config').every((config) => {
     const subnet = textAt(config, 'Subnet') ?? '';
-    return USUAL_SUBNETS.includes(subnet) || pools.includes(subnet.split('/')[0]);
+    return DEFAULT_INGRESS_SUBNETS.includes(subnet) || pools.includes(subnet.split('/')[0]);
   });
 }
 
@@ -97,57 +106,61 @@ export async function readDefinitions(
 ): Promise<ClusterDefinitions> {
   const { manager, all } = reached;
   const [shared, perEngine, ofNodes] = await Promise.all([
-    manager === undefined ? undefined : readShared(manager.engine, signal),
+    manager === undefined ? undefined : readSwarmObjects(manager.engine, signal),
     Promise.all(all.map((engine) => readVolumes(engine, signal))),
-    Promise.all(all.map((engine) => readOwn(engine, signal))),
+    Promise.all(all.map((engine) => readNodeObjects(engine, signal))),
   ]);
   const nodes = shared?.nodes ?? new Map<string, string>();
   const volumes = perEngine.flatMap(({ engine, values }) => {
-    const node = nodeOf(engine, nodes);
-    return values.map((value) => define('volume', text(value.Name), value, value.Labels, node));
+    const node = engineNodeName(engine, nodes);
+    return values.map((value) =>
+      toDefinition('volume', parseName(value.Name), value, value.Labels, node),
+    );
   });
-  const isSettings = ({ ConfigOnly }: Value) => manager !== undefined && ConfigOnly === true;
-  const settings = networksOfNodes(
+  const isConfigOnly = ({ ConfigOnly }: Value) => manager !== undefined && ConfigOnly === true;
+  const settings = mergeNodeNetworks(
     ofNodes.flatMap(({ engine, networks }) =>
-      networks.filter(isSettings).map((value) => ({ node: nodeOf(engine, nodes), value })),
+      networks
+        .filter(isConfigOnly)
+        .map((value) => ({ node: engineNodeName(engine, nodes), value })),
     ),
   );
   const local = ofNodes.flatMap(({ engine, networks, containers, configs, secrets }) => {
-    const node = nodeOf(engine, nodes);
+    const node = engineNodeName(engine, nodes);
     const files = (kind: 'config' | 'secret', values: readonly MountedFile[]) =>
-      values.map((value) => define(kind, value.Spec.Name, value, value.Spec.Labels, node));
+      values.map((value) => toDefinition(kind, value.Spec.Name, value, value.Spec.Labels, node));
     return [
       ...files('config', configs),
       ...files('secret', secrets),
       ...networks
-        .filter((value) => !isSettings(value) && !isPredefined(value))
-        .map((value) => define('network', text(value.Name), value, value.Labels, node)),
+        .filter((value) => !isConfigOnly(value) && !isPredefined(value))
+        .map((value) => toDefinition('network', parseName(value.Name), value, value.Labels, node)),
       ...containers.map((value) =>
-        define('container', nameOf(value), value, labelsOf(value), node),
+        toDefinition('container', containerNameOf(value), value, containerLabels(value), node),
       ),
     ];
   });
   const definitions = [
     ...(shared?.definitions ?? []),
-    ...settings.map((value) => define('network', text(value.Name), value, value.Labels)),
+    ...settings.map((value) => toDefinition('network', parseName(value.Name), value, value.Labels)),
     ...local,
-    ...onceEach(volumes),
+    ...dedupeClusterVolumes(volumes),
   ];
   const order = (kind: DefinitionKind) => DEFINITION_KINDS.indexOf(kind);
-  definitions.sort((a, b) => order(a.kind) - order(b.kind) || byCode(a.id, b.id));
+  definitions.sort((a, b) => order(a.kind) - order(b.kind) || compareCodeUnits(a.id, b.id));
   const networks = shared?.networks ?? [];
   return { definitions, nodes, networks, swarm: shared !== undefined };
 }
 
 /** Returns the swarm's name for an engine's node. */
-export function nodeOf(engine: NodeEngine, nodes: ReadonlyMap<string, string>): string {
+export function engineNodeName(engine: NodeEngine, nodes: ReadonlyMap<string, string>): string {
   return (engine.nodeId === undefined ? undefined : nodes.get(engine.nodeId)) ?? engine.node;
 }
 
 /** Every manager lists a cluster volume (CSI). This keeps only the entry of the first node by name. */
-function onceEach(volumes: readonly Definition[]): Definition[] {
+function dedupeClusterVolumes(volumes: readonly Definition[]): Definition[] {
   const seen = new Set<unknown>();
-  const inOrder = [...volumes].sort((a, b) => byCode(a.id, b.id));
+  const inOrder = [...volumes].sort((a, b) => compareCodeUnits(a.id, b.id));
   return inOrder.filter(({ value }) => {
     const id = (value.ClusterVolume as Value | null | undefined)?.ID;
     if (id === undefined) return true;
@@ -160,9 +173,9 @@ const OLDEST_SWARM_API = '1.30';
 /** The first API version that can list plugin services. */
 const PLUGIN_API = '1.31';
 
-async function readShared(engine: DockerEngine, signal: AbortSignal) {
+async function readSwarmObjects(engine: DockerEngine, signal: AbortSignal) {
   const api = await engine.apiVersion(signal);
-  if (isOlder(api, OLDEST_SWARM_API)) {
+  if (isOlderApiVersion(api, OLDEST_SWARM_API)) {
     throw dockerErrors.apiTooOld({
       message: `The Docker engine at ${engine.where} speaks API ${api}; backups of a swarm need ${OLDEST_SWARM_API} or newer.`,
       next: 'Update the engine to Docker 17.06 or newer.',
@@ -177,23 +190,25 @@ async function readShared(engine: DockerEngine, signal: AbortSignal) {
     list('/networks', 'list its networks', { filters: JSON.stringify({ scope: ['swarm'] }) }),
     list('/secrets', 'list its secrets'),
     list('/configs', 'list its configs'),
-    list('/services', 'list its services', isOlder(api, PLUGIN_API) ? {} : runtimes),
+    list('/services', 'list its services', isOlderApiVersion(api, PLUGIN_API) ? {} : runtimes),
   ]);
   const unlisted = await unlistedNetworks(engine, services, networks, signal);
   const nodes = nodeNames(nodesSchema.parse(nodeList));
   const specOf = ({ Spec }: Value) => (Spec ?? {}) as Value;
   const named = (kind: DefinitionKind, values: Value[]) =>
-    values.map((value) => define(kind, text(specOf(value).Name), value, specOf(value).Labels));
+    values.map((value) =>
+      toDefinition(kind, parseName(specOf(value).Name), value, specOf(value).Labels),
+    );
   const definitions: Definition[] = [
-    define('swarm', 'swarm', withoutTokens(swarm), undefined),
+    toDefinition('swarm', 'swarm', withoutTokens(swarm), undefined),
     ...nodeList.map((value) => {
-      const id = text(value.ID);
-      return define('node', nodes.get(id) ?? id, value, undefined);
+      const id = parseName(value.ID);
+      return toDefinition('node', nodes.get(id) ?? id, value, undefined);
     }),
-    ...[...unique(networks).filter((value) => !isPredefined(value)), ...unlisted]
-      .filter((value) => !isUsualIngress(value, swarm))
-      .map((value) => define('network', text(value.Name), value, value.Labels)),
-    ...named('secret', secrets.map(withoutPayload)),
+    ...[...uniqueNetworks(networks).filter((value) => !isPredefined(value)), ...unlisted]
+      .filter((value) => !isDefaultIngress(value, swarm))
+      .map((value) => toDefinition('network', parseName(value.Name), value, value.Labels)),
+    ...named('secret', secrets.map(withoutSecretValue)),
     ...named('config', configs),
     ...named('service', services),
   ];
@@ -211,7 +226,7 @@ async function unlistedNetworks(
   signal: AbortSignal,
 ): Promise<Value[]> {
   const known = new Set(listed.map(({ Id }) => Id));
-  const wanted = services.flatMap((service) => {
+  const unlistedIds = services.flatMap((service) => {
     const { Spec } = serviceSchema.parse(service);
     const networks = [...(Spec.TaskTemplate?.Networks ?? []), ...(Spec.Networks ?? [])];
     return networks.flatMap(({ Target }) =>
@@ -219,18 +234,18 @@ async function unlistedNetworks(
     );
   });
   const found = await Promise.all(
-    [...new Set(wanted)].map(async (id) => {
+    [...new Set(unlistedIds)].map(async (id) => {
       const request = { purpose: 'describe a network', signal };
       const path = `/networks/${encodeURIComponent(id)}`;
       // The network may have just been deleted, leaving the service with an unknown ID.
       return unlessNotFound(engine.json(path, request, objectSchema));
     }),
   );
-  return unique(found.filter((network) => network !== undefined));
+  return uniqueNetworks(found.filter((network) => network !== undefined));
 }
 
 function isPredefined(value: Value): boolean {
-  return isPredefinedNetwork({ name: text(value.Name), value });
+  return isPredefinedNetwork({ name: parseName(value.Name), value });
 }
 
 async function readVolumes(engine: NodeEngine, signal: AbortSignal) {
@@ -239,7 +254,7 @@ async function readVolumes(engine: NodeEngine, signal: AbortSignal) {
   return { engine, values: Volumes ?? [] };
 }
 
-async function readOwn(engine: NodeEngine, signal: AbortSignal) {
+async function readNodeObjects(engine: NodeEngine, signal: AbortSignal) {
   const [networks, containers] = await Promise.all([
     readLocalNetworks(engine, signal),
     readContainers(engine, signal),
@@ -248,14 +263,14 @@ async function readOwn(engine: NodeEngine, signal: AbortSignal) {
   return { engine, networks, containers, ...files };
 }
 
-function define(
+function toDefinition(
   kind: DefinitionKind,
   name: string,
   value: Value,
   labels: unknown,
   node?: string,
 ): Definition {
-  const stack = stackIn(labels);
+  const stack = stackFromLabels(labels);
   return { id: definitionId(kind, name, node), kind, name, ...defined({ node, stack }), value };
 }
 
@@ -270,36 +285,36 @@ function withoutTokens({ JoinTokens: _, ...swarm }: Value): Value {
 }
 
 /** Removes a secret's value as a precaution. No engine returns it. */
-function withoutPayload(secret: Value): Value {
+function withoutSecretValue(secret: Value): Value {
   const { Data: _, ...spec } = (secret.Spec ?? {}) as Value;
   return { ...secret, Spec: spec };
 }
 
-function unique(networks: Value[]): Value[] {
+function uniqueNetworks(networks: Value[]): Value[] {
   return [...new Map(networks.map((network) => [network.Id, network])).values()];
 }
 
-function text(value: unknown): string {
+function parseName(value: unknown): string {
   return z.string().min(1).parse(value);
 }
 
 /** Describes a manager with a newer Docker version than the queried one, if there is one. */
-export function newerManager(
-  asked: string | undefined,
+export function newerManagerText(
+  queriedVersion: string | undefined,
   definitions: readonly Definition[],
 ): string | undefined {
   for (const { kind, value } of definitions) {
     if (kind !== 'node') continue;
     const { Spec, Description } = nodeSchema.parse(value);
     const version = Description?.Engine?.EngineVersion;
-    if (Spec.Role !== 'manager' || !isNewer(version, asked)) continue;
-    return `${Description?.Hostname ?? 'another manager'} runs Docker ${version ?? ''}, the one that is asked ${asked ?? ''}`;
+    if (Spec.Role !== 'manager' || !isNewerEngineVersion(version, queriedVersion)) continue;
+    return `${Description?.Hostname ?? 'another manager'} runs Docker ${version ?? ''}, the one that is asked ${queriedVersion ?? ''}`;
   }
   return undefined;
 }
 
 /** Reads the current state of a definition, in a form comparable with a backup's. Undefined if it does not exist. */
-export async function liveText(
+export async function readLiveText(
   connections: SwarmConnections,
   id: string,
   { signal, log }: RunContext,

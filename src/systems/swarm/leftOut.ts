@@ -1,33 +1,37 @@
 import { defined } from '../../core/defined';
 import { definitionId, type Definition, type SwarmManifest } from './archive/layout';
 import type { ReachedEngines } from '../shared/docker/cluster/engines';
-import { nodeOf, type ClusterDefinitions } from './definitions';
-import type { Chosen } from './scope';
+import { engineNodeName, type ClusterDefinitions } from './definitions';
+import type { BackupSelection } from './scope';
 import {
   mountedVolumes,
-  namesVolume,
-  servicesOf,
+  mountMatchesVolume,
+  parseServices,
   unreachedNodes,
-  unreachedVolumes,
+  findUnreachedVolumes,
 } from './volumes';
 import type { SwarmService } from '../shared/docker/cluster/wire';
-import type { Left, LeftOut } from './archive/layout';
+import type { LeftOutObject, LeftOut } from './archive/layout';
 
 /** Lists the requested volumes that could not be read. */
-export function unread(failed: ReadonlyMap<Definition, Error>): LeftOut {
+export function leftOutUnreadable(failed: ReadonlyMap<Definition, Error>): LeftOut {
   return {
-    left: [...failed].map(([volume, { message }]) => leftVolume(volume, 'notKept', message)),
+    left: [...failed].map(([volume, { message }]) => leftOutVolume(volume, 'notKept', message)),
     incomplete: [...failed.keys()].map(({ id }) => id),
   };
 }
 
 /** Volumes that the configuration leaves out. */
-export function excluded(volumes: readonly Definition[]): LeftOut {
+export function leftOutExcluded(volumes: readonly Definition[]): LeftOut {
   const message = 'The configuration leaves it out (`excludeVolumes`).';
-  return { left: volumes.map((one) => leftVolume(one, 'notChosen', message)), incomplete: [] };
+  return { left: volumes.map((one) => leftOutVolume(one, 'notChosen', message)), incomplete: [] };
 }
 
-function leftVolume({ name, node }: Definition, reason: Left['reason'], message: string): Left {
+function leftOutVolume(
+  { name, node }: Definition,
+  reason: LeftOutObject['reason'],
+  message: string,
+): LeftOutObject {
   return { kind: 'volume', name, ...defined({ node }), reason, message };
 }
 
@@ -48,63 +52,68 @@ export function matchesName(pattern: string, name: string): boolean {
  * Lists the chosen volumes and nodes whose engines were not reached. They make the backup incomplete only if the engine
  * is configured and did not respond.
  */
-export async function unreached(
+export async function leftOutUnreachable(
   reached: ReachedEngines,
   cluster: ClusterDefinitions,
-  { only, definitions }: Chosen,
+  { only, definitions }: BackupSelection,
   exclude: readonly string[],
   signal: AbortSignal,
 ): Promise<LeftOut> {
-  const chosen = new Set(servicesOf(definitions).map(({ Spec }) => Spec.Name));
-  const volumes = (await unreachedVolumes(reached, cluster, signal)).filter(
+  const chosen = new Set(parseServices(definitions).map(({ Spec }) => Spec.Name));
+  const volumes = (await findUnreachedVolumes(reached, cluster, signal)).filter(
     ({ name, node, services }) =>
       !isExcluded(exclude, name, node) &&
       (only === undefined || services.some((service) => chosen.has(service))),
   );
-  const known = new Set(reached.all.map((engine) => nodeOf(engine, cluster.nodes)));
-  const silent = reached.unreached.filter(({ node }) => node === undefined || !known.has(node));
+  const known = new Set(reached.all.map((engine) => engineNodeName(engine, cluster.nodes)));
+  const unresponsive = reached.unreached.filter(
+    ({ node }) => node === undefined || !known.has(node),
+  );
   /** Finds the configured engine of a node. An engine without a node name could belong to any node. */
   const listedFor = (node: string) =>
-    silent.find((one) => one.node === node) ?? silent.find((one) => one.node === undefined);
-  const why = (node: string, unlisted: string): Pick<Left, 'reason' | 'message'> => {
+    unresponsive.find((one) => one.node === node) ??
+    unresponsive.find((one) => one.node === undefined);
+  const reasonFor = (node: string, unlisted: string): Pick<LeftOutObject, 'reason' | 'message'> => {
     const engine = listedFor(node);
     return engine === undefined
       ? { reason: 'notReached', message: unlisted }
       : { reason: 'notKept', message: `Its engine did not respond: ${engine.reason}` };
   };
   const nodes = only === undefined ? unreachedNodes(reached, cluster.nodes) : [];
-  const unknown = only === undefined && cluster.nodes.size === 0 ? silent : [];
+  const unknown = only === undefined && cluster.nodes.size === 0 ? unresponsive : [];
   return {
     left: [
-      ...volumes.map(({ node, name, services }): Left => ({
+      ...volumes.map(({ node, name, services }): LeftOutObject => ({
         kind: 'volume',
         name,
         node,
-        ...why(
+        ...reasonFor(
           node,
           `No configured engine is on ${node}, where ${services.join(', ')} may use it.`,
         ),
       })),
-      ...[...nodes, ...unknown.map(({ where, node }) => node ?? where)].map((name): Left => ({
-        kind: 'node',
-        name,
-        ...why(
+      ...[...nodes, ...unknown.map(({ where, node }) => node ?? where)].map(
+        (name): LeftOutObject => ({
+          kind: 'node',
           name,
-          'No configured engine is on this node. Volumes that no service mounts are unknown.',
-        ),
-      })),
+          ...reasonFor(
+            name,
+            'No configured engine is on this node. Volumes that no service mounts are unknown.',
+          ),
+        }),
+      ),
     ],
     incomplete: [
       ...volumes
         .filter(({ node }) => listedFor(node) !== undefined)
         .map(({ name, node }) => definitionId('volume', name, node)),
-      ...(only === undefined ? silent.map(({ where, node }) => `node/${node ?? where}`) : []),
+      ...(only === undefined ? unresponsive.map(({ where, node }) => `node/${node ?? where}`) : []),
     ],
   };
 }
 
 /** Returns one note for each object that was left out. */
-export function leftNotes({ left }: LeftOut): string[] {
+export function leftOutNotes({ left }: LeftOut): string[] {
   return left.map(({ kind, name, node, message }) => {
     const where = node === undefined ? '' : ` on ${node}`;
     return `Left out: ${kind} ${name}${where}. ${message}`;
@@ -112,19 +121,21 @@ export function leftNotes({ left }: LeftOut): string[] {
 }
 
 /** Returns notes on volumes that a chosen service mounts but that do not exist yet. */
-export function missingVolumes(
-  { definitions }: Chosen,
+export function missingVolumeNotes(
+  { definitions }: BackupSelection,
   services: readonly SwarmService[],
   left: SwarmManifest['left'],
 ): string[] {
-  const chosen = new Set(servicesOf(definitions).map(({ ID }) => ID));
+  const chosen = new Set(parseServices(definitions).map(({ ID }) => ID));
   const volumes = definitions.filter(({ kind }) => kind === 'volume').map(({ name }) => name);
   const known = [...volumes, ...left.map(({ name }) => name)];
   return services
     .filter(({ ID }) => chosen.has(ID))
     .flatMap((service) =>
       mountedVolumes(service)
-        .filter((source) => !known.some((name) => name === source || namesVolume(source, name)))
+        .filter(
+          (source) => !known.some((name) => name === source || mountMatchesVolume(source, name)),
+        )
         .map(
           (source) =>
             `Volume ${source} of service ${service.Spec.Name} was not found on any connected engine.`,

@@ -5,9 +5,9 @@ import type { ReachedEngines } from '../shared/docker/cluster/engines';
 import { swarmSchema, type SwarmService } from '../shared/docker/cluster/wire';
 import { composeOf } from './archive/compose/composeOf';
 import { volumeFolder, type Definition, type SwarmManifest } from './archive/layout';
-import { isOfProject } from './containers/decide';
-import type { Chosen } from './scope';
-import { usersOf } from './volumes';
+import { isInComposeProject } from './containers/decide';
+import type { BackupSelection } from './scope';
+import { servicesMounting } from './volumes';
 
 type Volume = SwarmManifest['volumes'][number];
 
@@ -22,7 +22,7 @@ export function volumeEntry(volume: Definition, services: readonly SwarmService[
     driver: typeof value.Driver === 'string' ? value.Driver : 'local',
     folder: volumeFolder(node, name),
     ...defined({ stack }),
-    services: usersOf(services, name).map(({ Spec }) => Spec.Name),
+    services: servicesMounting(services, name).map(({ Spec }) => Spec.Name),
   };
 }
 
@@ -77,22 +77,22 @@ function swarmEntry(all: readonly Definition[]): Pick<SwarmManifest, 'swarm'> {
 }
 
 /** How many of a stack's losses are listed. The rest are only counted. */
-const TOLD = 3;
+const MAX_LISTED_LOSSES = 3;
 
 /**
  * Builds a Compose file for each complete stack that converts without loss, and notes for the other stacks.
  *
  * @param all all definitions of the cluster, because a stack may use the networks of others
  */
-export function stackFiles(
+export function buildStackFiles(
   all: readonly Definition[],
-  { only, definitions }: Chosen,
+  { only, definitions }: BackupSelection,
 ): { stacks: { name: string; yaml: string }[]; notes: string[] } {
   const names = new Set(
     only === undefined
-      ? definitions.flatMap((one) => (isOfProject(one) ? [] : (one.stack ?? [])))
+      ? definitions.flatMap((one) => (isInComposeProject(one) ? [] : (one.stack ?? [])))
       : only.flatMap(({ kind, name }) =>
-          kind === 'stack' && !all.some((one) => one.stack === name && isOfProject(one))
+          kind === 'stack' && !all.some((one) => one.stack === name && isInComposeProject(one))
             ? name
             : [],
         ),
@@ -103,9 +103,12 @@ export function stackFiles(
     const compose = composeOf(name, all);
     if ('yaml' in compose) stacks.push({ name, yaml: compose.yaml });
     else {
-      const told = compose.loss.slice(0, TOLD).join('; ');
-      const more = compose.loss.length > TOLD ? `; and ${compose.loss.length - TOLD} more` : '';
-      notes.push(`Stack ${name} has no Compose file, because it would lose: ${told}${more}.`);
+      const listed = compose.loss.slice(0, MAX_LISTED_LOSSES).join('; ');
+      const more =
+        compose.loss.length > MAX_LISTED_LOSSES
+          ? `; and ${compose.loss.length - MAX_LISTED_LOSSES} more`
+          : '';
+      notes.push(`Stack ${name} has no Compose file, because it would lose: ${listed}${more}.`);
     }
   }
   return { stacks, notes };

@@ -1,22 +1,22 @@
 import type { PlanLine } from '../../core/plan';
 import { warning, info } from '../../core/planLines';
 import type { BackupPlan, BackupRequest, RunContext } from '../../core/ports';
-import { readCluster, rulesOf, volumesOf } from './backupPlan';
+import { readCluster, readPauseRules, selectVolumes } from './backupPlan';
 import type { SwarmConnections } from './connections';
 import { projectFilesText } from './containers/mountedFiles';
-import { nodeOf } from './definitions';
+import { engineNodeName } from './definitions';
 import { misnamedDumps, unknownDumps } from './dumps/commands';
 import { withoutImageLabels } from './dumps/imageLabels';
-import { choose, partsOf } from './scope';
+import { resolveBackupScope, requestedParts } from './scope';
 import type { BackupScope } from '../../core/model';
 import type { ReachedEngines } from '../shared/docker/cluster/engines';
 import type { ClusterDefinitions } from './definitions';
-import { groupText, pauseGroups, type VolumeGroup } from './pause/groups';
-import { whyTooLong } from './pause/tooLong';
-import { volumeSizes, type VolumeSize } from './volumes';
+import { volumeGroupText, groupVolumesForPause, type VolumeGroup } from './pause/groups';
+import { checkPauseLimit } from './pause/tooLong';
+import { readVolumeSizes, type VolumeSize } from './volumes';
 
 /** The time limit for measuring volumes. It is short because the user is waiting for the plan. */
-const SIZES = 5;
+const VOLUME_SIZES_TIMEOUT_SECONDS = 5;
 
 /**
  * Lists what may surprise the user about a backup: dumps it can't contain, volumes that are read while containers run,
@@ -25,21 +25,23 @@ const SIZES = 5;
  * @param timeoutSeconds how long the engines may take to report volume sizes
  * @throws the same errors as the backup if the cluster can't be queried
  */
-export async function planLines(
+export async function planBackupNotices(
   connections: SwarmConnections,
   { mode, scope, encryption }: BackupRequest,
   { signal, log }: Pick<RunContext, 'signal' | 'log'>,
-  patience = SIZES,
+  timeoutSeconds = VOLUME_SIZES_TIMEOUT_SECONDS,
 ): Promise<BackupPlan> {
-  const parts = partsOf(scope);
+  const parts = requestedParts(scope);
   // A Raft state on its own may be copied while the engine is stopped.
   if (parts.every((part) => part === 'raft')) return { items: [] };
   const reached = await connections.reach(signal, log);
   const cluster = await readCluster(reached, parts, [], signal);
-  const { definitions, only } = choose(cluster.definitions, scope);
+  const { definitions, only } = resolveBackupScope(cluster.definitions, scope);
   const items: PlanLine[] = [];
   if (parts.includes('dumps')) {
-    const engines = new Map(reached.all.map((one) => [nodeOf(one, cluster.nodes), one.engine]));
+    const engines = new Map(
+      reached.all.map((one) => [engineNodeName(one, cluster.nodes), one.engine]),
+    );
     const labelled = await withoutImageLabels(definitions, engines, signal);
     const { dumps } = connections.connection;
     const left = [
@@ -62,7 +64,7 @@ export async function planLines(
     );
   }
   if (mode === 'consistent' && parts.includes('volumes')) {
-    const options = { patience, signal };
+    const options = { timeoutSeconds, signal };
     items.push(...(await planPauses(connections, reached, cluster, scope, options)));
   }
   return { items };
@@ -78,38 +80,42 @@ async function planPauses(
   reached: ReachedEngines,
   cluster: ClusterDefinitions,
   scope: BackupScope | undefined,
-  { patience, signal }: { patience: number; signal: AbortSignal },
+  { timeoutSeconds, signal }: { timeoutSeconds: number; signal: AbortSignal },
 ): Promise<PlanLine[]> {
   const { excludeVolumes, timeouts } = connections.connection;
-  const { wanted } = volumesOf(choose(cluster.definitions, scope), scope, excludeVolumes);
+  const { wanted } = selectVolumes(
+    resolveBackupScope(cluster.definitions, scope),
+    scope,
+    excludeVolumes,
+  );
   if (wanted.length === 0) return [];
-  const rules = await rulesOf(connections, reached, cluster);
+  const rules = await readPauseRules(connections, reached, cluster);
   const [groups, sizes] = await Promise.all([
-    pauseGroups(wanted, cluster, reached, rules, signal),
-    volumeSizes(reached, cluster.nodes, patience, signal),
+    groupVolumesForPause(wanted, cluster, reached, rules, signal),
+    readVolumeSizes(reached, cluster.nodes, timeoutSeconds, signal),
   ]);
-  return groups.flatMap((group) => lineOf(group, sizes, timeouts.pause) ?? []);
+  return groups.flatMap((group) => groupNotice(group, sizes, timeouts.pause) ?? []);
 }
 
-function lineOf(
+function groupNotice(
   { volumes, users = [], live }: VolumeGroup,
   sizes: ReadonlyMap<string, VolumeSize>,
-  limit: number,
+  maxPauseSeconds: number,
 ): PlanLine | undefined {
   const running = users.filter(({ isRunning }) => isRunning);
-  const why = live ?? whyTooLong(volumes, running, sizes, limit);
-  if (why !== undefined) {
+  const reason = live ?? checkPauseLimit(volumes, running, sizes, maxPauseSeconds);
+  if (reason !== undefined) {
     return warning(
       'swarm.readLive',
-      `Read while containers are running: ${groupText(volumes)}`,
-      why,
+      `Read while containers are running: ${volumeGroupText(volumes)}`,
+      reason,
     );
   }
   const unknown = volumes.filter(({ id }) => !sizes.has(id));
   if (running.length === 0 || unknown.length === 0) return undefined;
   return info(
     'swarm.sizeUnknown',
-    `The engine did not report the size in time: ${groupText(unknown)}`,
-    `If reading takes longer than ${limit} s, containers are running meanwhile.`,
+    `The engine did not report the size in time: ${volumeGroupText(unknown)}`,
+    `If reading takes longer than ${maxPauseSeconds} s, containers are running meanwhile.`,
   );
 }

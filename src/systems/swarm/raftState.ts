@@ -16,10 +16,10 @@ import { swarmErrors } from '../shared/docker/cluster/errors';
 import { streamArchive } from './archive/archiveWriter';
 import { RAFT_FOLDER, type SwarmManifest } from './archive/layout';
 import type { SwarmConnections } from './connections';
-import { readText } from '../../vault/smallFile';
+import { readSmallText } from '../../vault/smallFile';
 
 /** The note for a copy that needs the unlock key. */
-export const AUTOLOCK =
+export const AUTOLOCK_NOTE =
   'Autolock was on. To read the Raft state, you need the unlock key, which is not in the backup.';
 
 /** The facts that can be read from a manager's `swarm` folder. */
@@ -37,10 +37,10 @@ export function raftNote({
   address,
   engineVersion,
 }: NonNullable<SwarmManifest['raft']>): string {
-  const of = address === undefined ? node : `${node} at ${address}`;
+  const manager = address === undefined ? node : `${node} at ${address}`;
   const version =
     engineVersion === undefined ? 'the same version of Docker' : `Docker ${engineVersion}`;
-  return `The Raft state is that of the manager ${of}. To restore it, you need a machine with that address and ${version}.`;
+  return `The Raft state is that of the manager ${manager}. To restore it, you need a machine with that address and ${version}.`;
 }
 
 type EntryHeader = Parameters<Pack['entry']>[0];
@@ -54,7 +54,7 @@ const stateSchema = z.looseObject({ AdvertiseAddr: z.string().optional() });
  * @throws `swarm.noRaftState` if it is not a manager's
  */
 async function readRaftFacts(folder: string): Promise<RaftFacts> {
-  const read = (name: string) => readText(join(folder, name));
+  const read = (name: string) => readSmallText(join(folder, name));
   try {
     await readdir(join(folder, 'raft'));
     const [key, certificate, state] = await Promise.all([
@@ -94,7 +94,7 @@ export function isLockedKey(pem: string): boolean {
  *
  * @throws `swarm.engineRunning`
  */
-async function refuseRunning(folder: string): Promise<void> {
+async function assertEngineStopped(folder: string): Promise<void> {
   const locks = await readFile('/proc/locks', 'utf8').catch(() => '');
   for (const name of ['worker/tasks.db', 'state.json', 'docker-state.json']) {
     const info = await lstat(join(folder, name), { bigint: true }).catch(() => undefined);
@@ -174,13 +174,13 @@ const UNKNOWN = 'unknown';
  *
  * @throws `swarm.engineRunning`, `swarm.noRaftState`
  */
-export async function coldBackup(
+export async function startColdBackup(
   connections: SwarmConnections,
   folder: string,
   context: RunContext,
 ): Promise<BackupSource> {
   const facts = await readRaftFacts(folder);
-  await refuseRunning(folder);
+  await assertEngineStopped(folder);
   const raft: SwarmManifest['raft'] = {
     folder: RAFT_FOLDER,
     node: facts.node,
@@ -189,7 +189,7 @@ export async function coldBackup(
     autolock: facts.autolock,
   };
   const notes = ['The Raft state was copied while the engine was stopped.', raftNote(raft)];
-  if (facts.autolock) notes.push(AUTOLOCK);
+  if (facts.autolock) notes.push(AUTOLOCK_NOTE);
   const manifest: SwarmManifest = {
     format: 'cluster-backup/swarm',
     version: 1,
@@ -205,7 +205,7 @@ export async function coldBackup(
     raft,
     notes,
   };
-  const { stream, report, over } = streamArchive(context, async (archive, { signal }) => {
+  const { stream, report, done } = streamArchive(context, async (archive, { signal }) => {
     await archive.manifest(manifest);
     context.progress({ phase: 'Copying the Raft state' });
     const content = archive.content(RAFT_FOLDER);
@@ -214,9 +214,9 @@ export async function coldBackup(
     }
     await content.end();
     // The engine may have been started meanwhile.
-    await refuseRunning(folder);
+    await assertEngineStopped(folder);
     await archive.finish(context.clock.now());
   });
-  connections.keepFor(over);
+  connections.keepOpenUntil(done);
   return { stream, report, notes };
 }

@@ -7,21 +7,21 @@ import { pauseFor } from '../shared/retry';
 /**
  * The delays between attempts when an engine is busy or does not respond: 15 seconds in total. Tests use shorter ones.
  */
-export const PAUSES: readonly number[] = [1000, 2000, 4000, 8000];
+export const VOLUME_RETRY_DELAYS_MS: readonly number[] = [1000, 2000, 4000, 8000];
 
-const OF_VOLUMES = new Set(['swarm.changedMeanwhile', 'swarm.volumeLost']);
+const VOLUME_ERROR_CODES = new Set(['swarm.changedMeanwhile', 'swarm.volumeLost']);
 
 /** Whether an error affects only one volume or its engine, so that the rest of the backup can continue. */
 export function isVolumeFailure(error: unknown): error is ClusterBackupError {
   return (
     isClusterBackupError(error) &&
     error.category !== 'cancelled' &&
-    (OF_VOLUMES.has(error.code) || /^(docker|snapshot)\./.test(error.code))
+    (VOLUME_ERROR_CODES.has(error.code) || /^(docker|snapshot)\./.test(error.code))
   );
 }
 
 /** Whether the same request would be refused again, because a permission is missing. */
-export function isFinal(error: unknown): boolean {
+export function isPermanentFailure(error: unknown): boolean {
   return error instanceof EngineStatusError && isForbidden(error.status);
 }
 
@@ -30,25 +30,27 @@ export function isFinal(error: unknown): boolean {
  *
  * @returns the items that still failed, with their errors
  */
-export async function tryEach<T>(
+export async function retryEach<T>(
   items: readonly T[],
   action: (item: T) => Promise<void>,
-  pauses: readonly number[],
+  retryDelaysMs: readonly number[],
   { signal, progress }: RunContext,
 ): Promise<Map<T, ClusterBackupError>> {
   const began = Date.now();
   const failed = new Map<T, ClusterBackupError>();
-  const patience = pauses.reduce((sum, pause) => sum + pause, 0);
-  for (const pause of [0, ...pauses]) {
-    const left =
-      pause === 0 ? items : [...failed].flatMap(([item, error]) => (isFinal(error) ? [] : [item]));
+  const timeoutMs = retryDelaysMs.reduce((sum, delayMs) => sum + delayMs, 0);
+  for (const delayMs of [0, ...retryDelaysMs]) {
+    const remaining =
+      delayMs === 0
+        ? items
+        : [...failed].flatMap(([item, error]) => (isPermanentFailure(error) ? [] : [item]));
     // An unresponsive engine has already used up the time.
-    if (left.length === 0 || Date.now() - began > patience) break;
-    if (pause > 0) {
+    if (remaining.length === 0 || Date.now() - began > timeoutMs) break;
+    if (delayMs > 0) {
       progress({ phase: `Waiting: ${[...failed.values()][0]?.message ?? ''}` });
-      await pauseFor(pause, signal);
+      await pauseFor(delayMs, signal);
     }
-    for (const item of left) {
+    for (const item of remaining) {
       try {
         await action(item);
         failed.delete(item);

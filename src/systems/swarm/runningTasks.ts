@@ -30,17 +30,17 @@ export function containerTasks(
 }
 
 /** A UCP or MKE controller reports a version like `ucp/3.2.5`, and can run commands in containers on all nodes. */
-const CONTROLLER = /^(ucp|mke)\//;
+const UCP_CONTROLLER_VERSION = /^(ucp|mke)\//;
 
 /** Lists the running tasks of a swarm. Empty if no manager was reached. */
-export async function runningTasks(
-  { manager: asked, all }: Pick<ReachedEngines, 'manager' | 'all'>,
+export async function listRunningTasks(
+  { manager: managerNode, all }: Pick<ReachedEngines, 'manager' | 'all'>,
   signal: AbortSignal,
 ): Promise<RunningTask[]> {
-  if (asked === undefined) return [];
-  const { engine: manager, info } = asked;
+  if (managerNode === undefined) return [];
+  const { engine: manager, info } = managerNode;
   const engines = new Map(all.map(({ nodeId, engine }) => [nodeId, engine]));
-  const forAll = CONTROLLER.test(info.ServerVersion ?? '') ? manager : undefined;
+  const controller = UCP_CONTROLLER_VERSION.test(info.ServerVersion ?? '') ? manager : undefined;
   const request = {
     purpose: 'list its tasks',
     query: { filters: JSON.stringify({ 'desired-state': ['running'] }) },
@@ -56,7 +56,12 @@ export async function runningTasks(
       return [{ id: SecretID, path }];
     });
     return [
-      { service: ServiceID ?? '', container, engine: engines.get(NodeID ?? '') ?? forAll, secrets },
+      {
+        service: ServiceID ?? '',
+        container,
+        engine: engines.get(NodeID ?? '') ?? controller,
+        secrets,
+      },
     ];
   });
 }

@@ -5,14 +5,14 @@ import { swarmErrors } from '../shared/docker/cluster/errors';
 import { serviceSchema } from '../shared/docker/cluster/wire';
 import { textAt } from './archive/jsonValues';
 import type { Definition, DefinitionKind, SwarmManifest } from './archive/layout';
-import { bindNotes, otherMounts } from './containers/facts';
+import { bindMountNotes, unsavedBindMounts } from './containers/facts';
 import { isTransient } from './containers/order';
-import { containerNeeds, lasting } from './containers/scope';
+import { containerDependencies, withoutTransient } from './containers/scope';
 import { swarm } from './definition';
-import { mountedVolumes, namesVolume } from './volumes';
+import { mountedVolumes, mountMatchesVolume } from './volumes';
 
 /** Lists the networks, secrets and configs that a service refers to, by ID or by name. */
-export function needsOf(service: Definition, all: readonly Definition[]): Definition[] {
+export function referencedByService(service: Definition, all: readonly Definition[]): Definition[] {
   const { Spec } = serviceSchema.parse(service.value);
   const container = Spec.TaskTemplate?.ContainerSpec;
   const networks = [...(Spec.TaskTemplate?.Networks ?? []), ...(Spec.Networks ?? [])];
@@ -25,15 +25,15 @@ export function needsOf(service: Definition, all: readonly Definition[]): Defini
     ],
   };
   return all.filter(({ kind, name, value }) => {
-    const wanted = named[kind];
-    if (wanted === undefined) return false;
+    const references = named[kind];
+    if (references === undefined) return false;
     const id = kind === 'network' ? value.Id : value.ID;
-    return wanted.includes(name) || (typeof id === 'string' && wanted.includes(id));
+    return references.includes(name) || (typeof id === 'string' && references.includes(id));
   });
 }
 
 /** Returns the name of the per-node config-only network that a network takes its settings from. */
-export function settingsOf({
+export function configNetworkOf({
   kind,
   value,
 }: Pick<Definition, 'kind' | 'value'>): string | undefined {
@@ -41,11 +41,11 @@ export function settingsOf({
   return from === '' ? undefined : from;
 }
 
-export type Part = SwarmManifest['parts'][number];
+export type BackupPart = SwarmManifest['parts'][number];
 
 /** The parts and objects of a cluster that are backed up. */
-export interface Chosen {
-  parts: Part[];
+export interface BackupSelection {
+  parts: BackupPart[];
   /** The requested objects. Undefined for the whole cluster. */
   only: ItemSelector[] | undefined;
   /** All definitions in the scope, including volumes. */
@@ -54,20 +54,20 @@ export interface Chosen {
 }
 
 /** The parts of a request, in the archive's order. @throws `core.unsupported` */
-export function partsOf(scope: BackupScope | undefined): Part[] {
-  const known = swarm.capabilities.parts ?? [];
-  const ids = scope?.parts ?? known.filter((part) => part.byDefault).map(({ id }) => id);
-  const unknown = ids.filter((id) => !known.some((part) => part.id === id));
+export function requestedParts(scope: BackupScope | undefined): BackupPart[] {
+  const allParts = swarm.capabilities.parts ?? [];
+  const ids = scope?.parts ?? allParts.filter((part) => part.byDefault).map(({ id }) => id);
+  const unknown = ids.filter((id) => !allParts.some((part) => part.id === id));
   if (unknown.length > 0 || ids.length === 0) {
     throw coreErrors.unsupported({
       message:
         ids.length === 0
           ? 'No part is chosen for the backup.'
           : `A swarm has no part "${unknown.join('", "')}".`,
-      next: `Choose from: ${listText(known.map(({ id }) => id))}.`,
+      next: `Choose from: ${listText(allParts.map(({ id }) => id))}.`,
     });
   }
-  return known.flatMap(({ id }) => (ids.includes(id) ? [id as Part] : []));
+  return allParts.flatMap(({ id }) => (ids.includes(id) ? [id as BackupPart] : []));
 }
 
 /**
@@ -76,40 +76,43 @@ export function partsOf(scope: BackupScope | undefined): Part[] {
  *
  * @throws `swarm.unknownItem`, `core.unsupported`
  */
-export function choose(all: readonly Definition[], scope: BackupScope | undefined): Chosen {
-  const parts = partsOf(scope);
+export function resolveBackupScope(
+  all: readonly Definition[],
+  scope: BackupScope | undefined,
+): BackupSelection {
+  const parts = requestedParts(scope);
   const only = scope?.only;
   if (only === undefined || only.length === 0) {
-    const { definitions, notes } = lasting(all);
-    notes.push(...bindNotes(otherMounts(definitions)));
+    const { definitions, notes } = withoutTransient(all);
+    notes.push(...bindMountNotes(unsavedBindMounts(definitions)));
     return { parts, only: undefined, definitions, notes };
   }
-  const asked = new Set(only.flatMap((selector) => select(all, selector)));
-  const chosen = new Set(asked);
+  const requested = new Set(only.flatMap((selector) => findSelected(all, selector)));
+  const chosen = new Set(requested);
   // The loop also visits items added to the set, so indirect dependencies are included.
   for (const one of chosen) {
     const needs =
       one.kind === 'service'
-        ? [...needsOf(one, all), ...volumesOf(one, all)]
+        ? [...referencedByService(one, all), ...serviceVolumes(one, all)]
         : one.kind === 'container'
-          ? containerNeeds(one, all)
+          ? containerDependencies(one, all)
           : [];
     for (const needed of needs) chosen.add(needed);
   }
   for (const network of [...chosen]) {
-    const from = settingsOf(network);
+    const from = configNetworkOf(network);
     for (const one of all) if (one.kind === 'network' && one.name === from) chosen.add(one);
   }
-  const needed = [...chosen].filter((one) => !asked.has(one)).map(({ id }) => id);
+  const needed = [...chosen].filter((one) => !requested.has(one)).map(({ id }) => id);
   const definitions = all.filter((one) => chosen.has(one));
-  const notes = bindNotes(otherMounts(definitions));
+  const notes = bindMountNotes(unsavedBindMounts(definitions));
   if (needed.length > 0) {
     notes.unshift(`Also backed up, because the chosen objects need it: ${listText(needed)}.`);
   }
   return { parts, only, definitions, notes };
 }
 
-function select(all: readonly Definition[], { kind, name }: ItemSelector): Definition[] {
+function findSelected(all: readonly Definition[], { kind, name }: ItemSelector): Definition[] {
   const scopes = swarm.capabilities.contents?.scopes ?? [];
   if (!scopes.includes(kind)) {
     throw coreErrors.unsupported({
@@ -128,9 +131,10 @@ function select(all: readonly Definition[], { kind, name }: ItemSelector): Defin
   });
 }
 
-function volumesOf(service: Definition, all: readonly Definition[]): Definition[] {
+function serviceVolumes(service: Definition, all: readonly Definition[]): Definition[] {
   const mounts = mountedVolumes(serviceSchema.parse(service.value));
   return all.filter(
-    ({ kind, name }) => kind === 'volume' && mounts.some((source) => namesVolume(source, name)),
+    ({ kind, name }) =>
+      kind === 'volume' && mounts.some((source) => mountMatchesVolume(source, name)),
   );
 }

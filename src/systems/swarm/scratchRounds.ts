@@ -1,17 +1,17 @@
 import type { RestoreChoices } from '../../core/model';
-import type { Contents, ScratchSystem } from '../../core/ports';
+import type { Contents, RehearsalSystem } from '../../core/ports';
 import { isObject, objectAt } from './archive/jsonValues';
 import type { JsonObject } from './archive/jsonValues';
 import { ON_NODES } from './archive/portable';
 import { WITHOUT_CONTAINERS } from './containers/rehearsed';
-import { deviceOf, isInMemory } from './restore/decideVolume';
-import { CODES } from './restore/model';
+import { externalStorageOf, isInMemoryVolume } from './restore/decideVolume';
+import { BLOCKER_CODES } from './restore/model';
 import { KEEP_UNNAMED } from './restore/unnamed';
 
 /** The kinds that differ from one swarm to another. */
-const MOVING = ['node', 'swarm', 'network'];
-const ALL = { limit: Infinity };
-const AT_NODE = /node\.id\s*[=!]=\s*@/i;
+const SWARM_SPECIFIC_KINDS = ['node', 'swarm', 'network'];
+const NO_LIMIT = { limit: Infinity };
+const NODE_ID_CONSTRAINT = /node\.id\s*[=!]=\s*@/i;
 
 interface Volume {
   path: string;
@@ -19,9 +19,9 @@ interface Volume {
 }
 
 /** Lists the backup's node names, those with volumes first. */
-export function nodesIn(contents: Contents): string[] {
+export function nodeNamesIn(contents: Contents): string[] {
   const names = ['volume/', 'node/'].flatMap((folder) =>
-    contents.list(folder, ALL).entries.map(({ path }) => path.split('/')[1] ?? ''),
+    contents.list(folder, NO_LIMIT).entries.map(({ path }) => path.split('/')[1] ?? ''),
   );
   return [...new Set(names)].filter((name) => name !== '');
 }
@@ -31,45 +31,46 @@ export function nodesIn(contents: Contents): string[] {
  * swarm has one per node, so volumes with the same name are restored in separate rounds. Volumes stored outside Docker
  * are left out, because they would point to the real cluster's data.
  */
-export async function onOneNode(
+export async function planSingleNodeRounds(
   host: string,
   contents: Contents,
-): Promise<Pick<ScratchSystem, 'moving' | 'rounds' | 'bounds' | 'placeOf'>> {
-  const nodes = nodesIn(contents);
+): Promise<Pick<RehearsalSystem, 'volatileKinds' | 'rounds' | 'bounds' | 'mapPath'>> {
+  const nodes = nodeNamesIn(contents);
   // Nothing runs in a rehearsal, and each object is compared with the one of the same name.
   const answers = {
     ...Object.fromEntries(nodes.map((node) => [`node:${node}`, host])),
     [KEEP_UNNAMED]: 'yes',
     [WITHOUT_CONTAINERS]: 'yes',
   };
-  const turns: Volume[][] = [[]];
+  const volumeRounds: Volume[][] = [[]];
   const except = nodes.map((node) => `node/${node}`);
-  for (const { path: folder } of contents.list('volume/', ALL).entries) {
-    for (const { path, kind } of contents.list(folder, ALL).entries) {
+  for (const { path: folder } of contents.list('volume/', NO_LIMIT).entries) {
+    for (const { path, kind } of contents.list(folder, NO_LIMIT).entries) {
       if (kind !== 'volume') continue;
       const volume = { path, name: path.slice(folder.length) };
-      const value = await bodyOf(contents, path);
-      if (deviceOf({ value }) !== undefined || isInMemory({ value })) except.push(path);
+      const value = await readObjectJson(contents, path);
+      if (externalStorageOf({ value }) !== undefined || isInMemoryVolume({ value }))
+        except.push(path);
       else {
-        const turn = turns.find((one) => one.every(({ name }) => name !== volume.name));
-        if (turn === undefined) turns.push([volume]);
-        else turn.push(volume);
+        const round = volumeRounds.find((one) => one.every(({ name }) => name !== volume.name));
+        if (round === undefined) volumeRounds.push([volume]);
+        else round.push(volume);
       }
     }
   }
-  for (const { path } of contents.list('network/', ALL).entries) {
+  for (const { path } of contents.list('network/', NO_LIMIT).entries) {
     // Each node has its own network with this name.
-    const own = objectAt(await bodyOf(contents, path), ON_NODES);
-    if (Object.keys(own).length > 1) except.push(path);
+    const nodeNetworks = objectAt(await readObjectJson(contents, path), ON_NODES);
+    if (Object.keys(nodeNetworks).length > 1) except.push(path);
   }
-  const bound = new Set<string>();
+  const pinnedServices = new Set<string>();
   if (nodes.some((node) => node !== host)) {
-    for (const { path } of contents.list('service/', ALL).entries) {
+    for (const { path } of contents.list('service/', NO_LIMIT).entries) {
       // The service refers to its node by ID, which is different in the rehearsal.
-      if (AT_NODE.test(await textOf(contents, path))) bound.add(path);
+      if (NODE_ID_CONSTRAINT.test(await readObjectText(contents, path))) pinnedServices.add(path);
     }
   }
-  const later = turns.slice(1);
+  const later = volumeRounds.slice(1);
   const first = { answers, except: [...except, ...later.flat().map(({ path }) => path)] };
   const others = later.map((volumes): RestoreChoices => {
     const only = volumes.map(({ path }) => ({
@@ -79,20 +80,20 @@ export async function onOneNode(
     return { answers, only, conflict: 'replace' };
   });
   return {
-    moving: MOVING,
+    volatileKinds: SWARM_SPECIFIC_KINDS,
     rounds: [first, ...others],
-    bounds: [CODES.mountedElsewhere],
-    placeOf: (path) =>
-      bound.has(path) ? undefined : path.replace(/^volume\/[^/]+\//, `volume/${host}/`),
+    bounds: [BLOCKER_CODES.mountedElsewhere],
+    mapPath: (path) =>
+      pinnedServices.has(path) ? undefined : path.replace(/^volume\/[^/]+\//, `volume/${host}/`),
   };
 }
 
-async function textOf(contents: Contents, path: string): Promise<string> {
+async function readObjectText(contents: Contents, path: string): Promise<string> {
   const content = await contents.find(path)?.content(true);
   return content?.bytes.toString() ?? '';
 }
 
-async function bodyOf(contents: Contents, path: string): Promise<JsonObject> {
-  const value: unknown = JSON.parse((await textOf(contents, path)) || '{}');
+async function readObjectJson(contents: Contents, path: string): Promise<JsonObject> {
+  const value: unknown = JSON.parse((await readObjectText(contents, path)) || '{}');
   return isObject(value) ? value : {};
 }

@@ -9,10 +9,10 @@ import { dumpFolder, imageFolder, type Definition, type SwarmManifest } from './
 import { dumpCommands, misnamedDumps, type DumpCommand } from './dumps/commands';
 import { withoutImageLabels } from './dumps/imageLabels';
 import { findLocalImages, type LocalImage } from './images/localImages';
-import { containerTasks, runningTasks, type RunningTask } from './runningTasks';
+import { containerTasks, listRunningTasks, type RunningTask } from './runningTasks';
 import type { LeftOut } from './archive/layout';
-import type { Part } from './scope';
-import { readSecretValues, type SecretValues, readSecretFiles } from './secrets/readMounted';
+import type { BackupPart } from './scope';
+import { readMountedSecrets, type SecretValues, readSecretFiles } from './secrets/readMounted';
 import { isMountedFile } from './containers/mountedFiles';
 import type { SwarmConnections } from './connections';
 import { messageOf } from '../../core/errors';
@@ -34,7 +34,7 @@ export interface ServiceParts {
 }
 
 interface Scope {
-  parts: readonly Part[];
+  parts: readonly BackupPart[];
   /** The definitions that are backed up. */
   definitions: readonly Definition[];
   reached: ReachedEngines;
@@ -56,7 +56,7 @@ export async function planServiceParts(
   const wantsSecrets = parts.includes('secrets') && secrets.length > 0;
   const tasks = containerTasks(definitions, engines);
   if (wantsSecrets || dumps.length > 0) {
-    tasks.push(...(await runningTasks(reached, context.signal)));
+    tasks.push(...(await listRunningTasks(reached, context.signal)));
   }
   const { values, missing } = wantsSecrets
     ? await readSecrets(secrets, tasks, engines, connections, context)
@@ -103,11 +103,11 @@ async function readSecrets(
   connections: SwarmConnections,
   context: RunContext,
 ): Promise<SecretValues> {
-  const ofSwarm = secrets.filter((one) => !isMountedFile(one));
+  const swarmSecrets = secrets.filter((one) => !isMountedFile(one));
   const helpers = new RunHelpers(connections.journals, 'backup', context.log);
   try {
     const found = [
-      await readSecretValues(ofSwarm, tasks, context),
+      await readMountedSecrets(swarmSecrets, tasks, context),
       await readSecretFiles(secrets, engines, helpers, context),
     ];
     return {
@@ -148,9 +148,9 @@ function dumpEntry({ id, service, name, load }: DumpCommand) {
 
 function secretNote(count: number): string[] {
   if (count === 0) return [];
-  const what = count === 1 ? 'The value of 1 secret is' : `The values of ${count} secrets are`;
+  const subject = count === 1 ? 'The value of 1 secret is' : `The values of ${count} secrets are`;
   return [
-    `${what} not in the backup. A restore asks for them. To include them, add the part "secrets".`,
+    `${subject} not in the backup. A restore asks for them. To include them, add the part "secrets".`,
   ];
 }
 
@@ -163,7 +163,7 @@ function imageNote(local: readonly LocalImage[]): string[] {
 }
 
 /** A command with almost no output for this long counts as stalled. */
-const IDLE = 600;
+const DUMP_IDLE_TIMEOUT_SECONDS = 600;
 
 /**
  * Runs a dump command in a running task of its service, as the container's user, and streams the output into the
@@ -186,9 +186,9 @@ async function writeDump(
   return problem;
 
   async function run(): Promise<string | undefined> {
-    const own = tasks.filter((task) => task.service === serviceId);
-    const task = own.find(({ engine }) => engine !== undefined);
-    if (own.length === 0) return `No task of service ${service} is running.`;
+    const serviceTasks = tasks.filter((task) => task.service === serviceId);
+    const task = serviceTasks.find(({ engine }) => engine !== undefined);
+    if (serviceTasks.length === 0) return `No task of service ${service} is running.`;
     if (task?.engine === undefined) {
       return `Service ${service} runs only on nodes whose engines are not reached.`;
     }
@@ -197,7 +197,7 @@ async function writeDump(
       command: ['sh', '-c', command],
       purpose: `write the dump of ${service}`,
       signal,
-      idle: IDLE,
+      idle: DUMP_IDLE_TIMEOUT_SECONDS,
     });
     let bytes = 0;
     for await (const chunk of running.output as AsyncIterable<Buffer>) {
@@ -206,8 +206,8 @@ async function writeDump(
     }
     const { code, errors } = await running.end();
     if (code !== 0) {
-      const words = errors === '' ? '' : ` It says: ${errors}`;
-      return `The dump command of ${service} ended with exit code ${code}.${words}`;
+      const errorText = errors === '' ? '' : ` It says: ${errors}`;
+      return `The dump command of ${service} ended with exit code ${code}.${errorText}`;
     }
     return bytes === 0 ? `The dump command of ${service} printed nothing.` : undefined;
   }
@@ -239,7 +239,7 @@ async function writeImage(
   } catch (error) {
     if (signal.aborted) throw error;
     const reason = messageOf(error);
-    for (const zeros of tar.cut()) await content.write(zeros);
+    for (const zeros of tar.abortAttempt()) await content.write(zeros);
     await content.write(await tar.giveUp());
     await content.end(reason);
     return reason;

@@ -1,20 +1,20 @@
 import { pathName } from '../../core/contents/pathName';
 import { defined } from '../../core/defined';
-import { lacksText } from '../../core/model';
+import { missingObjectsText } from '../../core/model';
 import type { Description, Inspector, ReadBackup, SnapshotReport } from '../../core/ports';
-import { listed } from '../../core/sheet';
+import { applicableEntries } from '../../core/sheet';
 import type { Action, Cell, Fact, Notice, Row, Sheet, Table } from '../../core/sheet';
 import { counted } from '../../text/figures';
 import {
   browseAction,
-  damaged,
+  damagedNotice,
   figure,
   listNotice,
   sizeTable,
   tableOf,
-  verified,
+  verifiedNotice,
 } from '../shared/sheetParts';
-import { INCOMPLETE, SwarmChecker } from './archive/checker';
+import { INCOMPLETE_PREFIX, SwarmChecker } from './archive/checker';
 import { listDefinitions } from './archive/definitionFacts';
 import type { ListedDefinition, ServiceFacts } from './archive/definitionFacts';
 import type { ContentSummary, Definition, SwarmManifest, SwarmSummary } from './archive/layout';
@@ -63,7 +63,7 @@ export function openInspector(): Inspector {
     // Passwords may be in files that do not look like secrets.
     const files = projectFilesText(definitions);
     return {
-      sheet: sheetOf(found, checker.partial(), read),
+      sheet: buildSheet(found, checker.partial(), read),
       browsable: manifest !== undefined,
       exposes: `the volumes and configs in it.${files ? ` ${files} They may contain passwords.` : ''}`,
       document: { product: { id: 'swarm', title: 'Swarm backup' }, ...found },
@@ -86,20 +86,22 @@ function namedContents({ manifest, contents }: SwarmChecker): ArchiveContent[] {
   return contents.map((content) => ({ ...content, ...raftState, ...names.get(content.folder) }));
 }
 
-function sheetOf(found: ArchiveFindings, report: SnapshotReport, { error }: ReadBackup): Sheet {
+function buildSheet(found: ArchiveFindings, report: SnapshotReport, { error }: ReadBackup): Sheet {
   const { manifest, definitions, contents } = found;
   const files = report.counts['File'] ?? 0;
   const { refused } = report.facts;
   // Incomplete contents are already listed in the notes.
-  const lines = Array.isArray(refused) ? refused.filter((one) => !one.startsWith(INCOMPLETE)) : [];
+  const lines = Array.isArray(refused)
+    ? refused.filter((one) => !one.startsWith(INCOMPLETE_PREFIX))
+    : [];
   const count = (kind: string) =>
     figure(definitions.filter((one) => one.kind === kind).length, kind);
   const stacks = stacksTable(found);
   const others = tableOf('definition', ['Name', 'Kind', 'Details'], definitions.flatMap(otherRow));
   return {
     title: `Docker Swarm backup${manifest ? ` of ${manifest.cluster}` : ''}`,
-    verdict: verdictOn(found, files, error),
-    notices: [notesOf(found), listNotice('warning', 'Will not be restored', [{ lines }])],
+    verdict: buildVerdict(found, files, error),
+    notices: [notesNotice(found), listNotice('warning', 'Will not be restored', [{ lines }])],
     figures: [
       figure(stacks.rows.length, 'stack'),
       ...['service', 'container'].map(count),
@@ -107,7 +109,7 @@ function sheetOf(found: ArchiveFindings, report: SnapshotReport, { error }: Read
       figure(files, 'file'),
       ...['network', 'config', 'secret', 'node'].map(count),
     ],
-    facts: manifest && factsOf(manifest, found.summary?.readLive?.length),
+    facts: manifest && manifestFacts(manifest, found.summary?.readLive?.length),
     tables: [
       stacks,
       tableOf('service', ['Service', 'Image', 'Runs', 'Uses'], definitions.flatMap(serviceRow)),
@@ -122,21 +124,25 @@ function sheetOf(found: ArchiveFindings, report: SnapshotReport, { error }: Read
   };
 }
 
-const MODES: Readonly<Record<string, string>> = {
+const MODE_TEXTS: Readonly<Record<string, string>> = {
   live: 'Live: services kept running',
   consistent: 'Consistent: nothing wrote to the volumes while they were read',
   cold: 'Cold: the engine was stopped',
 };
 
 /** @param readLiveCount how many volumes may have been written to while they were read */
-function factsOf(manifest: SwarmManifest, live: number | undefined): Fact[] {
+function manifestFacts(manifest: SwarmManifest, readLiveCount: number | undefined): Fact[] {
   const { created, cluster, engine, swarm, mode, parts, only, raft } = manifest;
   const size = swarm && `${counted(swarm.nodes, 'node')}, ${counted(swarm.managers, 'manager')}`;
   const locked = raft?.autolock ? 'Autolock is on: the unlock key is needed to read it' : undefined;
   return [
     ['Created', created, { as: 'time' }],
     ['Cluster', cluster],
-    ['Mode', MODES[mode] ?? mode, live ? { detail: `Not so for ${counted(live, 'volume')}` } : {}],
+    [
+      'Mode',
+      MODE_TEXTS[mode] ?? mode,
+      readLiveCount ? { detail: `Not so for ${counted(readLiveCount, 'volume')}` } : {},
+    ],
     ['Parts', parts.map((part) => (part === 'raft' ? 'Raft state' : part)).join(', ')],
     ['Only', only?.map(({ kind, name }) => `${kind} ${name}`).join(', ')],
     ['Engine', `${engine.name}, ${engine.version}`, { detail: `API ${engine.apiVersion}` }],
@@ -146,56 +152,62 @@ function factsOf(manifest: SwarmManifest, live: number | undefined): Fact[] {
   ];
 }
 
-function verdictOn(found: ArchiveFindings, files: number, error: ReadBackup['error']): Notice {
+function buildVerdict(found: ArchiveFindings, files: number, error: ReadBackup['error']): Notice {
   const { manifest, definitions, contents } = found;
   if (error !== undefined) {
     if (manifest === undefined) {
-      return damaged(error, 'nothing.', 'Not a swarm backup, or damaged at the beginning');
+      return damagedNotice(error, 'nothing.', 'Not a swarm backup, or damaged at the beginning');
     }
     const whole = contents.filter((content) => content.whole).length;
     const volumes = manifest.volumes.length;
     const read = ['what it says of itself', counted(definitions.length, 'definition')];
     if (volumes > 0) read.push(`${whole} of ${counted(volumes, 'volume')} whole`);
-    return damaged(error, `${read.join(', ')}.`);
+    return damagedNotice(error, `${read.join(', ')}.`);
   }
-  const sound = `every checksum matches, over ${counted(files, 'file')} of its volumes and every definition.`;
-  const lacking = leftOf(found).filter(({ reason }) => reason === 'notKept');
-  if (lacking.length === 0) return verified(`The archive is intact and ${sound}`);
-  const text = `${lacksText(lacking.map(({ name }) => name))} Its content is intact: ${sound}`;
+  const intactText = `every checksum matches, over ${counted(files, 'file')} of its volumes and every definition.`;
+  const lacking = leftOutObjects(found).filter(({ reason }) => reason === 'notKept');
+  if (lacking.length === 0) return verifiedNotice(`The archive is intact and ${intactText}`);
+  const text = `${missingObjectsText(lacking.map(({ name }) => name))} Its content is intact: ${intactText}`;
   return { tone: 'warning', title: 'Incomplete', text };
 }
 
 /** Lists the cluster's objects that are not in the archive. */
-function leftOf({ manifest, summary }: ArchiveFindings) {
-  const cutShort = named(manifest, summary?.incomplete);
-  const left = (manifest?.left ?? []).map((one) => ({ ...one, name: nameOf(one.kind, one) }));
+function leftOutObjects({ manifest, summary }: ArchiveFindings) {
+  const cutShort = withContentNames(manifest, summary?.incomplete);
+  const left = (manifest?.left ?? []).map((one) => ({ ...one, name: objectLabel(one.kind, one) }));
   return [...cutShort.map((one) => ({ ...one, reason: 'notKept' })), ...left];
 }
 
 /** Adds the name of the volume or dump to messages about archive folders. */
-function named(manifest?: SwarmManifest, messages: { folder: string; message: string }[] = []) {
-  const names = new Map(manifest?.volumes.map((one) => [one.folder, nameOf('volume', one)]));
+function withContentNames(
+  manifest?: SwarmManifest,
+  messages: { folder: string; message: string }[] = [],
+) {
+  const names = new Map(manifest?.volumes.map((one) => [one.folder, objectLabel('volume', one)]));
   for (const one of manifest?.dumps ?? []) names.set(one.folder, `dump ${one.service}/${one.name}`);
   return messages.map(({ folder, message }) => ({ name: names.get(folder) ?? folder, message }));
 }
 
-function nameOf(kind: string, { name, node }: { name: string; node?: string | undefined }): string {
+function objectLabel(
+  kind: string,
+  { name, node }: { name: string; node?: string | undefined },
+): string {
   return `${kind} ${name}${node ? ` on ${node}` : ''}`;
 }
 
-function notesOf(found: ArchiveFindings): Notice | undefined {
+function notesNotice(found: ArchiveFindings): Notice | undefined {
   const { manifest, summary } = found;
-  const left = leftOf(found);
+  const left = leftOutObjects(found);
   const line = ({ name, message }: { name: string; message: string }) => `${name}: ${message}`;
-  const because = (reason: string) => left.filter((one) => one.reason === reason).map(line);
-  const live = named(manifest, summary?.readLive).map(line);
+  const linesFor = (reason: string) => left.filter((one) => one.reason === reason).map(line);
+  const live = withContentNames(manifest, summary?.readLive).map(line);
   // Objects that were left out have their own groups.
   const lines = (manifest?.notes ?? []).filter((note) => !note.startsWith('Left out: '));
   const tone = left.some(({ reason }) => reason !== 'notChosen') ? 'warning' : 'info';
   return listNotice(tone, left.length === 0 ? 'Notes' : 'What is not in this backup', [
-    { title: 'Could not be read', lines: because('notKept') },
-    { title: 'Not reached', lines: because('notReached') },
-    { title: 'Left out by choice', lines: because('notChosen') },
+    { title: 'Could not be read', lines: linesFor('notKept') },
+    { title: 'Not reached', lines: linesFor('notReached') },
+    { title: 'Left out by choice', lines: linesFor('notChosen') },
     { title: 'Read while containers were running', lines: live },
     left.length + live.length === 0 ? { lines } : { title: 'Remarks', lines },
   ]);
@@ -205,10 +217,11 @@ function stacksTable({ definitions, stacks, manifest }: ArchiveFindings): Table 
   const members = new Map<string, { services: Set<string>; others: number }>();
   for (const { stack, kind, id, container } of definitions) {
     if (stack === undefined) continue;
-    const own = members.get(stack) ?? { services: new Set<string>(), others: 0 };
-    if (kind === 'service' || kind === 'container') own.services.add(container?.service ?? id);
-    else own.others++;
-    members.set(stack, own);
+    const stackMembers = members.get(stack) ?? { services: new Set<string>(), others: 0 };
+    if (kind === 'service' || kind === 'container')
+      stackMembers.services.add(container?.service ?? id);
+    else stackMembers.others++;
+    members.set(stack, stackMembers);
   }
   const withFile = new Set(stacks);
   const rows = [...members].map(([name, { services, others }]): Row => {
@@ -216,10 +229,10 @@ function stacksTable({ definitions, stacks, manifest }: ArchiveFindings): Table 
     const title = `Open stack ${name} as Compose`;
     const open = { id: 'compose', on: name, icon: 'file-code', title };
     if (withFile.has(name)) return { cells: [...cells, 'Yes'], actions: [open] };
-    const why =
+    const reason =
       manifest?.notes.find((note) => note.startsWith(`Stack ${name} has no Compose file`)) ??
       'There is none in this backup. Its definitions are complete.';
-    return { cells: [...cells, why] };
+    return { cells: [...cells, reason] };
   });
   const count = (title: string) => ({ title, figures: 'count' as const });
   const columns = ['Stack', count('Services'), count('Other objects'), 'As a Compose file'];
@@ -236,28 +249,32 @@ function serviceRow(definition: ListedDefinition): Row[] {
     replicated: counted(service.replicas ?? 1, 'replica'),
   };
   const runs = { text: texts[service.mode], value: service.replicas ?? -1 };
-  return [row(definition, { text: service.image, as: 'code' }, runs, usesCell(service))];
+  return [definitionRow(definition, { text: service.image, as: 'code' }, runs, usesCell(service))];
 }
 
 function containerRow(definition: ListedDefinition): Row[] {
   const { container } = definition;
   if (container === undefined) return [];
   const state = container.running ? 'running' : 'stopped';
-  return [row(definition, { text: container.image, as: 'code' }, state, usesCell(container))];
+  return [
+    definitionRow(definition, { text: container.image, as: 'code' }, state, usesCell(container)),
+  ];
 }
 
 function otherRow(definition: ListedDefinition): Row[] {
   const { kind, detail = '' } = definition;
-  return ['service', 'container', 'volume'].includes(kind) ? [] : [row(definition, kind, detail)];
+  return ['service', 'container', 'volume'].includes(kind)
+    ? []
+    : [definitionRow(definition, kind, detail)];
 }
 
-function row({ id, name, stack, node = name }: ListedDefinition, ...cells: Cell[]): Row {
-  const lines = listed([stack && `stack ${stack}`, node !== name && `on ${node}`]);
+function definitionRow({ id, name, stack, node = name }: ListedDefinition, ...cells: Cell[]): Row {
+  const lines = applicableEntries([stack && `stack ${stack}`, node !== name && `on ${node}`]);
   return { cells: [{ text: name, lines }, ...cells], actions: definitionActions(id, name) };
 }
 
 function usesCell({ mounts = [], ports = [], ...uses }: Partial<ServiceFacts>): Cell {
-  const lines = listed([
+  const lines = applicableEntries([
     ...mounts,
     ...ports.map((port) => `port ${port}`),
     namesLine('networks:', uses.networks),
@@ -280,7 +297,7 @@ function definitionActions(on: string, name: string): Action[] {
 
 function volumeRow(content: ArchiveContent): Row {
   const { id, name, node, files, fileBytes, whole, special, links } = content;
-  const lines = listed([
+  const lines = applicableEntries([
     node !== '' && `on ${node}`,
     namesLine('used by', content.services),
     namesLine('scaled to zero:', content.stopped),

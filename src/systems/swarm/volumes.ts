@@ -12,8 +12,8 @@ import {
 import type { DockerEngine } from '../shared/docker/engine/engine';
 import { definitionId, type Definition } from './archive/layout';
 import type { SwarmConnections } from './connections';
-import { nodeOf, type ClusterDefinitions } from './definitions';
-import { tryEach } from './retries';
+import { engineNodeName, type ClusterDefinitions } from './definitions';
+import { retryEach } from './retries';
 
 /** Returns the engine that stores a volume. */
 export type EngineOf = (volume: Definition) => DockerEngine;
@@ -37,7 +37,7 @@ export function mountedVolumes(service: SwarmService): string[] {
 }
 
 /** Whether a mount's source can refer to a volume. Templates match any text. */
-export function namesVolume(source: string, volume: string): boolean {
+export function mountMatchesVolume(source: string, volume: string): boolean {
   if (!source.includes('{{')) return source === volume;
   const parts = source
     .split(/\{\{.*?\}\}/)
@@ -46,32 +46,35 @@ export function namesVolume(source: string, volume: string): boolean {
 }
 
 /** Returns the services that mount a volume with this name. */
-export function usersOf(services: readonly SwarmService[], volume: string): SwarmService[] {
+export function servicesMounting(
+  services: readonly SwarmService[],
+  volume: string,
+): SwarmService[] {
   return services.filter((service) =>
-    mountedVolumes(service).some((source) => namesVolume(source, volume)),
+    mountedVolumes(service).some((source) => mountMatchesVolume(source, volume)),
   );
 }
 
 /** The services among definitions, parsed. */
-export function servicesOf(definitions: readonly Definition[]): SwarmService[] {
+export function parseServices(definitions: readonly Definition[]): SwarmService[] {
   return definitions
     .filter(({ kind }) => kind === 'service')
     .map(({ value }) => serviceSchema.parse(value));
 }
 
 /** Finds the volumes that services mount on nodes without a reachable engine, from the tasks on those nodes. */
-export async function unreachedVolumes(
+export async function findUnreachedVolumes(
   reached: ReachedEngines,
   { definitions, nodes }: ClusterDefinitions,
   signal: AbortSignal,
 ): Promise<UnreachedVolume[]> {
   if (reached.manager === undefined) return [];
-  const services = new Map(servicesOf(definitions).map((service) => [service.ID, service]));
-  const seen = new Set(reached.all.map(({ nodeId }) => nodeId));
+  const services = new Map(parseServices(definitions).map((service) => [service.ID, service]));
+  const reachedIds = new Set(reached.all.map(({ nodeId }) => nodeId));
   const found = new Map<string, UnreachedVolume>();
   for (const { ServiceID, NodeID } of await listTasks(reached.manager.engine, signal)) {
     const service = services.get(ServiceID ?? '');
-    if (service === undefined || !NodeID || seen.has(NodeID)) continue;
+    if (service === undefined || !NodeID || reachedIds.has(NodeID)) continue;
     const node = nodes.get(NodeID) ?? NodeID;
     for (const name of mountedVolumes(service)) {
       const key = `${node}/${name}`;
@@ -88,8 +91,8 @@ export function unreachedNodes(
   reached: ReachedEngines,
   nodes: ReadonlyMap<string, string>,
 ): string[] {
-  const seen = new Set(reached.all.map(({ nodeId }) => nodeId));
-  return [...nodes].flatMap(([id, name]) => (seen.has(id) ? [] : [name]));
+  const reachedIds = new Set(reached.all.map(({ nodeId }) => nodeId));
+  return [...nodes].flatMap(([id, name]) => (reachedIds.has(id) ? [] : [name]));
 }
 
 /** Lists the tasks of one or all services, including ended tasks that are still in the swarm's history. */
@@ -120,10 +123,10 @@ export interface VolumeSize {
  * Asks the engines for their volumes' sizes, by volume ID. Engines measure file by file, and old ones also measure
  * images and containers. Engines that take longer than `timeoutSeconds` are left out.
  */
-export async function volumeSizes(
+export async function readVolumeSizes(
   reached: ReachedEngines,
   nodes: ReadonlyMap<string, string>,
-  seconds: number,
+  timeoutSeconds: number,
   signal: AbortSignal,
 ): Promise<Map<string, VolumeSize>> {
   const sizes = new Map<string, VolumeSize>();
@@ -133,14 +136,14 @@ export async function volumeSizes(
         const request = {
           purpose: 'say how large its volumes are',
           query: { type: 'volume', verbose: true },
-          timeout: seconds,
+          timeout: timeoutSeconds,
           signal,
         };
-        const said = await engine.engine.json('/system/df', request, usageSchema);
-        for (const { Name, UsageData } of said.VolumeUsage?.Items ?? said.Volumes ?? []) {
+        const usage = await engine.engine.json('/system/df', request, usageSchema);
+        for (const { Name, UsageData } of usage.VolumeUsage?.Items ?? usage.Volumes ?? []) {
           const bytes = Number(UsageData?.Size ?? -1);
           if (bytes < 0) continue;
-          const id = definitionId('volume', Name, nodeOf(engine, nodes));
+          const id = definitionId('volume', Name, engineNodeName(engine, nodes));
           sizes.set(id, { bytes, users: UsageData?.RefCount ?? 0 });
         }
       } catch (error) {
@@ -158,14 +161,14 @@ export async function volumeSizes(
  *
  * @returns the volumes that can't be read, with their errors
  */
-export async function unreadableVolumes(
+export async function findUnreadableVolumes(
   candidates: readonly Definition[],
   engineOf: EngineOf,
   connections: SwarmConnections,
   context: RunContext,
 ): Promise<Map<Definition, ClusterBackupError>> {
-  const far = candidates.filter((volume) => !isPlain(volume));
-  if (far.length === 0) return new Map();
+  const external = candidates.filter((volume) => !isLocalFolder(volume));
+  if (external.length === 0) return new Map();
   const helpers = new RunHelpers(connections.journals, 'backup', context.log);
   try {
     const { signal } = context;
@@ -173,14 +176,14 @@ export async function unreadableVolumes(
       const helper = await helpers.on(engineOf(volume));
       await helper.use({ volume: volume.name }, signal, (id) => helper.probe(id, signal));
     };
-    return await tryEach(far, tryMount, connections.pauses, context);
+    return await retryEach(external, tryMount, connections.retryDelaysMs, context);
   } finally {
     await helpers.close();
   }
 }
 
 /** Whether a volume is a plain folder in the engine's data root. */
-function isPlain({ value }: Definition): boolean {
+function isLocalFolder({ value }: Definition): boolean {
   const { Driver, Options } = volumeSchema.parse(value);
   return Driver === 'local' && Object.keys(Options ?? {}).length === 0;
 }

@@ -1,22 +1,22 @@
 import { defined } from '../../core/defined';
 import type { ClusterStatus, Inventory } from '../../core/model';
-import type { AdapterPlaces, ConnectedCluster, RunContext, WholeAdapter } from '../../core/ports';
+import type { AdapterFolders, ConnectedCluster, RunContext, WholeAdapter } from '../../core/ports';
 import { capitalised } from '../../text/figures';
 import type { Environment } from '../shared/docker/cluster/engines';
 import { swarmHealth } from '../shared/docker/cluster/nodes';
-import { startBackup } from './backup';
+import { startUcpBackup } from './backup';
 import { planUcpBackup } from './backupPlan';
 import { checkRestored } from './checkRestored';
 import { UcpConnections } from './connections';
-import { readContents } from './contents';
+import { readUcpContents } from './contents';
 import { ucp } from './definition';
-import { hostedBackups } from './hosted';
+import { ucpHostedBackups } from './hosted';
 import { volumesSchema } from './installed';
-import { interruptedRuns, resumeRuns } from './leftovers';
-import { candidates, hindrance, readManagers, type UcpManagers } from './managers';
+import { describeInterruptedRuns, cleanUpInterruptedRuns } from './leftovers';
+import { backupCandidates, findManagerProblem, readManagers, type UcpManagers } from './managers';
 import { readUcpRecovery, takeUcpRecoveryStep } from './recovery';
-import { planUcpRestore, sendRestore } from './restore';
-import { versionOf } from './versions';
+import { planUcpRestore, restoreUcp } from './restore';
+import { resolveUcpVersion } from './versions';
 
 /**
  * Creates the adapter for Docker UCP and Mirantis MKE. It runs UCP's container through the Engine API, and uses UCP's
@@ -25,20 +25,20 @@ import { versionOf } from './versions';
 export function createUcpAdapter(
   cluster: ConnectedCluster,
   env: Environment,
-  places: AdapterPlaces,
+  folders: AdapterFolders,
 ): WholeAdapter {
-  const ucp = new UcpConnections(cluster, env, places.state);
+  const ucp = new UcpConnections(cluster, env, folders.state);
   return {
-    status: (context) => readStatus(ucp, context),
+    status: (context) => readUcpStatus(ucp, context),
     inventory: (context) => countInventory(ucp, context),
-    contents: (context) => readContents(ucp, context),
+    contents: (context) => readUcpContents(ucp, context),
     planBackup: (request, context) => planUcpBackup(ucp, request, context),
-    backup: (request, context) => startBackup(ucp, request, context),
-    hosted: () => hostedBackups(ucp),
-    interrupted: () => interruptedRuns(ucp),
-    resume: (context) => resumeRuns(ucp, context),
+    backup: (request, context) => startUcpBackup(ucp, request, context),
+    hosted: () => ucpHostedBackups(ucp),
+    interrupted: () => describeInterruptedRuns(ucp),
+    resume: (context) => cleanUpInterruptedRuns(ucp, context),
     planRestore: (request, context) => planUcpRestore(ucp, request, context),
-    restore: (request, context) => sendRestore(ucp, request, context),
+    restore: (request, context) => restoreUcp(ucp, request, context),
     checkRestored: (request, _, context) => checkRestored(ucp, request, context),
     recovery: (context) => readUcpRecovery(ucp, context),
     recover: (step, answers, context) => takeUcpRecoveryStep(ucp, step, answers, context),
@@ -51,26 +51,28 @@ export function createUcpAdapter(
  *
  * @throws `docker.*` when the main engine can't be reached
  */
-async function readStatus(
+async function readUcpStatus(
   connections: UcpConnections,
   context: RunContext,
 ): Promise<ClusterStatus> {
   const found = await readManagers(connections, context);
   const { reached, nodes, managers, version } = found;
-  const warnings = [...ucp.warnings(connections.connection), ...warningsOf(found)];
+  const warnings = [...ucp.warnings(connections.connection), ...managerWarnings(found)];
   const swarm = swarmHealth(reached, nodes);
-  const ill = managers
+  const managerProblems = managers
     .filter(({ engine }) => engine !== undefined)
-    .flatMap((one) => hindrance(one) ?? []);
+    .flatMap((one) => findManagerProblem(one) ?? []);
   const reasons = [
     ...(swarm.reason === undefined ? [] : [swarm.reason]),
     ...(version === undefined
       ? [`UCP is not installed on ${reached.main.node}.`]
-      : ill.map((reason) => `${capitalised(reason)}.`)),
+      : managerProblems.map((reason) => `${capitalised(reason)}.`)),
   ];
   const isHealthy = swarm.health === 'healthy' && reasons.length === 0;
   const voters = new Set(nodes?.filter((n) => n.ManagerStatus !== undefined).map(({ ID }) => ID));
-  const lame = new Set(managers.filter((one) => isLame(one)).map(({ name }) => name));
+  const unhealthyNames = new Set(
+    managers.filter((one) => hasUnhealthyController(one)).map(({ name }) => name),
+  );
   return {
     ...defined({ version }),
     ...swarm,
@@ -85,7 +87,7 @@ async function readStatus(
             .filter(({ voter }) => voter)
             .map((server) => ({
               ...server,
-              healthy: server.healthy && !lame.has(server.name),
+              healthy: server.healthy && !unhealthyNames.has(server.name),
             })),
     warnings,
   };
@@ -98,8 +100,8 @@ async function countInventory(
 ): Promise<Inventory> {
   const found = await readManagers(connections, context);
   // Later versions write dumps instead of whole volumes, so there is nothing to compare.
-  if (!takesAll(found.version)) return { counts: {} };
-  const { engine } = candidates(found)[0] ?? { engine: found.reached.main };
+  if (!backsUpAllVolumes(found.version)) return { counts: {} };
+  const { engine } = backupCandidates(found)[0] ?? { engine: found.reached.main };
   const filters = JSON.stringify({ name: ['ucp-'] });
   const request = {
     query: { filters },
@@ -115,19 +117,19 @@ async function countInventory(
   };
 }
 
-function takesAll(version: string | undefined): boolean {
+function backsUpAllVolumes(version: string | undefined): boolean {
   try {
-    return version !== undefined && versionOf(version).rule === 'older';
+    return version !== undefined && resolveUcpVersion(version).rule === 'older';
   } catch {
     return false;
   }
 }
 
-function isLame({ engine, controller }: UcpManagers['managers'][number]): boolean {
+function hasUnhealthyController({ engine, controller }: UcpManagers['managers'][number]): boolean {
   return engine !== undefined && controller?.healthy !== true;
 }
 
-function warningsOf({ reached, managers }: UcpManagers): string[] {
+function managerWarnings({ reached, managers }: UcpManagers): string[] {
   const versions = new Set(managers.flatMap(({ controller }) => controller?.version ?? []));
   return [
     ...reached.unreached.map(

@@ -1,13 +1,13 @@
 import { errorTable } from '../../core/errors';
-import { readBundleHost, readTls, tlsFilesIn } from '../shared/docker/engine/dockerFiles';
+import { readBundleHost, readTls, findTlsFiles } from '../shared/docker/engine/dockerFiles';
 import type { HttpSettings } from '../shared/http';
 import { JsonApi, jsonSettings, ifNotFound, postLogin } from '../shared/jsonApi';
-import { TokenKeeper } from '../shared/tokens';
+import { TokenCache } from '../shared/tokens';
 import {
   apiBackupSchema,
   apiBackupsSchema,
   createdSchema,
-  errorWords,
+  ucpErrorText,
   loginSchema,
   versionSchema,
   type ApiBackup,
@@ -102,10 +102,13 @@ interface ApiTarget {
  *
  * @throws `ucp.apiConnection`, `docker.badBundle`, `docker.badConnection`
  */
-export async function resolveApi({ cluster, connection }: UcpConnections): Promise<ApiTarget> {
+export async function resolveApiTarget({
+  cluster,
+  connection,
+}: UcpConnections): Promise<ApiTarget> {
   const { apiAddress, apiUser, apiCaFile, clientBundle, timeouts } = connection;
-  const bundle = clientBundle === undefined ? {} : await tlsFilesIn(clientBundle);
-  const address = apiAddress ?? (clientBundle && httpsOf(await readBundleHost(clientBundle)));
+  const bundle = clientBundle === undefined ? {} : await findTlsFiles(clientBundle);
+  const address = apiAddress ?? (clientBundle && toHttpsUrl(await readBundleHost(clientBundle)));
   if (address === undefined || address === '') {
     throw ucpApiErrors.apiConnection({
       message: `Cluster "${cluster.name}" has no address for the HTTP API of UCP.`,
@@ -119,8 +122,8 @@ export async function resolveApi({ cluster, connection }: UcpConnections): Promi
       message: `Cluster "${cluster.name}" has an \`apiUser\`, but no \`apiPassword\`.`,
     });
   }
-  const isCertified = bundle.cert !== undefined && bundle.key !== undefined;
-  if (apiUser === undefined && !isCertified) {
+  const hasCertificate = bundle.cert !== undefined && bundle.key !== undefined;
+  if (apiUser === undefined && !hasCertificate) {
     throw ucpApiErrors.apiConnection({
       message: `Cluster "${cluster.name}" has no login for ${url.origin}: neither an \`apiUser\` nor a client bundle with a certificate.`,
     });
@@ -137,14 +140,14 @@ export async function resolveApi({ cluster, connection }: UcpConnections): Promi
 }
 
 /** The controller serves the Docker API and its HTTP API on the same port. */
-function httpsOf(host: string): string | undefined {
+function toHttpsUrl(host: string): string | undefined {
   const [, rest] = /^(?:tcp|https):\/\/(.+)$/.exec(host) ?? [];
   const address = `https://${rest ?? ''}`;
   return rest !== undefined && URL.canParse(address) ? address : undefined;
 }
 
 /** Maps failed responses to our errors. */
-const ERRORS = {
+const API_ERRORS = {
   denied: ucpApiErrors.apiDenied,
   unknown: ucpApiErrors.apiTooOld,
   limited: ucpApiErrors.apiLimited,
@@ -165,13 +168,13 @@ export class UcpApi {
     this.where = http.where;
     this.#api = new JsonApi({
       http,
-      errors: ERRORS,
-      words: errorWords,
+      errors: API_ERRORS,
+      parseErrorMessage: ucpErrorText,
       who: login === undefined ? 'the client certificate' : `"${login.user}"`,
       secrets: login === undefined ? [] : [login.password],
       ...(login !== undefined && {
         login: {
-          tokens: new TokenKeeper(() => logIn(http, login), 0),
+          tokens: new TokenCache(() => logIn(http, login), 0),
           header: (token: string) => ({ authorization: `Bearer ${token}` }),
         },
       }),
@@ -185,7 +188,7 @@ export class UcpApi {
   }
 
   /** Returns the backup, or undefined if it does not exist. @throws `ucp.api*`, `ucp.notUcp`, `http.*` */
-  one(id: string, signal: AbortSignal): Promise<ApiBackup | undefined> {
+  findBackup(id: string, signal: AbortSignal): Promise<ApiBackup | undefined> {
     const path = `/api/ucp/backup/${encodeURIComponent(id)}`;
     const purpose = `show the status of backup ${id}`;
     return this.#api.get({ path, purpose, signal }, apiBackupSchema).catch(ifNotFound);
@@ -219,8 +222,8 @@ export class UcpApi {
     const component = answer.Components?.find(({ Name }) =>
       /universal control plane|mirantis kubernetes engine|^(ucp|mke)$/i.test(Name ?? ''),
     );
-    const [, own] = /^(?:ucp|mke)\/(.+)$/.exec(answer.Version ?? '') ?? [];
-    const [version] = /^\d+\.\d+\.\d+[\w.+-]*$/.exec(component?.Version ?? own ?? '') ?? [];
+    const [, ucpVersion] = /^(?:ucp|mke)\/(.+)$/.exec(answer.Version ?? '') ?? [];
+    const [version] = /^\d+\.\d+\.\d+[\w.+-]*$/.exec(component?.Version ?? ucpVersion ?? '') ?? [];
     return version;
   }
 
@@ -235,8 +238,14 @@ async function logIn(
   { user, password }: NonNullable<ApiTarget['login']>,
 ): Promise<{ value: string }> {
   const { apiLogin } = ucpApiErrors;
-  const errors = { ...ERRORS, denied: apiLogin, refused: apiLogin };
-  const target = { http, errors, words: errorWords, who: `"${user}"`, secrets: [password] };
+  const errors = { ...API_ERRORS, denied: apiLogin, refused: apiLogin };
+  const target = {
+    http,
+    errors,
+    parseErrorMessage: ucpErrorText,
+    who: `"${user}"`,
+    secrets: [password],
+  };
   const request = { path: '/auth/login', body: { username: user, password } };
   return { value: (await postLogin(target, request, loginSchema)).auth_token };
 }

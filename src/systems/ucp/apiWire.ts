@@ -40,7 +40,7 @@ const time = text.transform((value) => {
     : new Date(at).toISOString();
 });
 
-function plainNames(value: unknown): unknown {
+function normalizeFieldNames(value: unknown): unknown {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
   const pairs = Object.entries(value);
   return Object.fromEntries(
@@ -50,7 +50,7 @@ function plainNames(value: unknown): unknown {
 
 export const apiBackupSchema = z
   .preprocess(
-    plainNames,
+    normalizeFieldNames,
     z.looseObject({
       id: z.string().min(1).max(256),
       filename: text,
@@ -64,17 +64,17 @@ export const apiBackupSchema = z
       completedat: time,
     }),
   )
-  .transform((wire): ApiBackup => ({
-    id: wire.id,
-    fileName: wire.filename,
-    logFileName: wire.logfilename,
-    backupPath: wire.backuppath,
-    nodeLocation: wire.nodelocation,
-    state: wire.backupstate,
-    shortError: wire.shorterror,
-    encrypted: wire.encrypted ?? undefined,
-    created: wire.createdat,
-    completed: wire.completedat,
+  .transform((raw): ApiBackup => ({
+    id: raw.id,
+    fileName: raw.filename,
+    logFileName: raw.logfilename,
+    backupPath: raw.backuppath,
+    nodeLocation: raw.nodelocation,
+    state: raw.backupstate,
+    shortError: raw.shorterror,
+    encrypted: raw.encrypted ?? undefined,
+    created: raw.createdat,
+    completed: raw.completedat,
   }));
 
 /** Go encodes an empty list as null. */
@@ -90,7 +90,7 @@ export const loginSchema = z.looseObject({ auth_token: z.string().min(1).max(MAX
 export const createdSchema = z
   .union([
     z.string().transform((id) => ({ backupid: id })),
-    z.preprocess(plainNames, z.looseObject({ backupid: z.string().nullish() })),
+    z.preprocess(normalizeFieldNames, z.looseObject({ backupid: z.string().nullish() })),
   ])
   .transform(({ backupid }) => (backupid === '' ? undefined : (backupid ?? undefined)));
 
@@ -115,17 +115,17 @@ export interface ApiBackupRequest {
  * Extracts the message of an error response: `{"message"}` or `{"errors": [{"message"}]}`. Returns undefined for
  * anything else.
  */
-export function errorWords(body: string): string | undefined {
+export function ucpErrorText(body: string): string | undefined {
   const { message, error, errors } = parseJson(body, errorSchema) ?? {};
-  const said = errors?.map((one) => [one.message, one.detail].filter(isText).join(': '));
-  return [message, error, ...(said ?? [])].filter(isText).join('; ') || undefined;
+  const messages = errors?.map((one) => [one.message, one.detail].filter(isText).join(': '));
+  return [message, error, ...(messages ?? [])].filter(isText).join('; ') || undefined;
 }
 
-const words = z.string().optional().catch(undefined);
+const optionalText = z.string().optional().catch(undefined);
 const errorSchema = z.looseObject({
-  message: words,
-  error: words,
-  errors: z.array(z.looseObject({ message: words, detail: words })).nullish(),
+  message: optionalText,
+  error: optionalText,
+  errors: z.array(z.looseObject({ message: optionalText, detail: optionalText })).nullish(),
 });
 
 function isText(value: string | undefined): value is string {

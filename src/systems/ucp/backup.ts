@@ -5,37 +5,50 @@ import { info, blocker } from '../../core/planLines';
 import type { BackupRequest, BackupSource, RunContext, SnapshotReport } from '../../core/ports';
 import type { NodeEngine } from '../shared/docker/cluster/engines';
 import { isStatus } from '../shared/docker/engine/errors';
-import { OLDER_VOLUMES } from './archive/layout';
+import { LEGACY_VOLUMES } from './archive/layout';
 import type { UcpConnections } from './connections';
 import { ucpErrors } from './errors';
 import type { InspectedContainer } from './installed';
-import { readProductRuns } from './leftovers';
-import { candidates, pick, readManagers, type Candidate, type UcpManagers } from './managers';
-import { busyText, productContainer, runOf } from './productContainer';
-import { runProduct } from './productRun';
-import { backupArguments, checkPassphrase, versionOf, type UcpVersion } from './versions';
+import { readUcpRuns } from './leftovers';
+import {
+  backupCandidates,
+  chooseBackupManager,
+  readManagers,
+  type BackupCandidate,
+  type UcpManagers,
+} from './managers';
+import { busyText, findCommandContainer, runIdOf } from './productContainer';
+import { runUcpCommand } from './productRun';
+import {
+  backupArguments,
+  assertPassphraseLength,
+  resolveUcpVersion,
+  type UcpVersion,
+} from './versions';
 
 /** The manager and the version for a planned backup. */
-interface Intended {
-  on: Candidate;
+interface BackupTarget {
+  on: BackupCandidate;
   found: UcpManagers;
   version: UcpVersion;
 }
 
 /** Returns plan lines for what blocks a backup right now, on the chosen manager and on the others. */
-export async function hindranceLines(
+export async function backupBlockerLines(
   connections: UcpConnections,
-  { on, found, version }: Intended,
+  { on, found, version }: BackupTarget,
   { signal }: RunContext,
 ): Promise<PlanLine[]> {
-  const here = await productContainer(on.engine, signal);
-  const there = await runsElsewhere(found, on, signal);
+  const localContainer = await findCommandContainer(on.engine, signal);
+  const otherContainers = await findCommandsOnOtherManagers(found, on, signal);
   const lines: PlanLine[] = [];
-  for (const { name, container } of here ? [{ name: on.name, container: here }, ...there] : there) {
-    const left = await readProductRuns(connections.journals);
-    const isLeft = left.some(({ run, alive }) => run === runOf(container) && !alive);
+  for (const { name, container } of localContainer
+    ? [{ name: on.name, container: localContainer }, ...otherContainers]
+    : otherContainers) {
+    const runs = await readUcpRuns(connections.journals);
+    const isInterrupted = runs.some(({ run, alive }) => run === runIdOf(container) && !alive);
     lines.push(
-      isLeft
+      isInterrupted
         ? info(
             'ucp.leftOver',
             `An interrupted run has left its container on ${name}, which will be removed first`,
@@ -65,25 +78,25 @@ export async function hindranceLines(
  *
  * @throws `ucp.busy`
  */
-async function refuseElsewhere(
+async function assertOtherManagersIdle(
   found: UcpManagers,
-  on: Candidate,
+  on: BackupCandidate,
   signal: AbortSignal,
 ): Promise<void> {
-  const [other] = await runsElsewhere(found, on, signal);
+  const [other] = await findCommandsOnOtherManagers(found, on, signal);
   if (other === undefined) return;
   throw ucpErrors.busy({ message: busyText(other.name, other.container) });
 }
 
-async function runsElsewhere(
+async function findCommandsOnOtherManagers(
   found: UcpManagers,
-  on: Candidate,
+  on: BackupCandidate,
   signal: AbortSignal,
 ): Promise<{ name: string; container: InspectedContainer }[]> {
-  const others = candidates(found).filter(({ engine }) => engine !== on.engine);
+  const others = backupCandidates(found).filter(({ engine }) => engine !== on.engine);
   const all = await Promise.all(
     others.map(async ({ name, engine }) => {
-      const container = await productContainer(engine, signal).catch((error: unknown) => {
+      const container = await findCommandContainer(engine, signal).catch((error: unknown) => {
         if (isCancellation(error)) throw error;
         // UCP checks this too.
         return undefined;
@@ -115,7 +128,7 @@ async function hasImage(
  *
  * @throws `core.unsupported`, `ucp.*`, `docker.*`
  */
-export async function startBackup(
+export async function startUcpBackup(
   connections: UcpConnections,
   request: BackupRequest,
   context: RunContext,
@@ -126,13 +139,13 @@ export async function startBackup(
     });
   }
   const found = await readManagers(connections, context);
-  const on = pick(found, request.on);
-  const version = versionOf(on.controller.version ?? '', connections.connection.image);
-  const passphrase = passphraseFor(connections, request);
-  if (passphrase !== undefined) checkPassphrase(version, passphrase);
-  await refuseElsewhere(found, on, context.signal);
+  const on = chooseBackupManager(found, request.on);
+  const version = resolveUcpVersion(on.controller.version ?? '', connections.connection.image);
+  const passphrase = ucpPassphraseFor(connections, request);
+  if (passphrase !== undefined) assertPassphraseLength(version, passphrase);
+  await assertOtherManagersIdle(found, on, context.signal);
   context.progress({ phase: `Starting the backup on ${on.name}` });
-  const { stdout } = await runProduct(
+  const { stdout } = await runUcpCommand(
     connections,
     on.engine,
     {
@@ -144,14 +157,14 @@ export async function startBackup(
     },
     context,
   );
-  const notes = notesOf(version, on);
+  const notes = backupNotes(version, on);
   return {
     stream: stdout,
     systemVersion: version.text,
     notes,
     origin: originOf(version, on, found),
     ...(passphrase !== undefined && { sealed: true }),
-    judge: (report) => void notes.push(...remarksOn(version, report)),
+    validate: (report) => void notes.push(...archiveWarnings(version, report)),
   };
 }
 
@@ -160,28 +173,30 @@ export async function startBackup(
  *
  * @throws `ucp.needsPassphrase`
  */
-export function passphraseFor(
+export function ucpPassphraseFor(
   { connection }: Pick<UcpConnections, 'connection'>,
   { encryption }: Pick<BackupRequest, 'encryption'>,
 ): string | undefined {
   if (connection.encryptedBy === 'us') return undefined;
   if (encryption?.kind === 'passphrase') return encryption.passphrase;
-  const now = encryption?.kind === 'openpgp' ? 'for OpenPGP keys' : 'not at all';
+  const encryptionText = encryption?.kind === 'openpgp' ? 'for OpenPGP keys' : 'not at all';
   throw ucpErrors.needsPassphrase({
-    message: `UCP is configured to encrypt the backup itself. It supports only passphrases, but backups of this cluster are encrypted ${now}.`,
+    message: `UCP is configured to encrypt the backup itself. It supports only passphrases, but backups of this cluster are encrypted ${encryptionText}.`,
   });
 }
 
-function notesOf(version: UcpVersion, { name, leader, controller }: Candidate): string[] {
+function backupNotes(version: UcpVersion, { name, leader, controller }: BackupCandidate): string[] {
   return [
     `Made on ${name}${leader ? ', the leader of the swarm' : ''}.`,
-    ...(version.stops ? [`The containers of UCP on ${name} were stopped during the backup.`] : []),
+    ...(version.stopsContainers
+      ? [`The containers of UCP on ${name} were stopped during the backup.`]
+      : []),
     ...(controller.healthy
       ? []
       : [
           `UCP on ${name} was not healthy (${controller.status}): data may be missing from the backup.`,
         ]),
-    ...(version.described
+    ...(version.isDocumented
       ? []
       : [`${version.title} is newer than the versions that Cluster Backup supports.`]),
   ];
@@ -190,7 +205,7 @@ function notesOf(version: UcpVersion, { name, leader, controller }: Candidate): 
 /** Returns the facts that a later restore compares. */
 function originOf(
   version: UcpVersion,
-  { name, node, engine }: Candidate,
+  { name, node, engine }: BackupCandidate,
   { instance }: UcpManagers,
 ): Record<string, string> {
   const address = engine.info.Swarm?.NodeAddr ?? node?.Status?.Addr;
@@ -203,12 +218,12 @@ function originOf(
 }
 
 /** Returns notes on what is unusual about a valid backup: other volumes than its version has, or few files. */
-export function remarksOn(
+export function archiveWarnings(
   version: Pick<UcpVersion, 'rule' | 'title'>,
   { facts, stats }: Pick<SnapshotReport, 'facts' | 'stats'>,
 ): string[] {
   const { rule, doubt } = facts;
-  const missing = OLDER_VOLUMES.filter((volume) => !stats.some(({ name }) => name === volume));
+  const missing = LEGACY_VOLUMES.filter((volume) => !stats.some(({ name }) => name === volume));
   return [
     ...(typeof doubt === 'string' ? [doubt] : []),
     ...(version.rule === 'older' && rule !== 'older'

@@ -1,19 +1,19 @@
 import type { PlanLine } from '../../core/plan';
-import { info, warning, applying, blockerOf } from '../../core/planLines';
+import { info, warning, applicableLines, blockerOf } from '../../core/planLines';
 import type { BackupPlan, BackupRequest, RunContext } from '../../core/ports';
 import { capitalised } from '../../text/figures';
-import { passphraseFor, hindranceLines } from './backup';
+import { ucpPassphraseFor, backupBlockerLines } from './backup';
 import type { UcpConnections } from './connections';
-import { hostedLines } from './hostedCreate';
+import { hostedBackupLines } from './hostedCreate';
 import {
-  candidates,
-  hindrance,
-  pick,
+  backupCandidates,
+  findManagerProblem,
+  chooseBackupManager,
   readManagers,
-  type Candidate,
+  type BackupCandidate,
   type UcpManagers,
 } from './managers';
-import { checkPassphrase, versionOf, type UcpVersion } from './versions';
+import { assertPassphraseLength, resolveUcpVersion, type UcpVersion } from './versions';
 
 /**
  * Plans a backup. Changes nothing.
@@ -26,35 +26,35 @@ export async function planUcpBackup(
   context: RunContext,
 ): Promise<BackupPlan> {
   const found = await readManagers(connections, context);
-  const on = pick(found, request.on);
-  const version = versionOf(on.controller.version ?? '', connections.connection.image);
-  const common = [...versionLines(version, found), notIncluded(version)];
+  const on = chooseBackupManager(found, request.on);
+  const version = resolveUcpVersion(on.controller.version ?? '', connections.connection.image);
+  const common = [...versionLines(version, found), notIncludedLine(version)];
   if (request.mode !== 'container') {
     // The manager that responds writes the backup, so there is nothing to choose.
-    return { items: [...hostedLines(connections, request, version), ...common] };
+    return { items: [...hostedBackupLines(connections, request, version), ...common] };
   }
   return {
     items: [
-      ...(await hindranceLines(connections, { on, found, version }, context)),
+      ...(await backupBlockerLines(connections, { on, found, version }, context)),
       ...encryptionLines(connections, request, version, on),
       ...stopLines(version, on, found),
       ...managerLines(request.on, on, found),
       ...common,
     ],
     on: on.name,
-    candidates: candidates(found).map((one) => ({
+    candidates: backupCandidates(found).map((one) => ({
       name: one.name,
       description: [
         ...(one.leader ? ['leader'] : ['not the leader']),
-        hindrance(one) ?? 'healthy',
+        findManagerProblem(one) ?? 'healthy',
         one.controller.version ?? 'unknown version',
       ].join(', '),
     })),
   };
 }
 
-function stopLines(version: UcpVersion, { name }: Candidate, found: UcpManagers): PlanLine[] {
-  if (!version.stops) {
+function stopLines(version: UcpVersion, { name }: BackupCandidate, found: UcpManagers): PlanLine[] {
+  if (!version.stopsContainers) {
     return [info('ucp.nothingStops', 'Nothing is stopped: UCP and all workloads continue to run')];
   }
   const lines: PlanLine[] = [
@@ -64,7 +64,7 @@ function stopLines(version: UcpVersion, { name }: Candidate, found: UcpManagers)
       'Open connections through that manager (exec, logs, events, attach) are closed. Workloads continue to run.',
     ),
   ];
-  if (managersOf(found) < 2) {
+  if (countManagers(found) < 2) {
     lines.push(
       warning(
         'ucp.singleManager',
@@ -75,33 +75,37 @@ function stopLines(version: UcpVersion, { name }: Candidate, found: UcpManagers)
   return lines;
 }
 
-function managersOf({ managers, nodes }: UcpManagers): number {
+function countManagers({ managers, nodes }: UcpManagers): number {
   const inSwarm = nodes?.filter(({ ManagerStatus }) => ManagerStatus !== undefined).length ?? 0;
   return Math.max(inSwarm, managers.filter(({ controller }) => controller !== undefined).length);
 }
 
-function managerLines(asked: string | undefined, on: Candidate, found: UcpManagers): PlanLine[] {
-  const others = candidates(found).filter(({ name }) => name !== on.name);
-  const why = hindrance(on);
+function managerLines(
+  requested: string | undefined,
+  on: BackupCandidate,
+  found: UcpManagers,
+): PlanLine[] {
+  const others = backupCandidates(found).filter(({ name }) => name !== on.name);
+  const problem = findManagerProblem(on);
   const reason =
-    asked !== undefined
+    requested !== undefined
       ? 'You chose this manager.'
       : others.length === 0
         ? 'It is the only manager that can make one.'
         : on.leader
           ? 'It is the leader, but the other managers are less healthy.'
           : 'It is healthy, and not the leader of the swarm.';
-  return applying(
+  return applicableLines(
     info(
       'ucp.manager',
       `The backup is made on ${on.name}`,
       `${reason} All managers have the same data, so one is enough.`,
     ),
-    why !== undefined &&
+    problem !== undefined &&
       warning(
         'ucp.unhealthy',
         `A backup of ${on.name} may fail or be incomplete`,
-        `${capitalised(why)}.`,
+        `${capitalised(problem)}.`,
       ),
   );
 }
@@ -110,15 +114,16 @@ function versionLines(version: UcpVersion, { managers }: UcpManagers): PlanLine[
   const versions = managers.flatMap(({ name, controller }) =>
     controller === undefined ? [] : [`${name}: ${controller.version ?? 'unknown'}`],
   );
-  const isOne = new Set(managers.flatMap(({ controller }) => controller?.version ?? [])).size < 2;
-  return applying(
-    !isOne &&
+  const isSameVersion =
+    new Set(managers.flatMap(({ controller }) => controller?.version ?? [])).size < 2;
+  return applicableLines(
+    !isSameVersion &&
       warning(
         'ucp.versionsDiffer',
         'The managers run different versions: an update may be under way',
         versions.join(', '),
       ),
-    !version.described &&
+    !version.isDocumented &&
       warning(
         'ucp.newVersion',
         `${version.title} is newer than the versions that Cluster Backup supports`,
@@ -131,10 +136,10 @@ function encryptionLines(
   connections: UcpConnections,
   request: BackupRequest,
   version: UcpVersion,
-  { name }: Candidate,
+  { name }: BackupCandidate,
 ): PlanLine[] {
   try {
-    const passphrase = passphraseFor(connections, request);
+    const passphrase = ucpPassphraseFor(connections, request);
     if (passphrase === undefined) {
       if (request.encryption !== undefined && request.encryption.kind !== 'none') return [];
       return [
@@ -145,7 +150,7 @@ function encryptionLines(
         ),
       ];
     }
-    checkPassphrase(version, passphrase);
+    assertPassphraseLength(version, passphrase);
   } catch (error) {
     return [blockerOf(error)];
   }
@@ -158,7 +163,7 @@ function encryptionLines(
   ];
 }
 
-function notIncluded(version: UcpVersion): PlanLine {
+function notIncludedLine(version: UcpVersion): PlanLine {
   const also = version.rule === 'current' ? ', metrics, certificates of single nodes' : '';
   return info(
     'ucp.notIncluded',

@@ -1,11 +1,11 @@
-import type { RestoreCheck, RunContext, WholeRequest } from '../../core/ports';
+import type { RestoreCheck, RunContext, WholeRestoreRequest } from '../../core/ports';
 import { pauseFor } from '../shared/retry';
 import type { UcpConnections } from './connections';
 import { ucpErrors } from './errors';
-import { managersHealth, reachManagers, type ManagersHealth } from './healthyManagers';
-import { pingWords } from './ping';
+import { checkManagersHealth, reachManagers, type ManagersHealth } from './healthyManagers';
+import { pingResultText } from './ping';
 
-const PAUSE = 2000;
+const POLL_INTERVAL_MS = 2000;
 
 /**
  * Waits after a restore until every manager with UCP is healthy.
@@ -14,13 +14,13 @@ const PAUSE = 2000;
  */
 export async function checkRestored(
   ucp: UcpConnections,
-  { content }: Pick<WholeRequest, 'content'>,
+  { content }: Pick<WholeRestoreRequest, 'content'>,
   context: RunContext,
 ): Promise<RestoreCheck[]> {
-  const { expected, left } = await untilHealthy(ucp, context, content.facts);
+  const { expected, skipped } = await waitUntilHealthy(ucp, context, content.facts);
   return [
     { name: 'Healthy managers', expected: expected.length, found: expected.length },
-    ...left.map(({ name, why }) => ({
+    ...skipped.map(({ name, why }) => ({
       name: `Manager ${name}: ${why}`,
       expected: 0,
       found: undefined,
@@ -33,16 +33,16 @@ export async function checkRestored(
  *
  * @param facts `SnapshotReport.facts` of the restored backup, if known
  */
-export async function untilHealthy(
+export async function waitUntilHealthy(
   ucp: UcpConnections,
   context: RunContext,
   facts?: Readonly<Record<string, unknown>>,
 ): Promise<ManagersHealth> {
   const { timeouts } = ucp.connection;
-  const end = performance.now() + timeouts.healthy * 1000;
+  const deadline = performance.now() + timeouts.healthy * 1000;
   for (;;) {
     // Connect again each time: a restore may have created the swarm, and engines return errors meanwhile.
-    const health = await look();
+    const health = await pollHealth();
     if ('expected' in health) {
       const { expected } = health;
       const done = expected.filter(({ answer }) => answer.state === 'healthy').length;
@@ -54,13 +54,13 @@ export async function untilHealthy(
       });
       if (expected.length > 0 && done === expected.length) return health;
     }
-    if (performance.now() > end) throw notHealthy(health, timeouts.healthy);
-    await pauseFor(PAUSE, context.signal);
+    if (performance.now() > deadline) throw notHealthyError(health, timeouts.healthy);
+    await pauseFor(POLL_INTERVAL_MS, context.signal);
   }
 
-  async function look(): Promise<ManagersHealth | { failure: unknown }> {
+  async function pollHealth(): Promise<ManagersHealth | { failure: unknown }> {
     try {
-      return await managersHealth(ucp, await reachManagers(ucp, context), context, facts);
+      return await checkManagersHealth(ucp, await reachManagers(ucp, context), context, facts);
     } catch (failure) {
       context.signal.throwIfAborted();
       return { failure };
@@ -68,7 +68,7 @@ export async function untilHealthy(
   }
 }
 
-function notHealthy(health: ManagersHealth | { failure: unknown }, seconds: number) {
+function notHealthyError(health: ManagersHealth | { failure: unknown }, seconds: number) {
   if ('failure' in health) {
     const why = health.failure instanceof Error ? ` ${health.failure.message}` : '';
     return ucpErrors.notHealthy({
@@ -76,16 +76,18 @@ function notHealthy(health: ManagersHealth | { failure: unknown }, seconds: numb
       cause: health.failure,
     });
   }
-  const ill = health.expected.filter(({ answer }) => answer.state !== 'healthy');
-  if (ill.length === 0) {
+  const unhealthy = health.expected.filter(({ answer }) => answer.state !== 'healthy');
+  if (unhealthy.length === 0) {
     return ucpErrors.notHealthy({
       message: `No manager started a controller within ${seconds} seconds.`,
     });
   }
-  const told = ill.map(({ name, address, answer }) => `${name} (${address}) ${pingWords(answer)}`);
-  const untrusted = ill.every(({ answer }) => answer.state === 'untrusted');
+  const details = unhealthy.map(
+    ({ name, address, answer }) => `${name} (${address}) ${pingResultText(answer)}`,
+  );
+  const untrusted = unhealthy.every(({ answer }) => answer.state === 'untrusted');
   return ucpErrors.notHealthy({
-    message: `Not every manager was healthy within ${seconds} seconds: ${told.join('; ')}.`,
+    message: `Not every manager was healthy within ${seconds} seconds: ${details.join('; ')}.`,
     ...(untrusted && {
       next: 'The restore itself is complete. Check /_ping by hand, and set `apiCaFile` to the file of the CA that signed the controllers’ certificate.',
     }),

@@ -2,23 +2,23 @@ import { defined } from '../../core/defined';
 import type { ContentsGroup, ContentsItem } from '../../core/model';
 import type { RunContext } from '../../core/ports';
 import type { UcpConnections } from './connections';
-import { candidates, hindrance, readManagers } from './managers';
+import { backupCandidates, findManagerProblem, readManagers } from './managers';
 import type { UcpManager } from './managers';
 
 /** Reads the managers for the tree view. The user can choose one for the backup. */
-export async function readContents(
+export async function readUcpContents(
   connections: UcpConnections,
   context: RunContext,
 ): Promise<ContentsGroup[]> {
   const found = await readManagers(connections, context);
-  const picked = candidates(found)[0]?.name;
+  const picked = backupCandidates(found)[0]?.name;
   const { main, manager, unreached } = found.reached;
-  const lost = unreached.map(({ node, where }) => node ?? where);
+  const unreachedNames = unreached.map(({ node, where }) => node ?? where);
   const warning =
     manager === undefined
       ? `The engine on ${main.node} is not a swarm manager, so the other managers are unknown.`
-      : lost.length > 0
-        ? `Not reached: ${lost.join(', ')}.`
+      : unreachedNames.length > 0
+        ? `Not reached: ${unreachedNames.join(', ')}.`
         : undefined;
   return [
     {
@@ -32,8 +32,8 @@ export async function readContents(
 
 function managerItem(manager: UcpManager, isPicked: boolean): ContentsItem {
   const { name, node, leader, engine, controller } = manager;
-  const why = hindrance(manager);
-  const words = [
+  const problem = findManagerProblem(manager);
+  const descriptionParts = [
     controller === undefined
       ? engine === undefined
         ? 'not checked'
@@ -50,15 +50,15 @@ function managerItem(manager: UcpManager, isPicked: boolean): ContentsItem {
     ['Address', node?.ManagerStatus?.Addr ?? engine?.info.Swarm?.NodeAddr],
     ['Engine', engine?.info.ServerVersion ?? node?.Description?.Engine?.EngineVersion],
     ['Reached at', engine?.engine.where],
-    ['Reason', why],
+    ['Reason', problem],
   ];
   return {
     id: `manager/${name}`,
     kind: 'manager',
     name,
-    description: words.join(', '),
+    description: descriptionParts.join(', '),
     state:
-      why === undefined
+      problem === undefined
         ? 'good'
         : engine === undefined
           ? 'unknown'

@@ -3,31 +3,31 @@ import { secretReferenceSchema } from '../../core/config/secrets';
 import { defined } from '../../core/defined';
 import type {
   FormatInfo,
-  HandRestore,
-  HandStep,
+  ManualRestore,
+  ManualStep,
   SetupQuestion,
   SystemDefinition,
 } from '../../core/ports';
 import {
-  bindingOf,
+  engineSecretBinding,
   dockerConnectionFields,
   dockerPathFields,
   engineEntries,
   enginesField,
-  warningsOf,
+  dockerConnectionWarnings,
 } from '../shared/docker/engine/fields';
 import { swarmSetup } from '../shared/docker/setup';
-import { BLOCK, isTar } from '../shared/tar/tarHeaders';
+import { TAR_BLOCK_BYTES, isTar } from '../shared/tar/tarHeaders';
 import { TarReader } from '../shared/tar/tarReader';
 import { UCP_ENDING, UCP_FOLDER, volumeOf } from './archive/layout';
-import { vendorRepository, versionParts } from './productImages';
+import { vendorRepository, parseVersion } from './productImages';
 
 /**
  * Returns the steps for a manual restore with the image of UCP or MKE. They run on the manager itself, so they use the
  * local socket.
  */
-function ucpByHand({ plain, version = 'VERSION' }: HandRestore): HandStep[] {
-  const parts = versionParts(version);
+function manualRestoreSteps({ plain, version = 'VERSION' }: ManualRestore): ManualStep[] {
+  const parts = parseVersion(version);
   const image = `${parts === undefined ? 'mirantis/ucp' : vendorRepository(parts)}:${version}`;
   return [
     {
@@ -43,7 +43,7 @@ function ucpByHand({ plain, version = 'VERSION' }: HandRestore): HandStep[] {
 const DTR_FOLDER = /^dtr-backup-v\d/;
 
 /** The backup format of Docker UCP and Mirantis MKE (see layout.ts). */
-const ucpFiles: FormatInfo = {
+const ucpFormatInfo: FormatInfo = {
   id: 'ucp',
   ending: UCP_ENDING,
   packing: 'tar',
@@ -63,12 +63,12 @@ function firstFolder(head: Buffer): string {
   let folder = '';
   const reader = new TarReader(
     { entry: ({ path }) => (folder ||= volumeOf(path)) },
-    { what: 'The file', filled: true },
+    { what: 'The file', allowTrailingZeros: true },
   );
   try {
     // Read header by header, so that damage after the first volume does not matter.
-    for (let at = 0; at < head.length && folder === ''; at += BLOCK) {
-      reader.push(head.subarray(at, at + BLOCK));
+    for (let at = 0; at < head.length && folder === ''; at += TAR_BLOCK_BYTES) {
+      reader.push(head.subarray(at, at + TAR_BLOCK_BYTES));
     }
   } catch {
     return '';
@@ -76,7 +76,7 @@ function firstFolder(head: Buffer): string {
   return folder;
 }
 
-const API: readonly SetupQuestion[] = [
+const API_QUESTIONS: readonly SetupQuestion[] = [
   {
     kind: 'text',
     field: 'apiAddress',
@@ -96,7 +96,7 @@ const API: readonly SetupQuestion[] = [
   },
 ];
 
-const LOGIN: readonly SetupQuestion[] = [
+const LOGIN_QUESTIONS: readonly SetupQuestion[] = [
   { kind: 'text', field: 'apiUser', title: 'User', prompt: 'Name of an administrator.' },
   {
     kind: 'secret',
@@ -119,12 +119,12 @@ const ucpSetup: readonly SetupQuestion[] = [
         label: 'Yes, with a user and a password',
         detail:
           'An administrator. The password is stored in the secret storage, for this address only',
-        ask: [...API, ...LOGIN],
+        ask: [...API_QUESTIONS, ...LOGIN_QUESTIONS],
       },
       {
         label: 'Yes, with the client bundle’s certificate',
         detail: 'An administrator’s bundle',
-        ask: API,
+        ask: API_QUESTIONS,
       },
     ],
   },
@@ -190,7 +190,7 @@ export const ucpConnectionSchema = z.object({
 export type UcpConnection = z.infer<typeof ucpConnectionSchema>;
 
 /** There are no rehearsals, because UCP is installed on whole machines and needs a licence. */
-export const UNREHEARSED =
+export const NO_REHEARSAL_ADVICE =
   'For more certainty, regularly restore a backup into a test cluster of exactly the same version.';
 
 /** The definition of the cluster type Docker UCP and Mirantis MKE. */
@@ -239,18 +239,20 @@ export const ucp: SystemDefinition = {
     announces: true,
     takenOn: { kind: 'manager', title: 'Manager', equal: true },
   },
-  format: ucpFiles,
+  format: ucpFormatInfo,
   setup: ucpSetup,
   // The only secret is the password, and it is sent only to the API.
-  byHand: ucpByHand,
-  unrehearsed: UNREHEARSED,
+  manualRestoreSteps,
+  noRehearsalAdvice: NO_REHEARSAL_ADVICE,
   secretBinding: (connection) => {
     const { apiAddress } = ucpConnectionSchema.parse(connection);
     return apiAddress === undefined
-      ? bindingOf(engineEntries(connection)[0])
+      ? engineSecretBinding(engineEntries(connection)[0])
       : new URL(apiAddress).origin;
   },
-  warnings: (connection) => [...new Set(engineEntries(connection).flatMap(warningsOf))],
+  warnings: (connection) => [
+    ...new Set(engineEntries(connection).flatMap(dockerConnectionWarnings)),
+  ],
   companion: (connection) => ({
     system: 'swarm',
     title: 'Back Up the Swarm Too',

@@ -6,14 +6,14 @@ import { swarmSchema, type SwarmNode } from '../shared/docker/cluster/wire';
 import { isStatus } from '../shared/docker/engine/errors';
 import { hasQuorum, listNodes } from '../shared/docker/recovery/survey';
 import type { UcpConnections } from './connections';
-import { isInstalled, lookInstalled } from './installed';
-import { ping, type Pinged } from './ping';
-import { productImages, repositoryFor } from './productImages';
+import { isInstalled, readInstallation } from './installed';
+import { pingController, type PingResult } from './ping';
+import { listUcpImages, repositoryFor } from './productImages';
 import type { Membership, SwarmManager } from './restoreFacts';
-import { authorities } from './trust';
+import { collectAuthorities } from './trust';
 
 /** A manager without a leader takes 20 seconds to report that. */
-const PATIENCE = 25;
+const TIMEOUT_SECONDS = 25;
 
 /** The reachable engines, by their role in a restore. */
 export interface ReachedManagers {
@@ -42,11 +42,11 @@ export async function reachManagers(
   const managers = await Promise.all(
     reached.all
       .filter(({ manager }) => manager)
-      .map(async (one) => ({ one, nodes: await nodesOf(one, signal) })),
+      .map(async (one) => ({ one, nodes: await tryListNodes(one, signal) })),
   );
   signal.throwIfAborted();
-  const able = managers.filter(({ nodes }) => nodes !== undefined && hasQuorum({ nodes }));
-  const leading = await fittest(able, connection.image, context);
+  const withQuorum = managers.filter(({ nodes }) => nodes !== undefined && hasQuorum({ nodes }));
+  const leading = await chooseBestManager(withQuorum, connection.image, context);
   const target = leading?.one ?? reached.manager ?? reached.main;
   const ids = new Set((leading?.nodes ?? []).map(({ ID }) => ID));
   const others = reached.all.filter(
@@ -56,24 +56,27 @@ export async function reachManagers(
 }
 
 /** Prefers a manager with UCP installed, which also has its image, then a manager with only the image. */
-async function fittest<T extends { one: NodeEngine }>(
-  able: readonly T[],
+async function chooseBestManager<T extends { one: NodeEngine }>(
+  withQuorum: readonly T[],
   image: string | undefined,
   context: Pick<RunContext, 'signal'>,
 ): Promise<T | undefined> {
-  if (able.length < 2) return able[0];
+  if (withQuorum.length < 2) return withQuorum[0];
   const ranks = await Promise.all(
-    able.map(async ({ one: { engine } }) => {
-      if (isInstalled(await lookInstalled(engine, context))) return 2;
+    withQuorum.map(async ({ one: { engine } }) => {
+      if (isInstalled(await readInstallation(engine, context))) return 2;
       const repositoryOf = (version: string) => repositoryFor(version, image);
-      return (await productImages(engine, repositoryOf, context)).length > 0 ? 1 : 0;
+      return (await listUcpImages(engine, repositoryOf, context)).length > 0 ? 1 : 0;
     }),
   );
-  return able[ranks.indexOf(Math.max(...ranks) as 0 | 1 | 2)];
+  return withQuorum[ranks.indexOf(Math.max(...ranks) as 0 | 1 | 2)];
 }
 
 /** Lists the nodes, or returns undefined if the engine finds no leader. */
-function nodesOf({ engine }: NodeEngine, signal: AbortSignal): Promise<SwarmNode[] | undefined> {
+function tryListNodes(
+  { engine }: NodeEngine,
+  signal: AbortSignal,
+): Promise<SwarmNode[] | undefined> {
   return listNodes(engine, signal).catch(() => undefined);
 }
 
@@ -89,17 +92,17 @@ export async function readMembership(
       ? { state: 'worker' }
       : { state: 'pending', error: info.Swarm?.Error };
   }
-  const ask = { signal, timeout: PATIENCE };
+  const request = { signal, timeout: TIMEOUT_SECONDS };
   try {
     const [swarm, nodes] = await Promise.all([
-      engine.json('/swarm', { ...ask, purpose: 'describe its swarm' }, swarmSchema),
+      engine.json('/swarm', { ...request, purpose: 'describe its swarm' }, swarmSchema),
       listNodes(engine, signal),
     ]);
     return {
       state: 'manager',
       id: swarm.ID,
       autolock: swarm.Spec.EncryptionConfig?.AutoLockManagers === true,
-      managers: nodes.filter((node) => node.Spec.Role === 'manager').map(swarmManager),
+      managers: nodes.filter((node) => node.Spec.Role === 'manager').map(toSwarmManager),
     };
   } catch (error) {
     // Without a leader, Docker responds with 503 or 500, depending on its version.
@@ -108,7 +111,7 @@ export async function readMembership(
   }
 }
 
-function swarmManager(node: SwarmNode): SwarmManager {
+function toSwarmManager(node: SwarmNode): SwarmManager {
   const { ManagerStatus, Status, Description, ID } = node;
   // A leader may report 0.0.0.0 in one of these two fields.
   const addresses = [Status?.Addr, ManagerStatus?.Addr?.replace(/:\d+$/, '')];
@@ -122,20 +125,20 @@ function swarmManager(node: SwarmNode): SwarmManager {
 
 /** UCP's agent service runs a task on each manager that UCP has joined. Its name changed in 3.2. */
 const AGENT_SERVICES = ['ucp-agent', 'ucp-manager-agent'];
-const PORT = 443;
+const DEFAULT_PORT = 443;
 
 const tasksSchema = z.array(z.looseObject({ NodeID: z.string().nullish() })).nullable();
 
 /** A manager with the response of its controller. */
 export interface PingedManager extends SwarmManager {
-  answer: Pinged;
+  answer: PingResult;
 }
 
 export interface ManagersHealth {
   /** Managers that are up and have UCP. They must be healthy. */
   expected: PingedManager[];
   /** Managers that are down or have no UCP, with the reason. */
-  left: { name: string; why: string }[];
+  skipped: { name: string; why: string }[];
 }
 
 /**
@@ -144,7 +147,7 @@ export interface ManagersHealth {
  *
  * @param facts `SnapshotReport.facts` of the restored backup, for its certificate authorities
  */
-export async function managersHealth(
+export async function checkManagersHealth(
   { connection }: UcpConnections,
   { target, members }: ReachedManagers,
   context: Pick<RunContext, 'signal'>,
@@ -152,42 +155,42 @@ export async function managersHealth(
 ): Promise<ManagersHealth> {
   const { signal } = context;
   const { apiCaFile, apiAddress } = connection;
-  const ca = await authorities({ apiCaFile, members, ...defined({ facts }) }, context);
-  const port = Number((apiAddress && new URL(apiAddress).port) || PORT);
+  const ca = await collectAuthorities({ apiCaFile, members, ...defined({ facts }) }, context);
+  const port = Number((apiAddress && new URL(apiAddress).port) || DEFAULT_PORT);
   const nodes = await listNodes(target.engine, signal);
-  const withProduct = await nodesWithProduct(target, members, context);
-  const health: ManagersHealth = { expected: [], left: [] };
+  const ucpNodeIds = await findUcpNodes(target, members, context);
+  const health: ManagersHealth = { expected: [], skipped: [] };
   await Promise.all(
     nodes
       .filter((node) => node.Spec.Role === 'manager')
       .map(async (node) => {
-        const manager = swarmManager(node);
-        const why = whyLeft(node, manager, withProduct);
+        const manager = toSwarmManager(node);
+        const why = findSkipReason(node, manager, ucpNodeIds);
         if (why !== undefined) {
-          health.left.push({ name: manager.name, why });
+          health.skipped.push({ name: manager.name, why });
           return;
         }
-        const answer = await ping({ address: manager.address, port }, ca, signal);
+        const answer = await pingController({ address: manager.address, port }, ca, signal);
         health.expected.push({ ...manager, answer });
       }),
   );
   return health;
 }
 
-function whyLeft(
+function findSkipReason(
   { ID }: SwarmNode,
   { isUp, address }: SwarmManager,
-  withProduct: ReadonlySet<string>,
+  ucpNodeIds: ReadonlySet<string>,
 ): string | undefined {
   if (!isUp) return 'down in the swarm';
-  if (!withProduct.has(ID)) return 'does not have UCP installed';
+  if (!ucpNodeIds.has(ID)) return 'does not have UCP installed';
   return address === '' ? 'the swarm does not report its address' : undefined;
 }
 
 /**
  * Returns the IDs of the nodes on which UCP runs or is about to, from its agent's tasks and the engines' containers.
  */
-async function nodesWithProduct(
+async function findUcpNodes(
   target: NodeEngine,
   members: readonly NodeEngine[],
   context: Pick<RunContext, 'signal'>,
@@ -197,14 +200,14 @@ async function nodesWithProduct(
     Promise.all(
       AGENT_SERVICES.map((service) => {
         const filters = JSON.stringify({ service: [service], 'desired-state': ['running'] });
-        const ask = { query: { filters }, purpose: 'list its tasks', signal };
+        const request = { query: { filters }, purpose: 'list its tasks', signal };
         // Some versions respond with 404 if the service does not exist.
-        return target.engine.json('/tasks', ask, tasksSchema).catch(() => []);
+        return target.engine.json('/tasks', request, tasksSchema).catch(() => []);
       }),
     ),
     Promise.all(
       members.map(async ({ engine, nodeId }) =>
-        isInstalled(await lookInstalled(engine, context)) ? nodeId : undefined,
+        isInstalled(await readInstallation(engine, context)) ? nodeId : undefined,
       ),
     ),
   ]);

@@ -4,21 +4,21 @@ import type { BackupSource, HostedBackups, RunContext } from '../../core/ports';
 import type { NodeEngine } from '../shared/docker/cluster/engines';
 import { RunHelpers } from '../shared/docker/cluster/helperContainers';
 import { isStatus } from '../shared/docker/engine/errors';
-import { singleFile } from '../shared/tar/singleFile';
-import { resolveApi, UcpApi, ucpApiErrors } from './api';
+import { extractSingleFile } from '../shared/tar/singleFile';
+import { resolveApiTarget, UcpApi, ucpApiErrors } from './api';
 import type { ApiBackup } from './apiWire';
 import type { UcpConnections } from './connections';
 import {
-  engineOf,
-  fetchable,
-  hostedBackup,
+  findStoringEngine,
+  checkDownloadable,
+  toHostedBackup,
   newestFirst,
-  placeOf,
-  reachEngines,
+  fileLocationOf,
+  tryReachEngines,
 } from './hostedBackup';
-import { createHosted } from './hostedCreate';
-import { lookInstalled } from './installed';
-import { versionOf } from './versions';
+import { createUcpHostedBackup } from './hostedCreate';
+import { readInstallation } from './installed';
+import { resolveUcpVersion } from './versions';
 
 /**
  * Downloads a backup from a manager through that manager's engine, with a container that mounts the folder and never
@@ -26,7 +26,7 @@ import { versionOf } from './versions';
  *
  * @throws `ucp.hostedUnknown`, `ucp.notFetchable`, `ucp.hostedGone`, `ucp.api*`, `docker.*`
  */
-export async function fetchHosted(
+export async function downloadHostedBackup(
   ucp: UcpConnections,
   api: UcpApi,
   id: string,
@@ -34,34 +34,34 @@ export async function fetchHosted(
 ): Promise<BackupSource> {
   const { signal, log } = context;
   const [backup, reached] = await Promise.all([
-    api.one(id, signal),
+    api.findBackup(id, signal),
     ucp.engines.reach(signal, log, { anyMain: true }),
   ]);
   if (backup === undefined) {
     throw ucpApiErrors.hostedUnknown({ message: `${api.where} has no backup ${id}.` });
   }
-  const may = fetchable(backup, reached);
-  const manager = engineOf(backup, reached);
-  const place = placeOf(backup);
-  if (may !== true || manager === undefined || place === undefined) {
-    const why = may === true ? 'It is not known which manager stores it.' : may;
+  const downloadable = checkDownloadable(backup, reached);
+  const manager = findStoringEngine(backup, reached);
+  const location = fileLocationOf(backup);
+  if (downloadable !== true || manager === undefined || location === undefined) {
+    const why = downloadable === true ? 'It is not known which manager stores it.' : downloadable;
     throw ucpApiErrors.notFetchable({
       message: `The backup ${backup.fileName || id} can't be downloaded from the manager: ${why}`,
     });
   }
   const version = await installedVersion(api, manager, context);
-  const where = `${manager.node}:${place.folder}/${place.name}`;
-  const source = await read(ucp, manager, place, where, context);
+  const where = `${manager.node}:${location.folder}/${location.name}`;
+  const source = await openBackupFile(ucp, manager, location, where, context);
   return {
     ...source,
     ...defined({ systemVersion: version }),
     phase: `Downloading from ${manager.node}`,
-    notes: notesOf(backup, where, version),
+    notes: downloadNotes(backup, where, version),
     origin: originOf(backup, manager, imageOf(version, ucp)),
   };
 }
 
-async function read(
+async function openBackupFile(
   ucp: UcpConnections,
   { engine }: NodeEngine,
   { folder, name }: { folder: string; name: string },
@@ -73,13 +73,13 @@ async function read(
     const on = await helpers.on(engine);
     const container = await on.create({ folder }, signal);
     const tar = await on.readFile(container, name, signal);
-    const { size, head, stream } = await singleFile(tar, `The tar of ${where}`);
-    const over = new Promise<void>((resolve) => stream.once('close', resolve));
-    ucp.engines.keepFor(over.then(() => helpers.close()));
-    return { stream, size, sealed: isSealed(head) };
+    const { size, head, stream } = await extractSingleFile(tar, `The tar of ${where}`);
+    const closed = new Promise<void>((resolve) => stream.once('close', resolve));
+    ucp.engines.keepOpenUntil(closed.then(() => helpers.close()));
+    return { stream, size, sealed: isEncrypted(head) };
   } catch (error) {
     await helpers.close();
-    if (isGone(error)) {
+    if (isMissingFile(error)) {
       throw ucpApiErrors.hostedGone({
         message: `The backup file ${where} no longer exists.`,
         cause: error,
@@ -90,13 +90,13 @@ async function read(
 }
 
 /** A missing folder fails when it is mounted, and a missing file when it is read. */
-function isGone(error: unknown): boolean {
+function isMissingFile(error: unknown): boolean {
   if (isStatus(error, 404)) return true;
   return isStatus(error, 400) && /does not exist|no such file/i.test((error as Error).message);
 }
 
 /** The first byte of an OpenPGP packet has its highest bit set (RFC 4880, section 4.2). That of a tar does not. */
-function isSealed(head: Buffer): boolean {
+function isEncrypted(head: Buffer): boolean {
   return ((head[0] ?? 0) & 0x80) !== 0;
 }
 
@@ -107,7 +107,7 @@ async function installedVersion(
   context: RunContext,
 ): Promise<string | undefined> {
   try {
-    return (await lookInstalled(engine, context)).version ?? (await api.version(context.signal));
+    return (await readInstallation(engine, context)).version ?? (await api.version(context.signal));
   } catch (error) {
     if (isCancellation(error)) throw error;
     context.log.warn(`The version is not known: ${messageOf(error)}`);
@@ -116,14 +116,14 @@ async function installedVersion(
 }
 
 /** `2026-11-21 23:34:54 UTC` */
-function plainTime(time: string): string {
+function formatUtcTime(time: string): string {
   const date = new Date(time);
   if (Number.isNaN(date.getTime())) return time;
   return `${date.toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 }
 
-function notesOf(backup: ApiBackup, where: string, version: string | undefined): string[] {
-  const made = backup.created === undefined ? '' : `, made ${plainTime(backup.created)}`;
+function downloadNotes(backup: ApiBackup, where: string, version: string | undefined): string[] {
+  const made = backup.created === undefined ? '' : `, made ${formatUtcTime(backup.created)}`;
   const notes = [`Downloaded from ${where}${made}.`];
   if (version !== undefined)
     notes.push('The version is the one that was installed at the time of the download.');
@@ -133,7 +133,7 @@ function notesOf(backup: ApiBackup, where: string, version: string | undefined):
 /** Returns the image of a version, or undefined for an unknown version. */
 function imageOf(version: string | undefined, { connection }: UcpConnections): string | undefined {
   try {
-    return version === undefined ? undefined : versionOf(version, connection.image).image;
+    return version === undefined ? undefined : resolveUcpVersion(version, connection.image).image;
   } catch {
     return undefined;
   }
@@ -159,26 +159,27 @@ function originOf(
 }
 
 /** The backups that UCP 3.2 and later create over the HTTP API and store on the managers. */
-export function hostedBackups(ucp: UcpConnections): HostedBackups {
-  const asked = async <T>(run: (api: UcpApi) => Promise<T>): Promise<T> => {
-    const api = new UcpApi(await resolveApi(ucp));
+export function ucpHostedBackups(ucp: UcpConnections): HostedBackups {
+  const withApi = async <T>(run: (api: UcpApi) => Promise<T>): Promise<T> => {
+    const api = new UcpApi(await resolveApiTarget(ucp));
     return run(api).finally(() => api.close());
   };
   return {
     list: (context) =>
-      asked(async (api) => {
+      withApi(async (api) => {
         const [list, reached] = await Promise.all([
           api.list(context.signal),
-          reachEngines(ucp, context),
+          tryReachEngines(ucp, context),
         ]);
         const backups = newestFirst(list).map((backup) =>
-          hostedBackup(backup, fetchable(backup, reached)),
+          toHostedBackup(backup, checkDownloadable(backup, reached)),
         );
         return { backups, warnings: [] };
       }),
 
-    create: (request, context) => asked((api) => createHosted(ucp, api, request, context)),
+    create: (request, context) =>
+      withApi((api) => createUcpHostedBackup(ucp, api, request, context)),
 
-    fetch: (id, context) => asked((api) => fetchHosted(ucp, api, id, context)),
+    fetch: (id, context) => withApi((api) => downloadHostedBackup(ucp, api, id, context)),
   };
 }

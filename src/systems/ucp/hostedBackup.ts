@@ -19,7 +19,7 @@ export function stateOf({ state }: ApiBackup): HostedBackup['state'] {
 }
 
 /** Converts a backup from the API to the common form. */
-export function hostedBackup(backup: ApiBackup, fetch: true | string): HostedBackup {
+export function toHostedBackup(backup: ApiBackup, fetch: true | string): HostedBackup {
   const { fileName, logFileName, backupPath, nodeLocation, shortError, encrypted } = backup;
   const where = [nodeLocation, backupPath].filter((part) => part !== '').join(':');
   return {
@@ -41,7 +41,7 @@ export function newestFirst(backups: readonly ApiBackup[]): ApiBackup[] {
 }
 
 /** Returns the location of the file on its manager, or undefined if UCP reports no usable path. */
-export function placeOf({
+export function fileLocationOf({
   backupPath,
   fileName,
 }: ApiBackup): { folder: string; name: string } | undefined {
@@ -56,7 +56,7 @@ export function placeOf({
 }
 
 /** Finds the engine of the manager that stores a backup, by host name, node ID or address. */
-export function engineOf(
+export function findStoringEngine(
   { nodeLocation }: ApiBackup,
   { all }: ReachedEngines,
 ): NodeEngine | undefined {
@@ -67,14 +67,17 @@ export function engineOf(
 }
 
 /** Returns true if a backup can be downloaded now, otherwise the reason. */
-export function fetchable(backup: ApiBackup, reached: ReachedEngines | string): true | string {
+export function checkDownloadable(
+  backup: ApiBackup,
+  reached: ReachedEngines | string,
+): true | string {
   const state = stateOf(backup);
   if (state === 'inProgress') return 'It is not finished.';
   if (state === 'failed') return 'It failed, so there is no complete file.';
   if (state !== 'ready') return `It has an unknown state: ${backup.state}.`;
-  if (placeOf(backup) === undefined) return 'UCP does not report where its file is.';
+  if (fileLocationOf(backup) === undefined) return 'UCP does not report where its file is.';
   if (typeof reached === 'string') return reached;
-  if (engineOf(backup, reached) !== undefined) return true;
+  if (findStoringEngine(backup, reached) !== undefined) return true;
   const { nodeLocation } = backup;
   const unreached = reached.unreached.find(({ node }) => node === nodeLocation);
   return unreached === undefined
@@ -83,7 +86,7 @@ export function fetchable(backup: ApiBackup, reached: ReachedEngines | string): 
 }
 
 /** Connects to the engines for downloads. On failure, returns the reason. */
-export function reachEngines(ucp: UcpConnections, { signal, log }: RunContext) {
+export function tryReachEngines(ucp: UcpConnections, { signal, log }: RunContext) {
   return ucp.engines
     .reach(signal, log, { anyMain: true })
     .catch(unlessCancelled((why) => `Could not connect to any configured engine: ${why}`));

@@ -1,7 +1,7 @@
 import { hasCode, unlessCancelled } from '../../core/errors';
 import type { HostedBackup } from '../../core/model';
 import type { PlanLine } from '../../core/plan';
-import { blocker, applying, info, warning, blockerOf } from '../../core/planLines';
+import { blocker, applicableLines, info, warning, blockerOf } from '../../core/planLines';
 import type { BackupRequest, RunContext } from '../../core/ports';
 import type { Platform } from '../shared/platformTask';
 import { PlatformTask } from '../shared/platformTask';
@@ -9,16 +9,16 @@ import { ucpApiErrors, type UcpApi } from './api';
 import type { ApiBackup, ApiBackupRequest } from './apiWire';
 import type { UcpConnections } from './connections';
 import { ucpErrors } from './errors';
-import { fetchable, hostedBackup, stateOf, reachEngines } from './hostedBackup';
-import { checkPassphrase, type UcpVersion } from './versions';
+import { checkDownloadable, toHostedBackup, stateOf, tryReachEngines } from './hostedBackup';
+import { assertPassphraseLength, type UcpVersion } from './versions';
 
-const UCP: Omit<Platform, 'where' | 'silence'> = {
+const UCP_PLATFORM: Omit<Platform, 'where' | 'stallTimeoutMs'> = {
   name: 'UCP',
   next: 'list the backups on the managers to see its status',
   // These errors occur while a controller restarts or a load balancer switches over.
-  passing: /^ucp\.(apiFailed|apiLimited|notUcp)$/,
+  transientCodes: /^ucp\.(apiFailed|apiLimited|notUcp)$/,
   isRefusal: (error) => hasCode(error, /^ucp\.api(Refused|Denied|Login|TooOld)$/),
-  search: { looks: 1, patient: false },
+  search: { attempts: 1, patient: false },
   pauses: { first: 250, longest: 10_000 },
   silent: ucpApiErrors.hostedSilent,
 };
@@ -28,7 +28,7 @@ const UCP: Omit<Platform, 'where' | 'silence'> = {
  *
  * @throws `ucp.noFolder`, `ucp.busy`, `ucp.hostedFailed` with UCP's reason, `ucp.hostedSilent`, `ucp.api*`
  */
-export async function createHosted(
+export async function createUcpHostedBackup(
   ucp: UcpConnections,
   api: UcpApi,
   request: BackupRequest,
@@ -42,35 +42,40 @@ export async function createHosted(
     });
   }
   context.progress({ phase: 'Listing the backups of UCP' });
-  let known = await api.list(signal);
-  refuseBusy(api, known);
-  const fileName = fileNameFor(
+  let backups = await api.list(signal);
+  assertNoBackupRunning(api, backups);
+  const fileName = uniqueFileName(
     ucp.cluster.name,
     context.clock.now(),
     request.label,
-    known.map((backup) => backup.fileName),
+    backups.map((backup) => backup.fileName),
   );
-  const { why, ...locked } = lockOf(ucp, request);
+  const { why, ...encryptionFields } = encryptionFieldsOf(ucp, request);
   const note = why && `The file is stored unencrypted on the manager's disk. ${why}.`;
   if (note !== undefined) context.log.warn(note);
-  const sent: ApiBackupRequest = { fileName, hostPath: apiFolder, includeLogs: true, ...locked };
-  const platform = { ...UCP, where: api.where, silence: timeouts.silence * 1000 };
+  const body: ApiBackupRequest = {
+    fileName,
+    hostPath: apiFolder,
+    includeLogs: true,
+    ...encryptionFields,
+  };
+  const platform = { ...UCP_PLATFORM, where: api.where, stallTimeoutMs: timeouts.silence * 1000 };
   const task = new PlatformTask(platform, `the backup ${fileName}`, context);
   const id = await task.start({
-    send: () => api.create(sent, signal),
+    send: () => api.create(body, signal),
     find: async (lost) => {
       // If both fail, the failure of the request is reported.
-      known = await api.list(signal).catch(lost && unlessCancelled(() => []));
-      return known.find((backup) => backup.fileName === fileName)?.id;
+      backups = await api.list(signal).catch(lost && unlessCancelled(() => []));
+      return backups.find((backup) => backup.fileName === fileName)?.id;
     },
     unconfirmed: (lost) => {
-      refuseBusy(api, known, lost);
+      assertNoBackupRunning(api, backups, lost);
       const message = `${api.where} accepted the request for ${task.what}, but does not list it.`;
       return lost ?? ucpApiErrors.notUcp({ message });
     },
   });
   const done = await task.follow({
-    look: () => api.one(id, signal),
+    poll: () => api.findBackup(id, signal),
     isOver: (seen) => ['ready', 'failed'].includes(stateOf(seen)),
     status: ({ state, nodeLocation }) => `${state || 'none'} on ${nodeLocation || 'a manager'}`,
     vanished: ucpApiErrors.hostedUnknown,
@@ -80,13 +85,13 @@ export async function createHosted(
       message: `The backup ${fileName} on ${done.nodeLocation || 'the manager'} failed: ${done.shortError.trim() || 'no reason given'}.`,
     });
   }
-  const backup = hostedBackup(done, fetchable(done, await reachEngines(ucp, context)));
+  const backup = toHostedBackup(done, checkDownloadable(done, await tryReachEngines(ucp, context)));
   return note === undefined ? backup : { ...backup, facts: [...backup.facts, ['Note', note]] };
 }
 
 /** Throws if a backup is running: UCP makes one at a time. */
-function refuseBusy(api: UcpApi, known: readonly ApiBackup[], cause?: unknown): void {
-  const running = known.find((backup) => stateOf(backup) === 'inProgress');
+function assertNoBackupRunning(api: UcpApi, backups: readonly ApiBackup[], cause?: unknown): void {
+  const running = backups.find((backup) => stateOf(backup) === 'inProgress');
   if (running === undefined) return;
   const since = running.created === undefined ? '' : ` since ${running.created}`;
   throw ucpErrors.busy({
@@ -97,7 +102,7 @@ function refuseBusy(api: UcpApi, known: readonly ApiBackup[], cause?: unknown): 
 }
 
 /** Returns the encryption fields of the request, and the reason if the backup is not encrypted. */
-export function lockOf(
+export function encryptionFieldsOf(
   { connection }: Pick<UcpConnections, 'connection'>,
   { encryption }: Pick<BackupRequest, 'encryption'>,
 ): Pick<ApiBackupRequest, 'passphrase' | 'noPassphrase'> & { why?: string } {
@@ -116,7 +121,7 @@ export function lockOf(
  *
  * @param taken the file names of the existing backups
  */
-export function fileNameFor(
+export function uniqueFileName(
   cluster: string,
   now: Date,
   label: string | undefined,
@@ -132,7 +137,7 @@ export function fileNameFor(
 }
 
 /** Returns the plan lines for a backup over the HTTP API. */
-export function hostedLines(
+export function hostedBackupLines(
   ucp: Pick<UcpConnections, 'connection'>,
   request: Pick<BackupRequest, 'encryption' | 'on'>,
   version: UcpVersion,
@@ -145,13 +150,13 @@ export function hostedLines(
       ),
     ];
   }
-  return applying(
+  return applicableLines(
     request.on !== undefined &&
       blocker(
         'ucp.anyManager',
         'You can’t choose a manager for backups over the HTTP API: the one that responds writes the backup',
       ),
-    lockLine(ucp, request, version),
+    encryptionLine(ucp, request, version),
     info(
       'ucp.staysThere',
       'The backup is written to a manager’s disk and stays there',
@@ -160,12 +165,12 @@ export function hostedLines(
   );
 }
 
-function lockLine(
+function encryptionLine(
   ucp: Pick<UcpConnections, 'connection'>,
   request: Pick<BackupRequest, 'encryption'>,
   version: UcpVersion,
 ): PlanLine | undefined {
-  const { passphrase, why } = lockOf(ucp, request);
+  const { passphrase, why } = encryptionFieldsOf(ucp, request);
   if (passphrase === undefined) {
     return warning(
       'ucp.unencryptedThere',
@@ -174,7 +179,7 @@ function lockLine(
     );
   }
   try {
-    checkPassphrase(version, passphrase);
+    assertPassphraseLength(version, passphrase);
     return undefined;
   } catch (error) {
     return blockerOf(error);

@@ -7,17 +7,17 @@ import { UCP_VOLUMES } from './archive/layout';
 /* The parts of the engine's responses about containers that we read (moby api/swagger.yaml). */
 
 /** Go writes unset values as null or omits them. Both become undefined. */
-const given = <T>(value: T): NonNullable<T> | undefined => value ?? undefined;
+const nullToUndefined = <T>(value: T): NonNullable<T> | undefined => value ?? undefined;
 const text = z.string();
-const optionalText = text.nullish().transform(given);
-const labels = z.record(text, text).nullish().transform(given);
+const optionalText = text.nullish().transform(nullToUndefined);
+const labels = z.record(text, text).nullish().transform(nullToUndefined);
 
 /** A list of containers. */
-export const listedSchema = z
+export const containerListSchema = z
   .array(
     z.looseObject({
       Id: text,
-      Names: z.array(text).nullish().transform(given),
+      Names: z.array(text).nullish().transform(nullToUndefined),
       Image: optionalText,
       State: optionalText,
       /** "Up 3 hours (healthy)". */
@@ -27,7 +27,7 @@ export const listedSchema = z
   )
   .nullable()
   .transform((list) => list ?? []);
-export type ListedContainer = z.infer<typeof listedSchema>[number];
+export type ListedContainer = z.infer<typeof containerListSchema>[number];
 
 /** An inspected container. */
 export const containerSchema = z.looseObject({
@@ -36,12 +36,12 @@ export const containerSchema = z.looseObject({
   Created: optionalText,
   Config: z.looseObject({
     Image: optionalText,
-    Cmd: z.array(text).nullish().transform(given),
+    Cmd: z.array(text).nullish().transform(nullToUndefined),
     Labels: labels,
   }),
   State: z.looseObject({
     Status: optionalText,
-    Running: z.boolean().nullish().transform(given),
+    Running: z.boolean().nullish().transform(nullToUndefined),
     StartedAt: optionalText,
   }),
 });
@@ -49,16 +49,16 @@ export type InspectedContainer = z.infer<typeof containerSchema>;
 
 export const exitSchema = z.looseObject({
   StatusCode: z.number(),
-  Error: z.looseObject({ Message: optionalText }).nullish().transform(given),
+  Error: z.looseObject({ Message: optionalText }).nullish().transform(nullToUndefined),
 });
 
 /** The security options in `/info`: `name=selinux`, `name=seccomp,profile=default`. */
 export const securitySchema = z.looseObject({
-  SecurityOptions: z.array(text).nullish().transform(given),
+  SecurityOptions: z.array(text).nullish().transform(nullToUndefined),
 });
 
 /** The name without its slash. */
-export function nameOf({ Names }: ListedContainer): string {
+export function containerNameOf({ Names }: ListedContainer): string {
   return (Names?.find((name) => name.lastIndexOf('/') === 0) ?? '').slice(1);
 }
 
@@ -67,7 +67,7 @@ export const VERSION_LABEL = 'com.docker.ucp.version';
 export const CONTROLLER = 'ucp-controller';
 
 /** The parts of UCP that exist on one or more engines. */
-export interface Installed {
+export interface UcpInstallation {
   /** The controller's version. Undefined if there is no controller or no version label. */
   version?: string | undefined;
   /** The names of UCP's containers, running or not. */
@@ -77,12 +77,12 @@ export interface Installed {
 }
 
 /** Whether UCP has containers. Volumes alone are only leftovers. */
-export function isInstalled({ containers }: Installed): boolean {
+export function isInstalled({ containers }: UcpInstallation): boolean {
   return containers.length > 0;
 }
 
 /** Whether UCP has neither containers nor volumes. */
-export function isBare({ containers, volumes }: Installed): boolean {
+export function isAbsent({ containers, volumes }: UcpInstallation): boolean {
   return containers.length === 0 && volumes.length === 0;
 }
 
@@ -91,26 +91,26 @@ export const volumesSchema = z.looseObject({
 });
 
 /** Reads which parts of UCP exist on an engine. The command container `ucp` does not count. */
-export async function lookInstalled(
+export async function readInstallation(
   engine: DockerEngine,
   { signal }: Pick<RunContext, 'signal'>,
-): Promise<Installed> {
+): Promise<UcpInstallation> {
   const [containers, volumes] = await Promise.all([
     engine.json(
       '/containers/json',
       { query: { all: true }, purpose: 'list its containers', signal },
-      listedSchema,
+      containerListSchema,
     ),
     engine.json('/volumes', { purpose: 'list its volumes', signal }, volumesSchema),
   ]);
-  const own = containers.flatMap(({ Names, Labels }) => {
+  const ucpContainers = containers.flatMap(({ Names, Labels }) => {
     const name = (Names ?? []).map((n) => n.replace(/^\//, '')).find((n) => n.startsWith('ucp-'));
     return name === undefined ? [] : [{ name, version: Labels?.[VERSION_LABEL] }];
   });
-  const controller = own.find(({ name }) => name === CONTROLLER);
+  const controller = ucpContainers.find(({ name }) => name === CONTROLLER);
   return {
     ...defined({ version: controller?.version }),
-    containers: own.map(({ name }) => name),
+    containers: ucpContainers.map(({ name }) => name),
     volumes: (volumes.Volumes ?? [])
       .map(({ Name }) => Name)
       .filter((name) => UCP_VOLUMES.includes(name)),
@@ -118,7 +118,7 @@ export async function lookInstalled(
 }
 
 /** Merges the results of several engines. */
-export function joinInstalled(all: readonly Installed[]): Installed {
+export function mergeInstallations(all: readonly UcpInstallation[]): UcpInstallation {
   const version = all.find((one) => one.version !== undefined)?.version;
   return {
     ...defined({ version }),

@@ -3,23 +3,23 @@ import { isCancellation, messageOf } from '../../core/errors';
 import type { Log, RunContext } from '../../core/ports';
 import { listText } from '../../text/figures';
 import type { NodeEngine, ReachedEngines } from '../shared/docker/cluster/engines';
-import { remove, removeLeftovers } from '../shared/docker/cluster/helperContainers';
+import { removeEngineObject, removeLeftovers } from '../shared/docker/cluster/helperContainers';
 import {
   journalFields,
-  readRuns,
+  readStoredRuns,
   removeJournal,
   RunJournal,
-  type LeftRun,
+  type StoredRun,
 } from '../shared/docker/cluster/journal';
 import {
-  interruptedRuns as helperRuns,
+  describeInterruptedRuns as helperRuns,
   resumeRuns as removeHelpers,
 } from '../shared/docker/cluster/resume';
 import type { DockerEngine } from '../shared/docker/engine/engine';
 import { isStatus } from '../shared/docker/engine/errors';
 import type { UcpConnections } from './connections';
 import { ucpErrors } from './errors';
-import { containerSchema, listedSchema, nameOf } from './installed';
+import { containerSchema, containerListSchema, containerNameOf } from './installed';
 
 const entrySchema = z.object({
   /** Id of the container. */
@@ -27,7 +27,7 @@ const entrySchema = z.object({
   name: z.string(),
 });
 /** A UCP container that was running before a command that may stop it. */
-type PartEntry = z.infer<typeof entrySchema>;
+type ContainerEntry = z.infer<typeof entrySchema>;
 
 const journalSchema = z.object({
   ...journalFields,
@@ -37,10 +37,10 @@ const journalSchema = z.object({
   node: z.string(),
   containers: z.array(entrySchema),
 });
-type LeftProductRun = LeftRun<z.infer<typeof journalSchema>>;
+type RecordedUcpRun = StoredRun<z.infer<typeof journalSchema>>;
 
 /** Records what a UCP command may leave behind on a manager: its own container, and the containers that it stopped. */
-export class ProductJournal extends RunJournal<PartEntry> {
+export class UcpCommandJournal extends RunJournal<ContainerEntry> {
   private constructor(
     folder: string,
     private readonly command: string,
@@ -50,37 +50,42 @@ export class ProductJournal extends RunJournal<PartEntry> {
   }
 
   /** Creates the journal of a run. It is on disk when this resolves. */
-  static begin(folder: string, command: string, node: string, log: Log): Promise<ProductJournal> {
-    return new ProductJournal(folder, command, node).begun(log);
+  static begin(
+    folder: string,
+    command: string,
+    node: string,
+    log: Log,
+  ): Promise<UcpCommandJournal> {
+    return new UcpCommandJournal(folder, command, node).start(log);
   }
 
-  protected override content(containers: readonly PartEntry[]): Record<string, unknown> {
+  protected override content(containers: readonly ContainerEntry[]): Record<string, unknown> {
     return { command: this.command, node: this.node, containers };
   }
 }
 
 /** Reads all journals, oldest first. */
-export function readProductRuns(folder: string): Promise<LeftProductRun[]> {
-  return readRuns(folder, journalSchema);
+export function readUcpRuns(folder: string): Promise<RecordedUcpRun[]> {
+  return readStoredRuns(folder, journalSchema);
 }
 
 /** The timeout for requests that must also complete after a cancellation. */
-const MUST = 60_000;
+const REQUEST_TIMEOUT_MS = 60_000;
 /** UCP's containers are named `ucp-controller`, `ucp-kv` and so on. The command container is named `ucp`. */
-const PART = /^ucp-[a-z0-9]/;
+const UCP_CONTAINER_NAME = /^ucp-[a-z0-9]/;
 
 /** Lists UCP's running containers on a manager. Swarm tasks are left out, because the swarm restarts them. */
-export async function runningParts(
+export async function listRunningUcpContainers(
   engine: DockerEngine,
   signal: AbortSignal,
-): Promise<PartEntry[]> {
+): Promise<ContainerEntry[]> {
   const filters = JSON.stringify({ name: ['ucp-'], status: ['running'] });
   const request = { query: { filters }, purpose: 'list the containers of UCP', signal };
-  const list = await engine.json('/containers/json', request, listedSchema);
+  const list = await engine.json('/containers/json', request, containerListSchema);
   return list
-    .filter((one) => PART.test(nameOf(one)))
+    .filter((one) => UCP_CONTAINER_NAME.test(containerNameOf(one)))
     .filter(({ Labels }) => Labels?.['com.docker.swarm.task.id'] === undefined)
-    .map((one) => ({ id: one.Id, name: nameOf(one) }));
+    .map((one) => ({ id: one.Id, name: containerNameOf(one) }));
 }
 
 /**
@@ -88,19 +93,22 @@ export async function runningParts(
  *
  * @returns the names of the started containers, and a sentence for each failure
  */
-export async function startParts(
+export async function restartUcpContainers(
   engine: DockerEngine,
-  entries: readonly PartEntry[],
+  entries: readonly ContainerEntry[],
   log: Log,
 ): Promise<{ started: string[]; problems: string[] }> {
   const started: string[] = [];
   const problems: string[] = [];
   for (const { id, name } of entries) {
-    const request = (purpose: string) => ({ purpose, signal: AbortSignal.timeout(MUST) });
+    const request = (purpose: string) => ({
+      purpose,
+      signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
+    });
     try {
       const path = `/containers/${id}`;
-      const look = request(`look at ${name}`);
-      const { State } = await engine.json(`${path}/json`, look, containerSchema);
+      const inspectRequest = request(`look at ${name}`);
+      const { State } = await engine.json(`${path}/json`, inspectRequest, containerSchema);
       if (State.Running === true) continue;
       await engine.json(`${path}/start`, { method: 'POST', ...request(`start ${name}`) });
       started.push(name);
@@ -118,16 +126,16 @@ export async function startParts(
  * itself. If it is killed, both remain, and no other backup starts while the volume exists (docker/orca,
  * bootstrap/backup/backup.go and bootstrap/client/phase2.go).
  */
-const WORKER = 'ucp-phase2';
-const CONTAINERS = [WORKER, 'ucp-kv-backup'];
-const VOLUME = 'ucp-kv-backup';
+const SECOND_PHASE_WORKER = 'ucp-phase2';
+const SECOND_PHASE_CONTAINERS = [SECOND_PHASE_WORKER, 'ucp-kv-backup'];
+const SECOND_PHASE_VOLUME = 'ucp-kv-backup';
 
 /** Removes what a killed backup left behind. */
 export async function removeSecondPhase(engine: DockerEngine): Promise<void> {
-  for (const name of CONTAINERS) {
-    await remove(engine, `/containers/${name}`, { force: true, v: true });
+  for (const name of SECOND_PHASE_CONTAINERS) {
+    await removeEngineObject(engine, `/containers/${name}`, { force: true, v: true });
   }
-  await remove(engine, `/volumes/${VOLUME}`);
+  await removeEngineObject(engine, `/volumes/${SECOND_PHASE_VOLUME}`);
 }
 
 /**
@@ -138,24 +146,24 @@ export async function removeSecondPhase(engine: DockerEngine): Promise<void> {
 export async function clearSecondPhase(engine: DockerEngine, signal: AbortSignal): Promise<void> {
   const request = { purpose: 'look for another backup', signal };
   const worker = await engine
-    .json(`/containers/${WORKER}/json`, request, containerSchema)
+    .json(`/containers/${SECOND_PHASE_WORKER}/json`, request, containerSchema)
     .catch((error: unknown) => {
       if (isStatus(error, 404)) return undefined;
       throw error;
     });
   if (worker?.State.Running === true) {
     throw ucpErrors.busy({
-      message: `On ${engine.where} the container ${WORKER} of another backup runs.`,
-      next: `Wait until it has finished. If you no longer need that backup: docker rm --force ${WORKER}.`,
+      message: `On ${engine.where} the container ${SECOND_PHASE_WORKER} of another backup runs.`,
+      next: `Wait until it has finished. If you no longer need that backup: docker rm --force ${SECOND_PHASE_WORKER}.`,
     });
   }
   await removeSecondPhase(engine);
 }
 
 /** Describes what interrupted runs left behind, from their journals alone. */
-export async function interruptedRuns(connections: UcpConnections): Promise<string[]> {
-  const left = (await readProductRuns(connections.journals)).filter(({ alive }) => !alive);
-  const runs = left.map(({ command, node, since, containers }) =>
+export async function describeInterruptedRuns(connections: UcpConnections): Promise<string[]> {
+  const interrupted = (await readUcpRuns(connections.journals)).filter(({ alive }) => !alive);
+  const runs = interrupted.map(({ command, node, since, containers }) =>
     containers.length === 0
       ? `a ${command} on ${node} of ${since} was interrupted; its container has to be removed`
       : `a ${command} on ${node} of ${since} was interrupted; its container has to be removed, and ${listText(containers.map(({ name }) => name))} may be stopped`,
@@ -168,30 +176,30 @@ export async function interruptedRuns(connections: UcpConnections): Promise<stri
  * Removes the containers of interrupted runs, and starts the containers that they stopped. What fails is reported, and
  * stays in the journal for the next attempt.
  */
-export async function resumeRuns(
+export async function cleanUpInterruptedRuns(
   connections: UcpConnections,
   context: RunContext,
 ): Promise<string[]> {
-  const left = (await readProductRuns(connections.journals)).filter(({ alive }) => !alive);
+  const interrupted = (await readUcpRuns(connections.journals)).filter(({ alive }) => !alive);
   const helpers = await removeHelpers(connections.engines, context);
-  if (left.length === 0) return helpers;
+  if (interrupted.length === 0) return helpers;
   const reached = await connections.engines.reach(context.signal, context.log, { anyMain: true });
-  const said: string[] = [...helpers];
-  for (const run of left) {
+  const messages: string[] = [...helpers];
+  for (const run of interrupted) {
     context.progress({ phase: `Cleaning up after a ${run.command} on ${run.node}` });
-    const { done, problems } = await finish(run, reached, context);
+    const { done, problems } = await cleanUpRun(run, reached, context);
     if (problems.length === 0) await removeJournal(run.path, connections.journals);
-    said.push(...done, ...problems);
+    messages.push(...done, ...problems);
   }
-  return said;
+  return messages;
 }
 
 /** Each restore plan inspects UCP's volumes, which show whether the restore had started to write. */
-const RESTORE_CUT_OFF =
+const RESTORE_INTERRUPTED =
   'The restore is incomplete. Restore again: the new plan shows what is installed now.';
 
-async function finish(
-  { run, command, node, containers }: LeftProductRun,
+async function cleanUpRun(
+  { run, command, node, containers }: RecordedUcpRun,
   reached: ReachedEngines,
   context: RunContext,
 ): Promise<{ done: string[]; problems: string[] }> {
@@ -208,11 +216,11 @@ async function finish(
     const removed = await removeLeftovers(on.engine, run, context.log);
     // Only backups that use a second container stop other containers.
     if (command === 'backup' && containers.length > 0) await removeSecondPhase(on.engine);
-    const { started, problems } = await startParts(on.engine, containers, context.log);
+    const { started, problems } = await restartUcpContainers(on.engine, containers, context.log);
     return {
       done: [
         ...(removed.containers > 0 ? [`Removed the container of a ${command} on ${node}.`] : []),
-        ...(command === 'restore' ? [RESTORE_CUT_OFF] : []),
+        ...(command === 'restore' ? [RESTORE_INTERRUPTED] : []),
         ...(started.length > 0 ? [`Started ${listText(started)} on ${node} again.`] : []),
       ],
       problems: problems.map((problem) => `On ${node}, ${problem}`),

@@ -1,17 +1,23 @@
 import type { RunContext } from '../../core/ports';
 import { listText } from '../../text/figures';
 import type { NodeEngine, ReachedEngines } from '../shared/docker/cluster/engines';
-import { nodeNames, saysLeaderless } from '../shared/docker/cluster/nodes';
+import { nodeNames, isLeaderlessError } from '../shared/docker/cluster/nodes';
 import type { SwarmNode } from '../shared/docker/cluster/wire';
-import { isOlder } from '../shared/docker/engine/apiText';
+import { isOlderApiVersion } from '../shared/docker/engine/apiText';
 import type { DockerEngine } from '../shared/docker/engine/engine';
 import { listNodes } from '../shared/docker/recovery/survey';
 import type { UcpConnections } from './connections';
 import { ucpErrors } from './errors';
-import { listedSchema, nameOf, type ListedContainer, CONTROLLER, VERSION_LABEL } from './installed';
+import {
+  containerListSchema,
+  containerNameOf,
+  type ListedContainer,
+  CONTROLLER,
+  VERSION_LABEL,
+} from './installed';
 
 /** How long a swarm may take to report that it has no leader. */
-const LEADERLESS = 15;
+const NO_LEADER_TIMEOUT_SECONDS = 15;
 
 /** The container `ucp-controller` on a manager. */
 export interface Controller {
@@ -59,11 +65,11 @@ export async function readManagers(
     Promise.all(reached.all.map(({ engine }) => readController(engine, signal))),
   ]);
   const names = nodeNames(nodes ?? []);
-  const own = reached.all.map((engine, index): UcpManager => {
+  const configured = reached.all.map((engine, index): UcpManager => {
     const node = nodes?.find(({ ID }) => ID === engine.nodeId);
     return {
       name: (node === undefined ? undefined : names.get(node.ID)) ?? engine.node,
-      ...stateOf(node),
+      ...nodeStateOf(node),
       engine,
       controller: controllers[index],
     };
@@ -73,7 +79,7 @@ export async function readManagers(
     .filter(({ ManagerStatus }) => ManagerStatus !== undefined)
     .map((node): UcpManager => ({
       name: names.get(node.ID) ?? node.ID,
-      ...stateOf(node),
+      ...nodeStateOf(node),
       engine: undefined,
       controller: undefined,
     }));
@@ -82,7 +88,7 @@ export async function readManagers(
   const versions = controllers.flatMap((one) => one?.version ?? []);
   return {
     reached,
-    managers: [...own.filter(isManager), ...others],
+    managers: [...configured.filter(isManager), ...others],
     nodes,
     instance: reached.all.find(({ clusterId }) => clusterId !== undefined)?.clusterId,
     version: versions.sort((a, b) => (isOlderVersion(a, b) ? 1 : -1))[0],
@@ -90,7 +96,7 @@ export async function readManagers(
 }
 
 /** Returns why a manager can't or should not make a backup, or undefined if it is healthy. */
-export function hindrance(manager: UcpManager): string | undefined {
+export function findManagerProblem(manager: UcpManager): string | undefined {
   const { name, engine, controller, reachable } = manager;
   if (engine === undefined) return `the engine of ${name} is not in the configuration`;
   if (controller === undefined) return `${name} has no container ${CONTROLLER}`;
@@ -100,14 +106,15 @@ export function hindrance(manager: UcpManager): string | undefined {
 }
 
 /** A manager that has UCP and a configured engine. */
-export interface Candidate extends UcpManager {
+export interface BackupCandidate extends UcpManager {
   engine: NodeEngine;
   controller: Controller;
 }
 
 /** Returns the managers that could make a backup, best first. */
-export function candidates({ managers }: Pick<UcpManagers, 'managers'>): Candidate[] {
-  const rank = (one: UcpManager) => (hindrance(one) === undefined ? 0 : 2) + (one.leader ? 1 : 0);
+export function backupCandidates({ managers }: Pick<UcpManagers, 'managers'>): BackupCandidate[] {
+  const rank = (one: UcpManager) =>
+    (findManagerProblem(one) === undefined ? 0 : 2) + (one.leader ? 1 : 0);
   return managers.filter(isCandidate).sort((a, b) => rank(a) - rank(b));
 }
 
@@ -117,8 +124,8 @@ export function candidates({ managers }: Pick<UcpManagers, 'managers'>): Candida
  * @param on the manager that the user requested
  * @throws `ucp.unknownManager`, `ucp.noManager`, `ucp.notInstalled`
  */
-export function pick(found: UcpManagers, on: string | undefined): Candidate {
-  const all = candidates(found);
+export function chooseBackupManager(found: UcpManagers, on: string | undefined): BackupCandidate {
+  const all = backupCandidates(found);
   if (on === undefined) {
     const [best] = all;
     if (best !== undefined) return best;
@@ -126,25 +133,27 @@ export function pick(found: UcpManagers, on: string | undefined): Candidate {
       message: `UCP is not installed on ${listText(found.reached.all.map(({ node }) => node))}: there is no container ${CONTROLLER}.`,
     });
   }
-  const asked = found.managers.find(({ name, engine }) => name === on || engine?.node === on);
-  if (asked === undefined) {
-    const known = found.managers.map(({ name }) => name);
+  const requested = found.managers.find(({ name, engine }) => name === on || engine?.node === on);
+  if (requested === undefined) {
+    const names = found.managers.map(({ name }) => name);
     throw ucpErrors.unknownManager({
       message: `There is no manager "${on.slice(0, 100)}" in this cluster.`,
-      next: `Choose one of: ${known.join(', ')}.`,
+      next: `Choose one of: ${names.join(', ')}.`,
     });
   }
-  if (isCandidate(asked)) return asked;
+  if (isCandidate(requested)) return requested;
   throw ucpErrors.noManager({
-    message: `The backup can't be made on ${on}: ${hindrance(asked) ?? 'its state is unknown'}.`,
+    message: `The backup can't be made on ${on}: ${findManagerProblem(requested) ?? 'its state is unknown'}.`,
   });
 }
 
-function isCandidate(manager: UcpManager): manager is Candidate {
+function isCandidate(manager: UcpManager): manager is BackupCandidate {
   return manager.engine !== undefined && manager.controller !== undefined;
 }
 
-function stateOf(node: SwarmNode | undefined): Pick<UcpManager, 'node' | 'leader' | 'reachable'> {
+function nodeStateOf(
+  node: SwarmNode | undefined,
+): Pick<UcpManager, 'node' | 'leader' | 'reachable'> {
   const manager = node?.ManagerStatus;
   return {
     node,
@@ -159,9 +168,9 @@ async function readNodes(
 ): Promise<SwarmNode[] | undefined> {
   if (manager === undefined) return undefined;
   try {
-    return await listNodes(manager.engine, signal, LEADERLESS);
+    return await listNodes(manager.engine, signal, NO_LEADER_TIMEOUT_SECONDS);
   } catch (error) {
-    if (saysLeaderless(error)) return undefined;
+    if (isLeaderlessError(error)) return undefined;
     throw error;
   }
 }
@@ -172,7 +181,7 @@ async function readNodes(
  *
  * @throws `ucp.notInstalled`
  */
-function refuseBundle({ where }: DockerEngine, list: readonly ListedContainer[]): void {
+function assertNotBundleAddress({ where }: DockerEngine, list: readonly ListedContainer[]): void {
   const names = list.flatMap(({ Names }) => Names ?? []);
   if (!names.some((name) => /^\/[^/]+\/ucp-controller$/.test(name))) return;
   throw ucpErrors.notInstalled({
@@ -187,10 +196,10 @@ async function readController(
 ): Promise<Controller | undefined> {
   const filters = JSON.stringify({ name: [CONTROLLER] });
   const request = { query: { all: true, filters }, purpose: 'look for UCP', signal };
-  const list = await engine.json('/containers/json', request, listedSchema);
-  const found = list.find((one) => nameOf(one) === CONTROLLER);
+  const list = await engine.json('/containers/json', request, containerListSchema);
+  const found = list.find((one) => containerNameOf(one) === CONTROLLER);
   if (found === undefined) {
-    refuseBundle(engine, list);
+    assertNotBundleAddress(engine, list);
     return undefined;
   }
   const status = found.Status ?? found.State ?? 'unknown';
@@ -205,7 +214,7 @@ async function readController(
 
 function isOlderVersion(a: string, b: string): boolean {
   const [short, other] = [a, b].map((text) => text.replace(/^v/, '')) as [string, string];
-  if (isOlder(short, other)) return true;
+  if (isOlderApiVersion(short, other)) return true;
   const patch = (text: string) => Number(/^\d+\.\d+\.(\d+)/.exec(text)?.[1] ?? 0);
-  return !isOlder(other, short) && patch(short) < patch(other);
+  return !isOlderApiVersion(other, short) && patch(short) < patch(other);
 }

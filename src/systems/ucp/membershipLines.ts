@@ -2,18 +2,26 @@ import { defined } from '../../core/defined';
 import type { PlanLine, PlanQuestion } from '../../core/plan';
 import { blocker, warning, info } from '../../core/planLines';
 import { isAtLeast } from './productImages';
-import { hostAddress, isHostAddress, type RestoreFacts, type SwarmManager } from './restoreFacts';
+import {
+  chosenHostAddress,
+  isHostAddress,
+  type RestoreFacts,
+  type SwarmManager,
+} from './restoreFacts';
 import type { Membership } from './restoreFacts';
-import { decideImage } from './restoreImage';
+import { chooseRestoreImage } from './restoreImage';
 
 /** Returns the plan lines about the target: a manager, or an engine that becomes one. */
-export function membership(facts: RestoreFacts): PlanLine[] {
+export function membershipLines(facts: RestoreFacts): PlanLine[] {
   const { node, swarm } = facts;
-  if (swarm.state === 'manager') return managers(node, swarm.managers);
-  return [swarm.state === 'none' ? newSwarm(facts) : notManager(node, swarm)];
+  if (swarm.state === 'manager') return managerLines(node, swarm.managers);
+  return [swarm.state === 'none' ? newSwarmLine(facts) : notManagerBlocker(node, swarm)];
 }
 
-function notManager(node: string, swarm: Exclude<Membership, { state: 'manager' | 'none' }>) {
+function notManagerBlocker(
+  node: string,
+  swarm: Exclude<Membership, { state: 'manager' | 'none' }>,
+) {
   switch (swarm.state) {
     case 'locked':
       return blocker(
@@ -51,14 +59,14 @@ const SWARM_OPTIONS: readonly PlanQuestion[] = [
   { answer: 'swarmPort', title: 'Port of the swarm, if it is not 2377' },
 ];
 
-function hasOptions(facts: RestoreFacts): boolean {
-  const version = decideImage(facts).image?.version;
+function supportsSwarmOptions(facts: RestoreFacts): boolean {
+  const version = chooseRestoreImage(facts).image?.version;
   return version !== undefined && isAtLeast(version, 3, 2);
 }
 
-function newSwarm(facts: RestoreFacts): PlanLine {
+function newSwarmLine(facts: RestoreFacts): PlanLine {
   const { node, addresses } = facts;
-  const answer = hostAddress(facts);
+  const answer = chosenHostAddress(facts);
   const proposed = answer ?? addresses[0];
   const questions = [
     {
@@ -67,17 +75,17 @@ function newSwarm(facts: RestoreFacts): PlanLine {
       ...defined({ value: proposed }),
       action: 'Create a swarm here',
     },
-    ...(hasOptions(facts) ? SWARM_OPTIONS : []),
+    ...(supportsSwarmOptions(facts) ? SWARM_OPTIONS : []),
   ];
   const { dataPathAddress: data = '', swarmPort: port = '' } = facts.answers;
-  const bad =
+  const problem =
     data !== '' && !isHostAddress(data)
       ? `"${data}" is neither an address nor the name of an interface.`
       : port !== '' && !/^\d{1,5}$/.test(port)
         ? `"${port}" is not a port.`
         : undefined;
-  if (bad !== undefined) {
-    return { severity: 'blocker', code: 'ucp.badAnswer', title: bad, questions };
+  if (problem !== undefined) {
+    return { severity: 'blocker', code: 'ucp.badAnswer', title: problem, questions };
   }
   if (answer === undefined || !isHostAddress(answer)) {
     return blocker(
@@ -97,7 +105,7 @@ function newSwarm(facts: RestoreFacts): PlanLine {
   );
 }
 
-function managers(node: string, all: readonly SwarmManager[]): PlanLine[] {
+function managerLines(node: string, all: readonly SwarmManager[]): PlanLine[] {
   const lines: PlanLine[] = [
     info(
       'ucp.manager',

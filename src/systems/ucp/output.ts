@@ -5,12 +5,12 @@ import { maskSharePasswords, redact } from '../../core/redact';
 import { ucpErrors } from './errors';
 
 /** How many characters of a line are parsed, and how many are kept. */
-const READ = 16 * 1024;
-const KEPT = 1000;
-const LINES = 200;
-const LONGEST_LOG = 256 << 20;
+const MAX_PARSED_CHARS = 16 * 1024;
+const MAX_MESSAGE_CHARS = 1000;
+const MAX_KEPT_LINES = 200;
+const MAX_LOG_BYTES = 256 << 20;
 /** This many bytes count as progress, even without a line break. */
-const PROGRESS = 1024;
+const PROGRESS_BYTES = 1024;
 
 type LogLevel = 'debug' | 'info' | 'warning' | 'error' | 'fatal';
 
@@ -38,7 +38,7 @@ const jsonSchema = z.looseObject({ level: z.string(), msg: z.string().optional()
  *
  * @see github.com/sirupsen/logrus text_formatter.go, json_formatter.go
  */
-export class ProductLog {
+export class UcpCommandLog {
   readonly #decoder = new StringDecoder('utf8');
   #rest = '';
   #skipping = false;
@@ -51,15 +51,15 @@ export class ProductLog {
 
   constructor(
     private readonly secrets: readonly string[],
-    private readonly told: (line: LogLine) => void,
+    private readonly onLine: (line: LogLine) => void,
   ) {}
 
   /** @throws `ucp.failed` if the log is too long */
   push(chunk: Buffer): void {
     this.#bytes += chunk.length;
-    if (this.#bytes > LONGEST_LOG) {
+    if (this.#bytes > MAX_LOG_BYTES) {
       throw ucpErrors.failed({
-        message: `The UCP container wrote more than ${LONGEST_LOG >> 20} MiB of log messages and was stopped.`,
+        message: `The UCP container wrote more than ${MAX_LOG_BYTES >> 20} MiB of log messages and was stopped.`,
       });
     }
     this.#text(this.#decoder.write(chunk));
@@ -85,7 +85,7 @@ export class ProductLog {
     }
     if (this.#skipping) return;
     this.#rest += text.slice(from);
-    if (this.#rest.length < READ) return;
+    if (this.#rest.length < MAX_PARSED_CHARS) return;
     // Skip the rest of an overlong line.
     this.#line(this.#rest);
     this.#rest = '';
@@ -93,24 +93,30 @@ export class ProductLog {
   }
 
   #line(text: string): void {
-    const line = parseLogLine(text.slice(0, READ), this.secrets);
+    const line = parseLogLine(text.slice(0, MAX_PARSED_CHARS), this.secrets);
     if (line === undefined) return;
     this.lines.push(line);
-    if (this.lines.length > LINES) this.lines.shift();
+    if (this.lines.length > MAX_KEPT_LINES) this.lines.shift();
     if (line.level === 'fatal') this.fatal ??= line;
     if (line.level === 'error') this.error = line;
-    this.told(line);
+    this.onLine(line);
   }
 }
 
 /** Parses a logrus line. Returns undefined for an empty line. Other text gets the level "info". */
 export function parseLogLine(text: string, secrets: readonly string[] = []): LogLine | undefined {
-  const plain = printable(text);
+  const plain = stripControlCharacters(text);
   if (plain === '') return undefined;
-  const { level, message } = fromJson(plain) ??
-    fromTerminal(plain) ??
-    fromPairs(plain) ?? { level: 'info', message: plain };
-  return { level, message: printable(maskSharePasswords(redact(message, secrets))).slice(0, KEPT) };
+  const { level, message } = parseJsonLine(plain) ??
+    parseTerminalLine(plain) ??
+    parseKeyValueLine(plain) ?? { level: 'info', message: plain };
+  return {
+    level,
+    message: stripControlCharacters(maskSharePasswords(redact(message, secrets))).slice(
+      0,
+      MAX_MESSAGE_CHARS,
+    ),
+  };
 }
 
 /** Returns a log line as a progress phase, or undefined if it does not describe a step. */
@@ -119,7 +125,7 @@ export function phaseOf({ level, message }: LogLine): string | undefined {
   return message.replace(/[.…\s]+$/, '') || undefined;
 }
 
-function fromJson(text: string): LogLine | undefined {
+function parseJsonLine(text: string): LogLine | undefined {
   if (!text.startsWith('{')) return undefined;
   try {
     const { level, msg } = jsonSchema.parse(JSON.parse(text));
@@ -130,14 +136,14 @@ function fromJson(text: string): LogLine | undefined {
 }
 
 /** `FATA[0003] words    key=value` */
-function fromTerminal(text: string): LogLine | undefined {
+function parseTerminalLine(text: string): LogLine | undefined {
   const [, word = '', message = ''] = /^([A-Z]{4})\[[^\]]{1,40}\]\s?(.*)$/s.exec(text) ?? [];
   if (LEVELS[word.toLowerCase()] === undefined) return undefined;
   return { level: levelOf(word), message };
 }
 
 /** `time="…" level=fatal msg="words" key=value` */
-function fromPairs(text: string): LogLine | undefined {
+function parseKeyValueLine(text: string): LogLine | undefined {
   const level = /(?:^|\s)level=([a-z]+)/.exec(text)?.[1];
   const [, quoted, bare] = /(?:^|\s)msg=(?:("(?:[^"\\]|\\.)*")|(\S+))/.exec(text) ?? [];
   if (level === undefined || (quoted ?? bare) === undefined) return undefined;
@@ -157,7 +163,7 @@ function levelOf(word: string): LogLevel {
   return LEVELS[word.slice(0, 4).toLowerCase()] ?? 'info';
 }
 
-function printable(text: string): string {
+function stripControlCharacters(text: string): string {
   return (
     text
       // eslint-disable-next-line no-control-regex
@@ -169,7 +175,7 @@ function printable(text: string): string {
 }
 
 /** Detects a run without any input or output. Time in which the run waits for this process does not count. */
-export class Silence {
+export class IdleWatch {
   readonly #timer: NodeJS.Timeout;
   #last = Date.now();
   #bytes = 0;
@@ -181,20 +187,20 @@ export class Silence {
    * @param hasInput whether the run gets input, and so may be waiting for it
    */
   constructor(
-    limit: number,
+    limitSeconds: number,
     private readonly connection: Duplex,
     private readonly output: Readable,
     private readonly hasInput: boolean,
-    silent: () => void,
+    onIdle: () => void,
   ) {
-    const milliseconds = limit * 1000;
-    connection.on('data', this.#received).on('drain', this.#heard);
+    const milliseconds = limitSeconds * 1000;
+    connection.on('data', this.#onData).on('drain', this.#markActive);
     this.#timer = setInterval(
       () => {
-        if (this.#waitsForUs()) this.#heard();
+        if (this.#waitsForUs()) this.#markActive();
         if (Date.now() - this.#last < milliseconds) return;
         this.stop();
-        silent();
+        onIdle();
       },
       Math.max(10, Math.min(1000, milliseconds / 4)),
     );
@@ -203,15 +209,15 @@ export class Silence {
 
   stop(): void {
     clearInterval(this.#timer);
-    this.connection.off('data', this.#received).off('drain', this.#heard);
+    this.connection.off('data', this.#onData).off('drain', this.#markActive);
   }
 
-  readonly #received = (chunk: Buffer): void => {
+  readonly #onData = (chunk: Buffer): void => {
     this.#bytes += chunk.length;
-    if (this.#bytes >= PROGRESS || chunk.includes('\n')) this.#heard();
+    if (this.#bytes >= PROGRESS_BYTES || chunk.includes('\n')) this.#markActive();
   };
 
-  readonly #heard = (): void => {
+  readonly #markActive = (): void => {
     this.#bytes = 0;
     this.#last = Date.now();
   };

@@ -4,7 +4,7 @@ import { coreErrors } from '../../core/errors';
 import { withTimeLimit } from '../shared/timeLimit';
 
 /** The result of `/_ping` on a controller. */
-export type Pinged =
+export type PingResult =
   | { state: 'healthy' }
   /** The controller responded with another status than 200. */
   | { state: 'unhealthy'; status: number }
@@ -12,9 +12,9 @@ export type Pinged =
   | { state: 'untrusted'; reason: string }
   | { state: 'silent'; reason: string };
 
-const LIMIT = 10_000;
+const TIMEOUT_MS = 10_000;
 
-const UNTRUSTED = new Set([
+const UNTRUSTED_CERT_CODES = new Set([
   'DEPTH_ZERO_SELF_SIGNED_CERT',
   'SELF_SIGNED_CERT_IN_CHAIN',
   'UNABLE_TO_GET_ISSUER_CERT',
@@ -35,17 +35,17 @@ const UNTRUSTED = new Set([
  * @param ca PEM; the system's CAs if empty
  * @throws `core.cancelled`
  */
-export function ping(
+export function pingController(
   { address, port }: { address: string; port: number },
   ca: readonly string[],
   signal: AbortSignal,
-): Promise<Pinged> {
+): Promise<PingResult> {
   return new Promise((resolve, reject) => {
     if (signal.aborted) {
       reject(coreErrors.cancelled({ message: 'Cancelled.' }));
       return;
     }
-    const over = withTimeLimit(signal, LIMIT);
+    const timeoutSignal = withTimeLimit(signal, TIMEOUT_MS);
     const request = get(
       {
         host: address,
@@ -55,7 +55,7 @@ export function ping(
         agent: false,
         ...(ca.length > 0 && { ca: [...ca] }),
         checkServerIdentity: () => undefined,
-        signal: over,
+        signal: timeoutSignal,
       },
       (response) => {
         const status = response.statusCode ?? 0;
@@ -66,9 +66,9 @@ export function ping(
     );
     request.on('error', (error: NodeJS.ErrnoException) => {
       if (signal.aborted) reject(coreErrors.cancelled({ message: 'Cancelled.' }));
-      else if (over.aborted)
-        resolve({ state: 'silent', reason: `no response in ${LIMIT / 1000} s` });
-      else if (UNTRUSTED.has(error.code ?? '')) {
+      else if (timeoutSignal.aborted)
+        resolve({ state: 'silent', reason: `no response in ${TIMEOUT_MS / 1000} s` });
+      else if (UNTRUSTED_CERT_CODES.has(error.code ?? '')) {
         // The rest of the message is advice for programmers.
         resolve({ state: 'untrusted', reason: error.message.split(';')[0] ?? '' });
       } else resolve({ state: 'silent', reason: error.message });
@@ -76,15 +76,15 @@ export function ping(
   });
 }
 
-export function pingWords(pinged: Pinged): string {
-  switch (pinged.state) {
+export function pingResultText(result: PingResult): string {
+  switch (result.state) {
     case 'healthy':
       return 'healthy';
     case 'unhealthy':
-      return `responds with status ${pinged.status}`;
+      return `responds with status ${result.status}`;
     case 'untrusted':
-      return `has a certificate that is not trusted (${pinged.reason})`;
+      return `has a certificate that is not trusted (${result.reason})`;
     case 'silent':
-      return `does not respond (${pinged.reason})`;
+      return `does not respond (${result.reason})`;
   }
 }

@@ -1,32 +1,32 @@
 import type { Duplex } from 'node:stream';
 import type { Readable } from 'node:stream';
-import { isOlder } from '../shared/docker/engine/apiText';
+import { isOlderApiVersion } from '../shared/docker/engine/apiText';
 import { dockerErrors, isStatus } from '../shared/docker/engine/errors';
-import { responseText } from '../shared/docker/engine/responseText';
+import { readEngineResponse } from '../shared/docker/engine/responseText';
 import type { NodeEngine } from '../shared/docker/cluster/engines';
-import { RUN_LABEL, remove } from '../shared/docker/cluster/helperContainers';
+import { RUN_LABEL, removeEngineObject } from '../shared/docker/cluster/helperContainers';
 import { createdSchema } from '../shared/docker/cluster/wire';
 import { ucpErrors } from './errors';
 import { containerSchema, exitSchema, securitySchema, type InspectedContainer } from './installed';
 import type { UcpVersion } from './versions';
 
 /** UCP requires this name. It also prevents a second run on the same engine. */
-const PRODUCT_NAME = 'ucp';
+const CONTAINER_NAME = 'ucp';
 /** The timeout for requests that must also complete after a cancellation. */
-const MUST = 60_000;
-const SOCKET = '/var/run/docker.sock:/var/run/docker.sock';
+const REQUEST_TIMEOUT_MS = 60_000;
+const SOCKET_BIND = '/var/run/docker.sock:/var/run/docker.sock';
 /** The first API version that responds to a wait request before the wait is over. */
-const EARLY_WAIT = '1.30';
+const EARLY_WAIT_API_VERSION = '1.30';
 /** Limits for the response with the exit code. The reader of the container's output limits the time. */
 const EXIT_LIMITS = { size: 64 << 10, time: Infinity };
 
 /** The container in which a UCP command runs. */
-export class ProductContainer {
+export class UcpCommandContainer {
   #id: string | undefined;
 
   constructor(
     private readonly on: NodeEngine,
-    private readonly command: ProductCommand,
+    private readonly command: UcpCommand,
     private readonly run: string,
   ) {}
 
@@ -45,7 +45,7 @@ export class ProductContainer {
         '/containers/create',
         {
           method: 'POST',
-          query: { name: PRODUCT_NAME },
+          query: { name: CONTAINER_NAME },
           body: {
             Image: version.image,
             Cmd: [command, ...args],
@@ -55,7 +55,7 @@ export class ProductContainer {
             ...{ AttachStdout: true, AttachStderr: true },
             Labels: { [RUN_LABEL]: this.run },
             HostConfig: {
-              Binds: [SOCKET, ...binds],
+              Binds: [SOCKET_BIND, ...binds],
               // Its output is the whole backup, and would be written to the manager's disk.
               LogConfig: { Type: 'none' },
               ...(isSelinux && { SecurityOpt: ['label=disable'] }),
@@ -63,7 +63,7 @@ export class ProductContainer {
           },
           purpose,
           // Not cancellable, because it would then be unknown whether the container exists.
-          signal: AbortSignal.timeout(MUST),
+          signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
         },
         createdSchema,
       );
@@ -95,7 +95,7 @@ export class ProductContainer {
   async start(signal: AbortSignal): Promise<{ exit: Promise<number> }> {
     const { engine } = this.on;
     const { purpose } = this.command;
-    const early = !isOlder(await engine.apiVersion(signal), EARLY_WAIT);
+    const early = !isOlderApiVersion(await engine.apiVersion(signal), EARLY_WAIT_API_VERSION);
     // Wait before starting, so that an immediate exit is not missed.
     const begun = early ? await this.#wait('next-exit', signal) : undefined;
     begun?.exit.catch(() => undefined);
@@ -115,7 +115,7 @@ export class ProductContainer {
     });
     const read = async (): Promise<number> => {
       const { purpose } = this.command;
-      const text = await responseText(body, { where: engine.where, purpose, ...EXIT_LIMITS });
+      const text = await readEngineResponse(body, { where: engine.where, purpose, ...EXIT_LIMITS });
       const { StatusCode, Error: failure } = parseExit(text, node);
       if (failure?.Message === undefined) return StatusCode;
       throw ucpErrors.failed({
@@ -128,11 +128,11 @@ export class ProductContainer {
   /** Stops and removes the container, even after a cancellation. */
   async remove(): Promise<void> {
     if (this.#id === undefined) return;
-    await remove(this.on.engine, `/containers/${this.#id}`, { force: true, v: true });
+    await removeEngineObject(this.on.engine, `/containers/${this.#id}`, { force: true, v: true });
   }
 
-  #path(what: string): string {
-    return `/containers/${this.#id ?? PRODUCT_NAME}${what}`;
+  #path(suffix: string): string {
+    return `/containers/${this.#id ?? CONTAINER_NAME}${suffix}`;
   }
 }
 
@@ -146,13 +146,13 @@ function parseExit(text: string, node: string) {
 }
 
 /** Finds the container named `ucp`, if there is one. */
-export async function productContainer(
+export async function findCommandContainer(
   { engine }: NodeEngine,
   signal: AbortSignal,
 ): Promise<InspectedContainer | undefined> {
   try {
     const request = { purpose: 'check whether a UCP command is running', signal };
-    return await engine.json(`/containers/${PRODUCT_NAME}/json`, request, containerSchema);
+    return await engine.json(`/containers/${CONTAINER_NAME}/json`, request, containerSchema);
   } catch (error) {
     if (isStatus(error, 404)) return undefined;
     throw error;
@@ -160,7 +160,7 @@ export async function productContainer(
 }
 
 /** Returns the ID of the Cluster Backup run that a container belongs to. */
-export function runOf({ Config }: InspectedContainer): string | undefined {
+export function runIdOf({ Config }: InspectedContainer): string | undefined {
   return Config.Labels?.[RUN_LABEL];
 }
 
@@ -169,17 +169,17 @@ export function busyText(node: string, found: InspectedContainer): string {
   const { Config, State, Created } = found;
   const command = /^[a-z][a-z-]{0,30}$/.exec(Config.Cmd?.[0] ?? '')?.[0] ?? 'an unknown command';
   const since = (State.Running === true ? State.StartedAt : Created) ?? 'an unknown time';
-  const whose =
-    runOf(found) === undefined
+  const ownerText =
+    runIdOf(found) === undefined
       ? 'It was not started by Cluster Backup.'
       : 'It belongs to another run of Cluster Backup.';
   const state =
     State.Running === true ? 'runs' : `was left behind (${State.Status ?? 'not running'})`;
-  return `On ${node} a container "${PRODUCT_NAME}" with ${command} of ${Config.Image ?? 'an unknown image'} ${state} since ${since}, and only one can exist at a time. ${whose}`;
+  return `On ${node} a container "${CONTAINER_NAME}" with ${command} of ${Config.Image ?? 'an unknown image'} ${state} since ${since}, and only one can exist at a time. ${ownerText}`;
 }
 
 /** A UCP command that runs in its own container on one manager. */
-export interface ProductCommand {
+export interface UcpCommand {
   version: UcpVersion;
   /** `backup`, `restore`, `uninstall-ucp`. */
   command: string;

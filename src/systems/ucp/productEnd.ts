@@ -7,56 +7,56 @@ import type { UcpConnections } from './connections';
 import { ucpErrors } from './errors';
 import type { InspectedContainer } from './installed';
 import {
-  resumeRuns,
-  startParts,
-  ProductJournal,
-  readProductRuns,
+  cleanUpInterruptedRuns,
+  restartUcpContainers,
+  UcpCommandJournal,
+  readUcpRuns,
   removeSecondPhase,
 } from './leftovers';
-import { ProductContainer, busyText, productContainer, runOf } from './productContainer';
-import type { ProductCommand } from './productContainer';
+import { UcpCommandContainer, busyText, findCommandContainer, runIdOf } from './productContainer';
+import type { UcpCommand } from './productContainer';
 
 /** The cleanups that are in progress in this process, by run ID. */
-const ending = new Map<string, Promise<void>>();
+const activeCleanups = new Map<string, Promise<void>>();
 
 /** How often to try to get the container's name. */
-const TRIES = 3;
+const MAX_ATTEMPTS = 3;
 
 /** Cleans up once after a run, however it ended, including a cancellation. */
-export class RunEnd {
+export class CommandCleanup {
   /** Resolves when the cleanup is finished. */
-  readonly tidied: Promise<void>;
+  readonly finished: Promise<void>;
   /** A sentence for each UCP container that could not be started again. */
   readonly problems: string[] = [];
   /** Whether UCP uses a second container, which must be removed too. */
   hasSecondPhase = false;
-  #begun = false;
-  #over: () => void = () => undefined;
+  #hasStarted = false;
+  #resolveFinished: () => void = () => undefined;
 
   constructor(
     private readonly on: NodeEngine,
-    private readonly container: ProductContainer,
-    private readonly journal: ProductJournal,
+    private readonly container: UcpCommandContainer,
+    private readonly journal: UcpCommandJournal,
     private readonly log: Log,
   ) {
-    this.tidied = new Promise((resolve) => (this.#over = resolve));
+    this.finished = new Promise((resolve) => (this.#resolveFinished = resolve));
   }
 
   /** Removes the container, and restarts the containers that the run stopped. Never throws. */
-  tidy(): Promise<void> {
-    if (!this.#begun) {
-      this.#begun = true;
+  cleanUp(): Promise<void> {
+    if (!this.#hasStarted) {
+      this.#hasStarted = true;
       const { run } = this.journal;
-      ending.set(run, this.tidied);
-      void this.#tidy().finally(() => {
-        ending.delete(run);
-        this.#over();
+      activeCleanups.set(run, this.finished);
+      void this.#cleanUp().finally(() => {
+        activeCleanups.delete(run);
+        this.#resolveFinished();
       });
     }
-    return this.tidied;
+    return this.finished;
   }
 
-  async #tidy(): Promise<void> {
+  async #cleanUp(): Promise<void> {
     const { engine, node } = this.on;
     let clean = true;
     try {
@@ -66,11 +66,11 @@ export class RunEnd {
       clean = false;
       this.log.warn(`The container "ucp" on ${node} could not be removed: ${messageOf(error)}`);
     }
-    const { problems } = await startParts(engine, this.journal.entries, this.log);
+    const { problems } = await restartUcpContainers(engine, this.journal.entries, this.log);
     this.problems.push(...problems);
     try {
       if (clean && problems.length === 0) await this.journal.clear();
-      else this.journal.leave();
+      else this.journal.leaveForCleanup();
     } catch (error) {
       this.log.warn(`A journal could not be removed: ${String(error)}`);
     }
@@ -86,64 +86,66 @@ export class RunEnd {
 export async function claimContainer(
   connections: UcpConnections,
   on: NodeEngine,
-  command: ProductCommand,
+  command: UcpCommand,
   context: RunContext,
-): Promise<{ container: ProductContainer; journal: ProductJournal }> {
-  for (let tries = 1; ; tries++) {
+): Promise<{ container: UcpCommandContainer; journal: UcpCommandJournal }> {
+  for (let attempt = 1; ; attempt++) {
     const { journals } = connections;
-    const journal = await ProductJournal.begin(journals, command.command, on.node, context.log);
-    const container = new ProductContainer(on, command, journal.run);
+    const journal = await UcpCommandJournal.begin(journals, command.command, on.node, context.log);
+    const container = new UcpCommandContainer(on, command, journal.run);
     try {
       if (await container.create()) return { container, journal };
     } catch (error) {
-      await unmade(on, journal, error, context.log);
+      await cleanUpFailedCreate(on, journal, error, context.log);
       throw error;
     }
     await journal.clear();
     throwIfCancelled(context.signal);
-    const found = await productContainer(on, context.signal);
-    if (found === undefined && tries < TRIES) continue;
-    const isFree = tries < TRIES && (await makeWay(connections, found && runOf(found), context));
-    if (!isFree) throw busy(on, found);
+    const found = await findCommandContainer(on, context.signal);
+    if (found === undefined && attempt < MAX_ATTEMPTS) continue;
+    const isFree =
+      attempt < MAX_ATTEMPTS &&
+      (await freeContainerName(connections, found && runIdOf(found), context));
+    if (!isFree) throw busyError(on, found);
   }
 }
 
 /** Cleans up after a failed creation. If there was no response, the engine may have created the container anyway. */
-async function unmade(
+async function cleanUpFailedCreate(
   { engine }: NodeEngine,
-  journal: ProductJournal,
+  journal: UcpCommandJournal,
   error: unknown,
   log: Log,
 ): Promise<void> {
   try {
-    const saidNo = [error, (error as Error).cause].some((e) => e instanceof EngineStatusError);
-    if (!saidNo) await removeLeftovers(engine, journal.run, log);
+    const wasRejected = [error, (error as Error).cause].some((e) => e instanceof EngineStatusError);
+    if (!wasRejected) await removeLeftovers(engine, journal.run, log);
     await journal.clear();
   } catch {
     // The next start cleans up.
-    journal.leave();
+    journal.leaveForCleanup();
   }
 }
 
 /** Waits for the cleanup of one of our runs, or cleans up an interrupted one. Returns false if neither applies. */
-async function makeWay(
+async function freeContainerName(
   connections: UcpConnections,
   run: string | undefined,
   context: RunContext,
 ): Promise<boolean> {
   if (run === undefined) return false;
-  const tidied = ending.get(run);
-  if (tidied !== undefined) {
-    await tidied;
+  const cleanup = activeCleanups.get(run);
+  if (cleanup !== undefined) {
+    await cleanup;
     return true;
   }
-  const left = await readProductRuns(connections.journals);
-  if (!left.some((one) => one.run === run && !one.alive)) return false;
-  for (const line of await resumeRuns(connections, context)) context.log.warn(line);
+  const runs = await readUcpRuns(connections.journals);
+  if (!runs.some((one) => one.run === run && !one.alive)) return false;
+  for (const line of await cleanUpInterruptedRuns(connections, context)) context.log.warn(line);
   return true;
 }
 
-function busy({ node }: NodeEngine, found: InspectedContainer | undefined) {
+function busyError({ node }: NodeEngine, found: InspectedContainer | undefined) {
   return ucpErrors.busy({
     message:
       found === undefined

@@ -12,7 +12,7 @@ interface VersionParts {
 }
 
 /** Parses `3.2.6`. Returns undefined for an invalid version. */
-export function versionParts(version: string): VersionParts | undefined {
+export function parseVersion(version: string): VersionParts | undefined {
   const match = /^(\d{1,4})\.(\d{1,4})\.(\d{1,4})([-+.][\w.+-]{1,40})?$/.exec(version);
   if (match === null) return undefined;
   const [, major, minor, patch, rest = ''] = match;
@@ -21,17 +21,17 @@ export function versionParts(version: string): VersionParts | undefined {
 
 /** Whether a version is `major.minor` or newer. */
 export function isAtLeast(version: string, major: number, minor: number): boolean {
-  const parts = versionParts(version);
+  const parts = parseVersion(version);
   if (parts === undefined) return false;
   return parts.major > major || (parts.major === major && parts.minor >= minor);
 }
 
 /** First patch of 3.1, 3.2 and 3.3 that Mirantis published under its own name (Mirantis/launchpad, mke_config.go). */
-const RENAMED_AT: Readonly<Record<number, number>> = { 1: 15, 2: 8, 3: 2 };
+const FIRST_MIRANTIS_PATCH: Readonly<Record<number, number>> = { 1: 15, 2: 8, 3: 2 };
 
 /** The vendor's repository of the image of a version. */
 export function vendorRepository({ major, minor, patch }: Omit<VersionParts, 'rest'>): string {
-  const isRenamed = major >= 3 && (minor > 3 || patch >= (RENAMED_AT[minor] ?? Infinity));
+  const isRenamed = major >= 3 && (minor > 3 || patch >= (FIRST_MIRANTIS_PATCH[minor] ?? Infinity));
   return isRenamed ? 'mirantis/ucp' : 'docker/ucp';
 }
 
@@ -41,20 +41,20 @@ export function vendorRepository({ major, minor, patch }: Omit<VersionParts, 're
  * @param image the configured repository, if it is not the vendor's
  */
 export function repositoryFor(version: string, image: string | undefined): string | undefined {
-  const parts = versionParts(version);
+  const parts = parseVersion(version);
   if (parts === undefined || ![2, 3].includes(parts.major)) return undefined;
   return image ?? vendorRepository(parts);
 }
 
 /** Negative where `one` is older. */
 export function compareVersions(one: string, other: string): number {
-  const [a, b] = [versionParts(one), versionParts(other)];
+  const [a, b] = [parseVersion(one), parseVersion(other)];
   if (a === undefined || b === undefined) return one < other ? -1 : one > other ? 1 : 0;
   return a.major - b.major || a.minor - b.minor || a.patch - b.patch || (a.rest < b.rest ? -1 : 1);
 }
 
 /** A UCP image on an engine. */
-export interface ProductImage {
+export interface UcpImage {
   /** As the engine names it: `docker/ucp:3.2.6`. */
   reference: string;
   version: string;
@@ -67,11 +67,11 @@ const imagesSchema = z.array(z.looseObject({ RepoTags: z.array(z.string()).nulli
  *
  * @param repositoryOf returns the expected repository for a version, or undefined if it is not a UCP version
  */
-export async function productImages(
+export async function listUcpImages(
   engine: DockerEngine,
   repositoryOf: (version: string) => string | undefined,
   { signal }: Pick<RunContext, 'signal'>,
-): Promise<ProductImage[]> {
+): Promise<UcpImage[]> {
   const images = await engine.json(
     '/images/json',
     { purpose: 'list its images', signal },
@@ -83,9 +83,9 @@ export async function productImages(
       // A registry may have a port.
       const at = reference.lastIndexOf(':');
       const version = reference.slice(at + 1);
-      const isOurs =
-        versionParts(version) !== undefined && repositoryOf(version) === reference.slice(0, at);
-      return isOurs ? [{ reference, version }] : [];
+      const isUcpImage =
+        parseVersion(version) !== undefined && repositoryOf(version) === reference.slice(0, at);
+      return isUcpImage ? [{ reference, version }] : [];
     })
     .sort((a, b) => compareVersions(a.version, b.version));
 }

@@ -7,15 +7,15 @@ import { dockerErrors } from '../shared/docker/engine/errors';
 import type { NodeEngine } from '../shared/docker/cluster/engines';
 import type { UcpConnections } from './connections';
 import { ucpErrors } from './errors';
-import { ProductLog, phaseOf, Silence, type LogLine } from './output';
-import { runningParts, clearSecondPhase } from './leftovers';
-import { claimContainer, RunEnd } from './productEnd';
-import type { ProductCommand } from './productContainer';
+import { UcpCommandLog, phaseOf, IdleWatch, type LogLine } from './output';
+import { listRunningUcpContainers, clearSecondPhase } from './leftovers';
+import { claimContainer, CommandCleanup } from './productEnd';
+import type { UcpCommand } from './productContainer';
 
 /** How long a container may take to exit after its output has ended. */
-const ENDS_WITHIN = 60_000;
+const EXIT_TIMEOUT_MS = 60_000;
 
-interface ProductRun {
+interface UcpCommandRun {
   /**
    * The standard output. It ends only after the command has succeeded, and otherwise fails with `ucp.*` or `docker.*`.
    */
@@ -33,66 +33,73 @@ interface ProductRun {
  *
  * @throws `ucp.imageMissing`, `ucp.busy`, `docker.*`; later errors fail the output
  */
-export async function runProduct(
+export async function runUcpCommand(
   connections: UcpConnections,
   on: NodeEngine,
-  command: ProductCommand,
+  command: UcpCommand,
   context: RunContext,
-): Promise<ProductRun> {
+): Promise<UcpCommandRun> {
   const { signal, log } = context;
   throwIfCancelled(signal);
-  const stops = command.command === 'backup' && command.version.stops;
-  const parts = stops ? await runningParts(on.engine, signal) : [];
+  const stops = command.command === 'backup' && command.version.stopsContainers;
+  const runningContainers = stops ? await listRunningUcpContainers(on.engine, signal) : [];
   const { container, journal } = await claimContainer(connections, on, command, context);
-  const end = new RunEnd(on, container, journal, log);
+  const cleanup = new CommandCleanup(on, container, journal, log);
   // After a cancellation, the connection stays open until the container is removed. Otherwise a truncated input would
   // look complete.
-  const open = new AbortController();
+  const connectionController = new AbortController();
   try {
     throwIfCancelled(signal);
-    if (parts.length > 0) await journal.add(...parts);
+    if (runningContainers.length > 0) await journal.add(...runningContainers);
     if (stops) {
       await clearSecondPhase(on.engine, signal);
-      end.hasSecondPhase = true;
+      cleanup.hasSecondPhase = true;
     }
-    const connection = await container.attach(open.signal);
+    const connection = await container.attach(connectionController.signal);
     connection.on('error', () => undefined);
-    const { exit } = await container.start(open.signal);
+    const { exit } = await container.start(connectionController.signal);
     exit.catch(() => undefined);
-    const following = new Following(connections, on, command, context, end, open);
-    return following.begin(connection, exit);
+    const monitor = new CommandMonitor(
+      connections,
+      on,
+      command,
+      context,
+      cleanup,
+      connectionController,
+    );
+    return monitor.begin(connection, exit);
   } catch (error) {
-    await end.tidy();
-    open.abort();
+    await cleanup.cleanUp();
+    connectionController.abort();
     throw error;
   }
 }
 
 /** Monitors a running command. However the run ends, its container is removed before the output fails. */
-class Following {
+class CommandMonitor {
   #failure: Error | undefined;
 
   constructor(
     private readonly connections: UcpConnections,
     private readonly on: NodeEngine,
-    private readonly command: ProductCommand,
+    private readonly command: UcpCommand,
     private readonly context: RunContext,
-    private readonly end: RunEnd,
-    private readonly open: AbortController,
+    private readonly cleanup: CommandCleanup,
+    private readonly connectionController: AbortController,
   ) {}
 
-  begin(connection: Duplex, exit: Promise<number>): ProductRun {
+  begin(connection: Duplex, exit: Promise<number>): UcpCommandRun {
     const { command, context } = this;
-    const { secrets, stdin, silence: given } = command;
-    const log = new ProductLog(secrets, (line) => this.#tell(line));
+    const { secrets, stdin, silence: idleTimeout } = command;
+    const log = new UcpCommandLog(secrets, (line) => this.#reportLine(line));
     const output = new Demultiplexer(this.on.engine.where, (chunk) => log.push(chunk));
-    const limit = given ?? this.connections.connection.timeouts.silence;
-    const silence = new Silence(limit, connection, output, stdin !== undefined, () => {
-      const said = log.lines.at(-1)?.message;
+    const limit = idleTimeout ?? this.connections.connection.timeouts.silence;
+    const silence = new IdleWatch(limit, connection, output, stdin !== undefined, () => {
+      const lastMessage = log.lines.at(-1)?.message;
       this.#stop(
         ucpErrors.silent({
           message:
-            `${this.#who()} produced no output for ${limit} seconds and was stopped.${said === undefined ? '' : ` Its last message: ${said}`}`.replace(
+            `${this.#subject()} produced no output for ${limit} seconds and was stopped.${lastMessage === undefined ? '' : ` Its last message: ${lastMessage}`}`.replace(
               /[.\s]*$/,
               '.',
             ),
@@ -107,27 +114,27 @@ class Following {
     });
     connection.pipe(output);
     if (stdin !== undefined) {
-      feed(stdin, connection).catch((error: unknown) => this.#stop(asError(error)));
+      pipeInput(stdin, connection).catch((error: unknown) => this.#stop(asError(error)));
     }
 
     const follow = async (): Promise<void> => {
       const code = await this.#exitCode(exit);
       log.end();
-      this.#judge(code, log);
+      this.#assertSucceeded(code, log);
       // The run is done only when UCP's containers run again.
-      await this.end.tidy();
+      await this.cleanup.cleanUp();
     };
     async function* bytes(): AsyncGenerator<Buffer> {
       yield* output as AsyncIterable<Buffer>;
       await follow();
     }
-    const letGo = (): void => {
+    const release = (): void => {
       silence.stop();
       context.signal.removeEventListener('abort', cancel);
-      this.open.abort();
+      this.connectionController.abort();
       stdin?.destroy();
     };
-    const guarded = this.#guarded(bytes(), letGo);
+    const guarded = this.#withCleanup(bytes(), release);
     const stdout = Readable.from(guarded, { objectMode: false, highWaterMark: 1024 * 1024 });
     const done = new Promise<{ log: readonly LogLine[] }>((resolve, reject) => {
       stdout.once('end', () => resolve({ log: log.lines }));
@@ -135,26 +142,26 @@ class Following {
       stdout.once('close', () => {
         // If the reader closes the stream, the run is cancelled.
         cancel();
-        void this.end.tidied.then(letGo);
+        void this.cleanup.finished.then(release);
         reject(this.#failure ?? coreErrors.cancelled({ message: 'Cancelled.' }));
       });
     });
     done.catch(() => undefined);
-    this.connections.engines.keepFor(this.end.tidied);
+    this.connections.engines.keepOpenUntil(this.cleanup.finished);
     return { stdout, done };
   }
 
   /** Rethrows the first failure, after the cleanup. */
-  async *#guarded(source: AsyncGenerator<Buffer>, letGo: () => void): AsyncGenerator<Buffer> {
+  async *#withCleanup(source: AsyncGenerator<Buffer>, release: () => void): AsyncGenerator<Buffer> {
     try {
       yield* source;
     } catch (error) {
       this.#failure ??= asError(error);
     } finally {
-      await this.end.tidy();
-      letGo();
+      await this.cleanup.cleanUp();
+      release();
     }
-    const { problems } = this.end;
+    const { problems } = this.cleanup;
     if (problems.length > 0) {
       const before = this.#failure === undefined ? '' : `${this.#failure.message} `;
       throw ucpErrors.notStarted({
@@ -169,16 +176,16 @@ class Following {
   #stop(error: Error): void {
     if (this.#failure !== undefined) return;
     this.#failure = error;
-    void this.end.tidy().then(() => this.open.abort());
+    void this.cleanup.cleanUp().then(() => this.connectionController.abort());
   }
 
   async #exitCode(exit: Promise<number>): Promise<number> {
     let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<undefined>((resolve) => {
-      timer = setTimeout(() => resolve(undefined), ENDS_WITHIN);
+    const timeout = new Promise<undefined>((resolve) => {
+      timer = setTimeout(() => resolve(undefined), EXIT_TIMEOUT_MS);
     });
     try {
-      const code = await Promise.race([exit, late]);
+      const code = await Promise.race([exit, timeout]);
       if (code !== undefined) return code;
       throw dockerErrors.cut({
         message: `The engine on ${this.on.node} ended the output of a container, but does not report that the container has ended. Cluster Backup was trying to ${this.command.purpose}.`,
@@ -188,15 +195,15 @@ class Following {
     }
   }
 
-  #judge(code: number, log: ProductLog): void {
+  #assertSucceeded(code: number, log: UcpCommandLog): void {
     if (code === 0 && log.fatal === undefined) return;
     const reason = log.reason?.replace(/[.\s]+$/, '') ?? 'no reason given';
-    const what =
+    const outcome =
       code === 0 ? 'ended with exit code 0, but reported an error' : `failed (exit code ${code})`;
-    throw ucpErrors.failed({ message: `${this.#who()} ${what}: ${reason}.` });
+    throw ucpErrors.failed({ message: `${this.#subject()} ${outcome}: ${reason}.` });
   }
 
-  #tell(line: LogLine): void {
+  #reportLine(line: LogLine): void {
     const { log, progress } = this.context;
     const text = `${this.command.version.title} on ${this.on.node}: ${line.message}`;
     if (line.level === 'debug' || line.level === 'info') log.debug(text);
@@ -206,14 +213,14 @@ class Following {
     if (phase !== undefined) progress({ phase });
   }
 
-  #who(): string {
+  #subject(): string {
     const { command, version } = this.command;
     return `The ${command} of ${version.title} on ${this.on.node}`;
   }
 }
 
 /** Writes the source to the container's input, and ends the input only if the source ended normally. */
-async function feed(source: Readable, connection: Duplex): Promise<void> {
+async function pipeInput(source: Readable, connection: Duplex): Promise<void> {
   for await (const chunk of source as AsyncIterable<Buffer>) {
     if (connection.destroyed) return;
     if (connection.write(chunk)) continue;

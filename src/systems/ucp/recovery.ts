@@ -1,36 +1,36 @@
 import type { RunContext } from '../../core/ports';
 import type { Recovery } from '../../core/recovery';
-import { readRecovery, takeRecoveryStep } from '../shared/docker/recovery/recovery';
+import { readRecovery, runRecoveryStep } from '../shared/docker/recovery/recovery';
 import { recoveryErrors } from '../shared/docker/recovery/run';
 import { listNodes } from '../shared/docker/recovery/survey';
-import { untilHealthy } from './checkRestored';
+import { waitUntilHealthy } from './checkRestored';
 import type { UcpConnections } from './connections';
-import { managersHealth, reachManagers, type ReachedManagers } from './healthyManagers';
-import { joinInstalled, lookInstalled } from './installed';
-import { productImages, repositoryFor, versionParts } from './productImages';
-import { joinSteps } from './recoverySteps';
-import type { ProductSeen } from './recoverySteps';
-import { uninstallProduct } from './uninstall';
+import { checkManagersHealth, reachManagers, type ReachedManagers } from './healthyManagers';
+import { mergeInstallations, readInstallation } from './installed';
+import { listUcpImages, repositoryFor, parseVersion } from './productImages';
+import { addUcpSteps } from './recoverySteps';
+import type { UcpState } from './recoverySteps';
+import { uninstallUcp } from './uninstall';
 
 /** Inspects UCP on every reachable engine. Changes nothing. */
-async function seeProduct(
+async function inspectUcp(
   ucp: UcpConnections,
   context: RunContext,
-): Promise<ReachedManagers & { seen: ProductSeen }> {
+): Promise<ReachedManagers & { seen: UcpState }> {
   const { image } = ucp.connection;
   context.progress({ phase: 'Checking UCP' });
   const managers = await reachManagers(ucp, context);
   const { target, members } = managers;
   const { engine } = target;
-  const images = await productImages(engine, (version) => repositoryFor(version, image), context);
+  const images = await listUcpImages(engine, (version) => repositoryFor(version, image), context);
   // Machines outside the swarm do not matter for uninstalling.
-  const installed = await Promise.all(members.map((one) => lookInstalled(one.engine, context)));
-  const health = await managersHealth(ucp, managers, context);
+  const installed = await Promise.all(members.map((one) => readInstallation(one.engine, context)));
+  const health = await checkManagersHealth(ucp, managers, context);
   const nodes = await listNodes(engine, context.signal);
   const seen = {
     node: target.node,
     instance: target.clusterId ?? '',
-    installed: joinInstalled(installed),
+    installed: mergeInstallations(installed),
     images,
     health,
     nodes: nodes.map((node) => ({
@@ -42,7 +42,7 @@ async function seeProduct(
   return { ...managers, seen };
 }
 
-const OWN = 'ucp';
+const UCP_STEP_PREFIX = 'ucp';
 
 /**
  * Reads the state of the recovery from a lost quorum: the swarm's steps, with UCP's steps inserted. Queries every
@@ -50,9 +50,9 @@ const OWN = 'ucp';
  */
 export async function readUcpRecovery(ucp: UcpConnections, context: RunContext): Promise<Recovery> {
   const swarm = await readRecovery(ucp.engines, context);
-  if (swarm.state === 'lost') return joinSteps(swarm, undefined);
-  const { seen } = await seeProduct(ucp, context);
-  return joinSteps(swarm, seen);
+  if (swarm.state === 'lost') return addUcpSteps(swarm, undefined);
+  const { seen } = await inspectUcp(ucp, context);
+  return addUcpSteps(swarm, seen);
 }
 
 /**
@@ -66,24 +66,24 @@ export async function takeUcpRecoveryStep(
   answers: Readonly<Record<string, string>>,
   context: RunContext,
 ): Promise<Recovery> {
-  if (!id.startsWith(OWN)) {
-    await takeRecoveryStep(ucp.engines, id, answers, context);
+  if (!id.startsWith(UCP_STEP_PREFIX)) {
+    await runRecoveryStep(ucp.engines, id, answers, context);
     return readUcpRecovery(ucp, context);
   }
-  const walk = await readUcpRecovery(ucp, context);
-  const step = walk.steps.find((one) => one.id === id);
+  const recovery = await readUcpRecovery(ucp, context);
+  const step = recovery.steps.find((one) => one.id === id);
   if (step === undefined) {
     throw recoveryErrors.unknownStep({ message: `There is no recovery step "${id}".` });
   }
-  if (step.state === 'done') return walk;
+  if (step.state === 'done') return recovery;
   if (step.state === 'waiting' || step.state === 'blocked') {
     throw recoveryErrors.notNow({
-      message: `"${step.title}" can’t run now. ${step.reason ?? walk.summary}`,
+      message: `"${step.title}" can’t run now. ${step.reason ?? recovery.summary}`,
     });
   }
   context.log.info(`Recovery: step ${id}.`);
-  if (id === 'ucpUninstall') await uninstall(ucp, answers, context);
-  else if (id === 'ucpHealthy') await untilHealthy(ucp, context);
+  if (id === 'ucpUninstall') await runUninstallStep(ucp, answers, context);
+  else if (id === 'ucpHealthy') await waitUntilHealthy(ucp, context);
   else {
     throw recoveryErrors.byHand({
       message: `"${step.title}" has its own command, or is done by hand.`,
@@ -93,18 +93,18 @@ export async function takeUcpRecoveryStep(
   return readUcpRecovery(ucp, context);
 }
 
-async function uninstall(
+async function runUninstallStep(
   ucp: UcpConnections,
   answers: Readonly<Record<string, string>>,
   context: RunContext,
 ): Promise<void> {
-  const { seen, target, members } = await seeProduct(ucp, context);
+  const { seen, target, members } = await inspectUcp(ucp, context);
   const version = seen.installed.version ?? answers['version']?.trim() ?? '';
-  if (versionParts(version) === undefined) {
+  if (parseVersion(version) === undefined) {
     throw recoveryErrors.badAnswer({
       message: 'Enter the version that was installed, e.g. 3.2.6.',
     });
   }
   const { instance } = seen;
-  await uninstallProduct(ucp, { target, members, version, instance }, context);
+  await uninstallUcp(ucp, { target, members, version, instance }, context);
 }

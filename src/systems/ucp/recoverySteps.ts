@@ -1,14 +1,14 @@
 import type { Recovery, RecoveryQuestion, RecoveryStep } from '../../core/recovery';
 import { productName } from './archive/layout';
-import { isBare, isInstalled, type Installed } from './installed';
-import { pingWords } from './ping';
-import { isAtLeast, type ProductImage } from './productImages';
-import { UNINSTALL_TELLS } from './uninstall';
+import { isAbsent, isInstalled, type UcpInstallation } from './installed';
+import { pingResultText } from './ping';
+import { isAtLeast, type UcpImage } from './productImages';
+import { UNINSTALL_EFFECTS } from './uninstall';
 import { commentText, shellWord } from '../../text/escape';
 import type { ManagersHealth } from './healthyManagers';
 
 const NO_QUORUM = { state: 'waiting', reason: 'The swarm has no quorum yet.' } as const;
-const SOCKET = '-v /var/run/docker.sock:/var/run/docker.sock';
+const SOCKET_OPTION = '-v /var/run/docker.sock:/var/run/docker.sock';
 
 /**
  * Inserts UCP's steps into the recovery of the swarm (docker/docs ee/ucp/admin/backups-and-disaster-recovery.md,
@@ -16,26 +16,26 @@ const SOCKET = '-v /var/run/docker.sock:/var/run/docker.sock';
  *
  * @param ucpState undefined while there is no quorum
  */
-export function joinSteps(swarm: Recovery, seen: ProductSeen | undefined): Recovery {
+export function addUcpSteps(swarm: Recovery, ucpState: UcpState | undefined): Recovery {
   const at = swarm.steps.findIndex(({ id }) => id === 'forceNewCluster') + 1;
-  const own = [
-    backupStep(seen),
-    uninstallStep(seen),
-    restoreStep(seen),
-    healthyStep(seen),
-    nodesStep(seen),
+  const ucpSteps = [
+    backupStep(ucpState),
+    uninstallStep(ucpState),
+    restoreStep(ucpState),
+    healthyStep(ucpState),
+    nodesStep(ucpState),
   ];
-  const theirs = swarm.steps.map(ofSwarm);
-  const well = seen !== undefined && isWell(seen);
+  const swarmSteps = swarm.steps.map(adaptSwarmStep);
+  const healthy = ucpState !== undefined && isUcpHealthy(ucpState);
   return {
-    summary: seen === undefined ? swarm.summary : `${swarm.summary} ${productSummary(seen)}`,
-    state: swarm.state === 'healthy' && !well ? 'degraded' : swarm.state,
-    steps: [...theirs.slice(0, at), ...own, ...theirs.slice(at)],
+    summary: ucpState === undefined ? swarm.summary : `${swarm.summary} ${ucpSummary(ucpState)}`,
+    state: swarm.state === 'healthy' && !healthy ? 'degraded' : swarm.state,
+    steps: [...swarmSteps.slice(0, at), ...ucpSteps, ...swarmSteps.slice(at)],
   };
 }
 
 /** Removes the handover from steps that need a swarm backup, because this cluster has only UCP backups. */
-function ofSwarm(step: RecoveryStep): RecoveryStep {
+function adaptSwarmStep(step: RecoveryStep): RecoveryStep {
   if (step.id !== 'copyRaft' && step.id !== 'restore') return step;
   const { handover: _, ...rest } = step;
   return {
@@ -46,12 +46,12 @@ function ofSwarm(step: RecoveryStep): RecoveryStep {
 }
 
 /** Whether every manager with UCP is healthy. */
-export function isWell({ health: { expected } }: ProductSeen): boolean {
+export function isUcpHealthy({ health: { expected } }: UcpState): boolean {
   return expected.length > 0 && expected.every(({ answer }) => answer.state === 'healthy');
 }
 
 /** Whether UCP is installed, and a controller reports that it is unhealthy or there is no controller to ask. */
-function isIll({ installed, health: { expected } }: ProductSeen): boolean {
+function isUcpUnhealthy({ installed, health: { expected } }: UcpState): boolean {
   return (
     isInstalled(installed) &&
     (installed.version === undefined ||
@@ -60,38 +60,38 @@ function isIll({ installed, health: { expected } }: ProductSeen): boolean {
   );
 }
 
-function nameOf({ installed }: ProductSeen): string {
+function installedName({ installed }: UcpState): string {
   const { version } = installed;
   return version === undefined ? 'UCP' : `${productName(version)} ${version}`;
 }
 
-function productSummary(seen: ProductSeen): string {
-  if (isBare(seen.installed)) return 'UCP is not installed. Restore it.';
-  if (isWell(seen)) return `${nameOf(seen)} is healthy.`;
-  if (!isInstalled(seen.installed)) return 'Only the volumes of UCP are left.';
-  return isIll(seen)
-    ? `${nameOf(seen)} is not healthy.`
-    : `The health of ${nameOf(seen)} can’t be checked from here.`;
+function ucpSummary(ucpState: UcpState): string {
+  if (isAbsent(ucpState.installed)) return 'UCP is not installed. Restore it.';
+  if (isUcpHealthy(ucpState)) return `${installedName(ucpState)} is healthy.`;
+  if (!isInstalled(ucpState.installed)) return 'Only the volumes of UCP are left.';
+  return isUcpUnhealthy(ucpState)
+    ? `${installedName(ucpState)} is not healthy.`
+    : `The health of ${installedName(ucpState)} can’t be checked from here.`;
 }
 
 /** Returns the image for the commands that a step shows. */
-function imageOf(seen: ProductSeen | undefined): string {
-  const { images = [], installed } = seen ?? {};
+function imageOf(ucpState: UcpState | undefined): string {
+  const { images = [], installed } = ucpState ?? {};
   const exact = images.find(({ version }) => version === installed?.version);
   return shellWord((exact ?? images.at(-1))?.reference ?? 'docker/ucp:VERSION');
 }
 
-function backupStep(seen: ProductSeen | undefined): RecoveryStep {
-  const version = seen?.installed.version;
+function backupStep(ucpState: UcpState | undefined): RecoveryStep {
+  const version = ucpState?.installed.version;
   const old = version !== undefined && !isAtLeast(version, 3, 2);
-  const options = old ? `--id ${shellWord(seen?.instance ?? 'ID')}` : '--no-passphrase';
+  const options = old ? `--id ${shellWord(ucpState?.instance ?? 'ID')}` : '--no-passphrase';
   return {
     id: 'ucpBackup',
     title: 'Back up UCP, if there is no backup of it',
     detail:
       'You can still back up one of the remaining managers, but there is no guarantee for a backup of a cluster that ' +
       'has crashed. If you have an intact earlier backup, use that one.',
-    ...(seen === undefined
+    ...(ucpState === undefined
       ? NO_QUORUM
       : version === undefined
         ? { state: 'done', reason: 'No controller is left to back up.' }
@@ -100,22 +100,22 @@ function backupStep(seen: ProductSeen | undefined): RecoveryStep {
     automatic: false,
     handover: 'backup',
     commands: [
-      `docker container run --log-driver none --rm -i --name ucp ${SOCKET} ${imageOf(seen)} backup ${options} > ucp-backup.tar`,
+      `docker container run --log-driver none --rm -i --name ucp ${SOCKET_OPTION} ${imageOf(ucpState)} backup ${options} > ucp-backup.tar`,
     ],
   };
 }
 
-function uninstallStep(seen: ProductSeen | undefined): RecoveryStep {
+function uninstallStep(ucpState: UcpState | undefined): RecoveryStep {
   const state = (): Pick<RecoveryStep, 'state' | 'reason'> => {
-    if (seen === undefined) return NO_QUORUM;
-    if (isBare(seen.installed)) return { state: 'done' };
-    if (isWell(seen)) {
+    if (ucpState === undefined) return NO_QUORUM;
+    if (isAbsent(ucpState.installed)) return { state: 'done' };
+    if (isUcpHealthy(ucpState)) {
       return {
         state: 'optional',
-        reason: `${nameOf(seen)} is healthy: uninstall it only to restore an older state.`,
+        reason: `${installedName(ucpState)} is healthy: uninstall it only to restore an older state.`,
       };
     }
-    if (isIll(seen)) return { state: 'next' };
+    if (isUcpUnhealthy(ucpState)) return { state: 'next' };
     return {
       state: 'optional',
       reason: 'Check its health by hand: its controllers can’t be reached from here.',
@@ -129,30 +129,34 @@ function uninstallStep(seen: ProductSeen | undefined): RecoveryStep {
       'same, after a safety backup.',
     ...state(),
     destructive: true,
-    consequence: `${UNINSTALL_TELLS} The files of your own network plug-in in /etc/cni are also deleted. To keep them, uninstall with the restore plan, which asks.`,
+    consequence: `${UNINSTALL_EFFECTS} The files of your own network plug-in in /etc/cni are also deleted. To keep them, uninstall with the restore plan, which asks.`,
     automatic: true,
-    ...versionQuestion(seen),
+    ...versionQuestion(ucpState),
     commands: [
-      `docker container run --rm -i --name ucp ${SOCKET} ${imageOf(seen)} uninstall-ucp --id ${shellWord(seen?.instance ?? 'ID')}`,
+      `docker container run --rm -i --name ucp ${SOCKET_OPTION} ${imageOf(ucpState)} uninstall-ucp --id ${shellWord(ucpState?.instance ?? 'ID')}`,
       '# only if it reports that it took too long',
       'docker service rm ucp-uninstall-agent',
     ],
     facts:
-      seen === undefined || isBare(seen.installed)
+      ucpState === undefined || isAbsent(ucpState.installed)
         ? []
         : [
-            ['Containers', seen.installed.containers.join(', ') || 'none'],
-            ['Volumes', seen.installed.volumes.join(', ') || 'none'],
+            ['Containers', ucpState.installed.containers.join(', ') || 'none'],
+            ['Volumes', ucpState.installed.volumes.join(', ') || 'none'],
           ],
   };
 }
 
 /** Without a controller, the version that left its parts behind is unknown. */
-function versionQuestion(seen: ProductSeen | undefined): { questions?: RecoveryQuestion[] } {
-  if (seen === undefined || seen.installed.version !== undefined || isBare(seen.installed)) {
+function versionQuestion(ucpState: UcpState | undefined): { questions?: RecoveryQuestion[] } {
+  if (
+    ucpState === undefined ||
+    ucpState.installed.version !== undefined ||
+    isAbsent(ucpState.installed)
+  ) {
     return {};
   }
-  const options = seen.images.map(({ version, reference }) => ({
+  const options = ucpState.images.map(({ version, reference }) => ({
     value: version,
     label: reference,
   }));
@@ -168,11 +172,11 @@ function versionQuestion(seen: ProductSeen | undefined): { questions?: RecoveryQ
   };
 }
 
-function restoreStep(seen: ProductSeen | undefined): RecoveryStep {
+function restoreStep(ucpState: UcpState | undefined): RecoveryStep {
   const state = (): Pick<RecoveryStep, 'state' | 'reason'> => {
-    if (seen === undefined) return NO_QUORUM;
-    if (isBare(seen.installed)) return { state: 'next' };
-    if (isWell(seen)) return { state: 'done' };
+    if (ucpState === undefined) return NO_QUORUM;
+    if (isAbsent(ucpState.installed)) return { state: 'next' };
+    if (isUcpHealthy(ucpState)) return { state: 'done' };
     return {
       state: 'optional',
       reason: 'Parts of UCP are still installed; the restore plan offers to uninstall them.',
@@ -189,48 +193,48 @@ function restoreStep(seen: ProductSeen | undefined): RecoveryStep {
     automatic: false,
     handover: 'restore',
     commands: [
-      ...(seen === undefined ? [] : [`# on ${commentText(seen.node)}`]),
-      `docker container run --rm -i --name ucp ${SOCKET} ${imageOf(seen)} restore < ucp-backup.tar`,
+      ...(ucpState === undefined ? [] : [`# on ${commentText(ucpState.node)}`]),
+      `docker container run --rm -i --name ucp ${SOCKET_OPTION} ${imageOf(ucpState)} restore < ucp-backup.tar`,
       '# with autolock, add: --unlock-key SWMKEY-1-…',
     ],
   };
 }
 
-function healthyStep(seen: ProductSeen | undefined): RecoveryStep {
+function healthyStep(ucpState: UcpState | undefined): RecoveryStep {
   return {
     id: 'ucpHealthy',
     title: 'Wait until UCP is healthy',
     detail:
       'Every manager with UCP must respond to /_ping with status 200. Docker recommends watching them for 15 minutes.',
-    ...(seen === undefined
+    ...(ucpState === undefined
       ? NO_QUORUM
-      : isWell(seen)
+      : isUcpHealthy(ucpState)
         ? { state: 'done' }
-        : isBare(seen.installed)
+        : isAbsent(ucpState.installed)
           ? { state: 'waiting', reason: 'UCP is not installed yet.' }
-          : { state: isIll(seen) ? 'optional' : 'next' }),
+          : { state: isUcpUnhealthy(ucpState) ? 'optional' : 'next' }),
     destructive: false,
     automatic: true,
     commands: ['curl -sk https://localhost/_ping'],
     facts: [
-      ...(seen?.health.expected ?? []).map(({ name, answer }): [string, string] => [
+      ...(ucpState?.health.expected ?? []).map(({ name, answer }): [string, string] => [
         name,
-        pingWords(answer),
+        pingResultText(answer),
       ]),
-      ...(seen?.health.left ?? []).map(({ name, why }): [string, string] => [name, why]),
+      ...(ucpState?.health.skipped ?? []).map(({ name, why }): [string, string] => [name, why]),
     ],
   };
 }
 
-function nodesStep(seen: ProductSeen | undefined): RecoveryStep {
-  const down = (seen?.nodes ?? []).filter(({ state }) => state !== 'ready');
+function nodesStep(ucpState: UcpState | undefined): RecoveryStep {
+  const down = (ucpState?.nodes ?? []).filter(({ state }) => state !== 'ready');
   return {
     id: 'ucpNodes',
     title: 'Check the nodes',
     detail:
       'Remove nodes that are down from the swarm, and join them again with a new token: managers with the steps below, ' +
       'workers by hand. If an engine still has containers of the old UCP, remove these first.',
-    ...(seen === undefined ? NO_QUORUM : { state: down.length === 0 ? 'done' : 'optional' }),
+    ...(ucpState === undefined ? NO_QUORUM : { state: down.length === 0 ? 'done' : 'optional' }),
     destructive: false,
     automatic: false,
     commands: [
@@ -239,19 +243,19 @@ function nodesStep(seen: ProductSeen | undefined): RecoveryStep {
         ? []
         : ['docker node rm --force NODE', 'docker swarm join-token worker']),
     ],
-    facts: (seen?.nodes ?? []).map(({ name, role, state }) => [name, `${role}, ${state}`]),
+    facts: (ucpState?.nodes ?? []).map(({ name, role, state }) => [name, `${role}, ${state}`]),
   };
 }
 
 /** The state of UCP once the swarm has a quorum. The steps are derived from it alone. */
-export interface ProductSeen {
+export interface UcpState {
   /** The manager on which the steps run. */
   node: string;
   /** UCP's instance ID, which is the swarm's ID. */
   instance: string;
-  installed: Installed;
+  installed: UcpInstallation;
   /** Oldest first. */
-  images: readonly ProductImage[];
+  images: readonly UcpImage[];
   health: ManagersHealth;
   /** Nodes of the swarm: host name, role, state. */
   nodes: readonly { name: string; role: string; state: string }[];

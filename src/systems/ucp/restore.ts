@@ -1,34 +1,29 @@
 import type { Readable } from 'node:stream';
 import { defined } from '../../core/defined';
 import { coreErrors, hasCode, messageOf } from '../../core/errors';
-import type { RunContext, WholePlan, WholeRequest } from '../../core/ports';
+import type { RunContext, WholeRestorePlan, WholeRestoreRequest } from '../../core/ports';
 import { counted } from '../../text/figures';
 import type { NodeEngine } from '../shared/docker/cluster/engines';
-import { ownAddresses } from '../shared/docker/cluster/nodes';
+import { advertisableAddresses } from '../shared/docker/cluster/nodes';
 import { infoSchema } from '../shared/docker/cluster/wire';
 import type { UcpConnections } from './connections';
 import { ucpErrors } from './errors';
 import { reachManagers, readMembership, type ReachedManagers } from './healthyManagers';
-import { joinInstalled, lookInstalled, type Installed } from './installed';
-import { productImages, repositoryFor, type ProductImage } from './productImages';
-import { runProduct } from './productRun';
+import { mergeInstallations, readInstallation, type UcpInstallation } from './installed';
+import { listUcpImages, repositoryFor, type UcpImage } from './productImages';
+import { runUcpCommand } from './productRun';
 import {
   forcesMinimums,
-  hostAddress,
-  namesOf,
+  chosenHostAddress,
+  parseCertificateNames,
   RESTORE_OPTIONS,
   unlockKeyOf,
   type RestoreFacts,
 } from './restoreFacts';
-import { decideImage } from './restoreImage';
-import { noSafetyBackup, planLines } from './restoreLines';
-import {
-  isUninstallChosen,
-  keepsNetworkPlugin,
-  uninstallProduct,
-  uninstallVersion,
-} from './uninstall';
-import { versionOf } from './versions';
+import { chooseRestoreImage } from './restoreImage';
+import { noSafetyBackupReason, ucpRestoreLines } from './restoreLines';
+import { isUninstallChosen, keepsNetworkPlugin, uninstallUcp, uninstallVersion } from './uninstall';
+import { resolveUcpVersion } from './versions';
 
 /**
  * Plans a restore: checks the versions, the installation, the swarm, certificate names and keys. Changes nothing.
@@ -37,14 +32,14 @@ import { versionOf } from './versions';
  */
 export async function planUcpRestore(
   ucp: UcpConnections,
-  request: WholeRequest,
+  request: WholeRestoreRequest,
   context: RunContext,
-): Promise<WholePlan> {
+): Promise<WholeRestorePlan> {
   const { facts } = await readRestoreFacts(ucp, request, context);
-  const why = noSafetyBackup(facts);
+  const reason = noSafetyBackupReason(facts);
   return {
-    items: planLines(facts),
-    ...defined({ noSafetyBackup: why }),
+    items: ucpRestoreLines(facts),
+    ...defined({ noSafetyBackup: reason }),
     ...(isUninstallChosen(facts) && { removesFirst: true }),
   };
 }
@@ -52,7 +47,7 @@ export async function planUcpRestore(
 /** Reads everything that a restore depends on, and chooses the engine that it runs on. */
 async function readRestoreFacts(
   ucp: UcpConnections,
-  { content, manifest, choices, payloads }: WholeRequest,
+  { content, manifest, choices, payloads }: WholeRestoreRequest,
   context: RunContext,
 ): Promise<ReachedManagers & { facts: RestoreFacts }> {
   const { connection } = ucp;
@@ -61,13 +56,13 @@ async function readRestoreFacts(
   const { engine } = target;
   const repositoryOf = (version: string) => repositoryFor(version, connection.image);
   const [images, installed, swarm, addresses] = await Promise.all([
-    productImages(engine, repositoryOf, context),
-    Promise.all(members.map((one) => lookInstalled(one.engine, context))),
+    listUcpImages(engine, repositoryOf, context),
+    Promise.all(members.map((one) => readInstallation(one.engine, context))),
     readMembership(target, context),
-    ownAddresses({ ...reached, main: target }, context),
+    advertisableAddresses({ ...reached, main: target }, context),
   ]);
   const source = manifest?.source ?? {};
-  const before = source['node'] === target.node ? source['address'] : undefined;
+  const previousAddress = source['node'] === target.node ? source['address'] : undefined;
   const sans = content.facts['sans'];
   const { rule, sound } = content.facts;
   const facts: RestoreFacts = {
@@ -80,9 +75,10 @@ async function readRestoreFacts(
     },
     images,
     repositoryOf,
-    installed: joinInstalled(installed),
+    installed: mergeInstallations(installed),
     swarm,
-    addresses: before === undefined ? addresses : [...new Set([...addresses, before])],
+    addresses:
+      previousAddress === undefined ? addresses : [...new Set([...addresses, previousAddress])],
     uninstallLimit: connection.timeouts.uninstall,
     answers: choices.answers ?? {},
     accepted: new Set(choices.accept),
@@ -91,11 +87,11 @@ async function readRestoreFacts(
   return { ...managers, facts };
 }
 
-const NEXT_AFTER_SILENCE =
+const NEXT_AFTER_STALL =
   'Check the log of the engine, or raise `timeouts.silence`, then restore again.';
 
 /** The timeout for inspecting what a failed restore left behind. */
-const LOOK = 60_000;
+const INSPECT_TIMEOUT_MS = 60_000;
 
 /**
  * Restores UCP or MKE: uninstalls the current installation if the user chose that, then streams the archive into UCP's
@@ -104,35 +100,35 @@ const LOOK = 60_000;
  * @throws `ucp.restoreRefused`: nothing was restored; `ucp.restoreFailed`: it failed halfway, and the message says what
  *   is installed; the stream's error; `ucp.uninstallTimeout`, `ucp.uninstallFailed`; `ucp.busy`, `docker.*`
  */
-export async function sendRestore(
+export async function restoreUcp(
   ucp: UcpConnections,
-  request: WholeRequest & { stream: Readable; size: number | undefined },
+  request: WholeRestoreRequest & { stream: Readable; size: number | undefined },
   context: RunContext,
 ): Promise<void> {
   const { stream } = request;
-  let source: Error | undefined;
-  stream.once('error', (error) => (source = error));
+  let streamError: Error | undefined;
+  stream.once('error', (error) => (streamError = error));
   const { facts, target, members } = await readRestoreFacts(ucp, request, context);
-  const { image, force } = decideImage(facts);
-  const blocker = planLines(facts).find(({ severity }) => severity === 'blocker');
+  const { image, force } = chooseRestoreImage(facts);
+  const blocker = ucpRestoreLines(facts).find(({ severity }) => severity === 'blocker');
   if (image === undefined || blocker !== undefined) {
     throw ucpErrors.restoreRefused({
       message: `The restore can't start: ${blocker?.title ?? 'no image can restore this backup'}.`,
     });
   }
-  const first = uninstallVersion(facts);
+  const versionToUninstall = uninstallVersion(facts);
   const uninstalls = isUninstallChosen(facts);
-  if (uninstalls && first !== undefined && facts.swarm.state === 'manager') {
+  if (uninstalls && versionToUninstall !== undefined && facts.swarm.state === 'manager') {
     const { id } = facts.swarm;
     const uninstallation = {
-      ...{ target, members, version: first, instance: id },
+      ...{ target, members, version: versionToUninstall, instance: id },
       keepsNetworkPlugin: keepsNetworkPlugin(facts),
     };
-    await uninstallProduct(ucp, uninstallation, context);
+    await uninstallUcp(ucp, uninstallation, context);
   }
-  const before: Before = {
+  const before: StateBeforeRestore = {
     target,
-    installed: uninstalls ? await lookInstalled(target.engine, context) : facts.installed,
+    installed: uninstalls ? await readInstallation(target.engine, context) : facts.installed,
     inSwarm: facts.swarm.state === 'manager',
     uninstalled: uninstalls,
   };
@@ -140,11 +136,11 @@ export async function sendRestore(
   const key = unlockKey ? unlockKeyOf(request.payloads) : undefined;
   context.log.info(`Restoring with ${image.reference} on ${target.node}.`);
   try {
-    const { stdout, done } = await runProduct(
+    const { stdout, done } = await runUcpCommand(
       ucp,
       target,
       {
-        version: versionOf(image.version, ucp.connection.image),
+        version: resolveUcpVersion(image.version, ucp.connection.image),
         command: 'restore',
         args: restoreArguments(facts, { force, unlockKey: key }),
         stdin: stream,
@@ -156,7 +152,7 @@ export async function sendRestore(
     stdout.resume();
     await done;
   } catch (error) {
-    throw await explained(source ?? error, before, image, context);
+    throw await explainRestoreFailure(streamError ?? error, before, image, context);
   }
 }
 
@@ -165,8 +161,8 @@ export function restoreArguments(
   facts: Pick<RestoreFacts, 'answers' | 'swarm'>,
   { force, unlockKey }: { force: boolean; unlockKey: string | undefined },
 ): string[] {
-  const address = facts.swarm.state === 'none' ? hostAddress(facts) : undefined;
-  const more = Object.entries(address === undefined ? {} : RESTORE_OPTIONS).flatMap(
+  const address = facts.swarm.state === 'none' ? chosenHostAddress(facts) : undefined;
+  const swarmOptions = Object.entries(address === undefined ? {} : RESTORE_OPTIONS).flatMap(
     ([answer, option]) => {
       const value = facts.answers[answer]?.trim() ?? '';
       return value === '' ? [] : [option, value];
@@ -175,73 +171,77 @@ export function restoreArguments(
   return [
     '--jsonlog',
     ...(address === undefined ? [] : ['--host-address', address]),
-    ...more,
+    ...swarmOptions,
     ...(forcesMinimums(facts) ? ['--force-minimums'] : []),
-    ...namesOf(facts.answers['san']).flatMap((name) => ['--san', name]),
+    ...parseCertificateNames(facts.answers['san']).flatMap((name) => ['--san', name]),
     ...(unlockKey === undefined ? [] : ['--unlock-key', unlockKey]),
     ...(force ? ['--force'] : []),
   ];
 }
 
 /** The state before the restore command was started. */
-interface Before {
+interface StateBeforeRestore {
   target: NodeEngine;
-  installed: Installed;
+  installed: UcpInstallation;
   inSwarm: boolean;
   uninstalled: boolean;
 }
 
 /** Turns a failure into an error that says what is installed now. */
-async function explained(
+async function explainRestoreFailure(
   error: unknown,
-  before: Before,
-  image: ProductImage,
+  before: StateBeforeRestore,
+  image: UcpImage,
   { signal }: RunContext,
 ): Promise<unknown> {
   const cancelled = signal.aborted;
-  const why = messageOf(error);
-  const left = await whatIsLeft(before);
+  const reason = messageOf(error);
+  const leftovers = await describeLeftovers(before);
   const uninstalled = before.uninstalled ? ' The previous installation has been uninstalled.' : '';
-  if (left === '') {
-    const isSilent = hasCode(error, 'ucp.silent');
-    const isProduct = isSilent || hasCode(error, 'ucp.failed');
+  if (leftovers === '') {
+    const isStalled = hasCode(error, 'ucp.silent');
+    const isUcpFailure = isStalled || hasCode(error, 'ucp.failed');
     if (cancelled) {
       return coreErrors.cancelled({ message: `Cancelled; nothing was restored.${uninstalled}` });
     }
-    if (!isProduct && !before.uninstalled) return error;
+    if (!isUcpFailure && !before.uninstalled) return error;
     return ucpErrors.restoreRefused({
-      message: `${image.reference} did not restore the backup: ${why} Nothing was restored.${uninstalled}`,
-      ...(isSilent && { next: NEXT_AFTER_SILENCE }),
+      message: `${image.reference} did not restore the backup: ${reason} Nothing was restored.${uninstalled}`,
+      ...(isStalled && { next: NEXT_AFTER_STALL }),
       cause: error,
     });
   }
   if (cancelled) {
     return coreErrors.cancelled({
-      message: `Cancelled while ${image.reference} was restoring. It left behind: ${left}.${uninstalled}`,
+      message: `Cancelled while ${image.reference} was restoring. It left behind: ${leftovers}.${uninstalled}`,
       next: 'Restore again: the new plan shows what is installed now, and can uninstall it first.',
     });
   }
   return ucpErrors.restoreFailed({
-    message: `${image.reference} failed during the restore: ${why} It left behind: ${left}.${uninstalled}`,
+    message: `${image.reference} failed during the restore: ${reason} It left behind: ${leftovers}.${uninstalled}`,
     cause: error,
   });
 }
 
 /** Describes what exists now and did not before. Returns "" if there is nothing new. */
-async function whatIsLeft({ target, installed, inSwarm }: Before): Promise<string> {
-  const signal = AbortSignal.timeout(LOOK);
+async function describeLeftovers({
+  target,
+  installed,
+  inSwarm,
+}: StateBeforeRestore): Promise<string> {
+  const signal = AbortSignal.timeout(INSPECT_TIMEOUT_MS);
   try {
-    const now = await lookInstalled(target.engine, { signal });
-    const fresh = (kind: 'containers' | 'volumes') =>
+    const now = await readInstallation(target.engine, { signal });
+    const countNew = (kind: 'containers' | 'volumes') =>
       now[kind].filter((name) => !installed[kind].includes(name)).length;
-    const ask = { purpose: 'show whether it is in a swarm', signal };
-    const { Swarm } = await target.engine.json('/info', ask, infoSchema);
+    const request = { purpose: 'show whether it is in a swarm', signal };
+    const { Swarm } = await target.engine.json('/info', request, infoSchema);
     const joined = !inSwarm && Swarm?.LocalNodeState === 'active';
-    const left = (count: number, noun: string) =>
+    const countParts = (count: number, noun: string) =>
       count === 0 ? [] : [`${counted(count, noun)} of UCP`];
     return [
-      ...left(fresh('containers'), 'container'),
-      ...left(fresh('volumes'), 'volume'),
+      ...countParts(countNew('containers'), 'container'),
+      ...countParts(countNew('volumes'), 'volume'),
       ...(joined ? [`a new swarm on ${target.node}`] : []),
     ].join(', ');
   } catch {

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
-import type { Installed } from './installed';
-import type { ProductImage } from './productImages';
+import type { UcpInstallation } from './installed';
+import type { UcpImage } from './productImages';
 
 /** A manager as its swarm reports it. */
 export interface SwarmManager {
@@ -36,10 +36,10 @@ export interface RestoreFacts {
     rule?: string | undefined;
   };
   /** Oldest first. */
-  images: readonly ProductImage[];
+  images: readonly UcpImage[];
   /** Returns undefined for a version of another product, such as MKE 4. */
   repositoryOf: (version: string) => string | undefined;
-  installed: Installed;
+  installed: UcpInstallation;
   swarm: Membership;
   /** Addresses at which other nodes may reach the engine, best first. */
   addresses: readonly string[];
@@ -52,7 +52,7 @@ export interface RestoreFacts {
 }
 
 /** The ID of the unlock key among the secret values. */
-export const UNLOCK_KEY = 'secret/unlockKey';
+export const UNLOCK_KEY_ID = 'secret/unlockKey';
 
 /** Whether a text is valid for `--host-address`: an address or an interface name. */
 export function isHostAddress(text: string): boolean {
@@ -70,12 +70,12 @@ export function isUnlockKey(text: string): boolean {
 }
 
 /** Splits the additional certificate names that the user entered. */
-export function namesOf(answer: string | undefined): string[] {
+export function parseCertificateNames(answer: string | undefined): string[] {
   return [...new Set((answer ?? '').split(/[\s,]+/).filter((name) => name !== ''))];
 }
 
 /** Returns the address that the user entered for the new swarm. */
-export function hostAddress({ answers }: Pick<RestoreFacts, 'answers'>): string | undefined {
+export function chosenHostAddress({ answers }: Pick<RestoreFacts, 'answers'>): string | undefined {
   return answers['hostAddress']?.trim() || undefined;
 }
 
@@ -91,8 +91,8 @@ export function forcesMinimums({ answers }: Pick<RestoreFacts, 'answers'>): bool
 }
 
 /** Decodes the unlock key from the secret values, which are base64. */
-export function unlockKeyOf(payloads: Readonly<Record<string, string>>): string | undefined {
-  const payload = payloads[UNLOCK_KEY];
+export function unlockKeyOf(secretValues: Readonly<Record<string, string>>): string | undefined {
+  const encoded = secretValues[UNLOCK_KEY_ID];
   // A file usually ends with a newline, which is not part of the key.
-  return payload === undefined ? undefined : Buffer.from(payload, 'base64').toString('utf8').trim();
+  return encoded === undefined ? undefined : Buffer.from(encoded, 'base64').toString('utf8').trim();
 }

@@ -3,14 +3,14 @@ import type { PlanLine, PlanQuestion } from '../../core/plan';
 import { blocker, warning } from '../../core/planLines';
 import { productName } from './archive/layout';
 import { isInstalled } from './installed';
-import { compareVersions, isAtLeast, versionParts } from './productImages';
-import type { ProductImage } from './productImages';
+import { compareVersions, isAtLeast, parseVersion } from './productImages';
+import type { UcpImage } from './productImages';
 import type { RestoreFacts } from './restoreFacts';
 
 /** The image for a restore, and the plan lines about it. */
 interface ImageDecision {
   /** Undefined if the plan has a blocker. */
-  image?: ProductImage;
+  image?: UcpImage;
   /** Whether UCP's own version check is overridden. */
   force: boolean;
   lines: PlanLine[];
@@ -28,8 +28,8 @@ const VERSION_DIFFERS = 'ucp.versionDiffers';
  * Whether an image version can restore a backup version. Up to 3.1 they must be equal. From 3.2 on, a later patch works
  * too (docker/docs, ee/admin/restore/restore-ucp.md; ee/ucp/admin/backups-and-disaster-recovery.md for 3.0).
  */
-export function restores(image: string, backup: string): boolean {
-  const [a, b] = [versionParts(image), versionParts(backup)];
+export function canRestore(image: string, backup: string): boolean {
+  const [a, b] = [parseVersion(image), parseVersion(backup)];
   if (a === undefined || b === undefined) return false;
   if (image === backup) return true;
   if (!isAtLeast(backup, 3, 2)) return false;
@@ -37,47 +37,55 @@ export function restores(image: string, backup: string): boolean {
 }
 
 /** Whether something is uninstalled before the restore. */
-function goesFirst({ installed, answers }: Facts): boolean {
+function uninstallsFirst({ installed, answers }: Facts): boolean {
   return isInstalled(installed) || answers['uninstall'] !== undefined;
 }
 
 /** Chooses the image for a restore. */
-export function decideImage(facts: Facts): ImageDecision {
-  const told = facts.backup.version;
+export function chooseRestoreImage(facts: Facts): ImageDecision {
+  const manifestVersion = facts.backup.version;
   const answered = facts.answers['version']?.trim();
-  const version = told ?? answered;
-  const asks = told === undefined ? [versionQuestion(facts)] : [];
-  if (version === undefined || versionParts(version) === undefined) return unknown(facts, asks);
+  const version = manifestVersion ?? answered;
+  const questions = manifestVersion === undefined ? [versionQuestion(facts)] : [];
+  if (version === undefined || parseVersion(version) === undefined)
+    return unknownVersionDecision(facts, questions);
   const repository = facts.repositoryOf(version);
-  if (repository === undefined) return { force: false, lines: [otherProduct(version, asks)] };
-  if (!isAtLeast(version, 2, 1)) return { force: false, lines: [tooOld(version, asks)] };
-  const lines = told === undefined ? [assumed(version, asks)] : [];
-  const wanted = facts.answers['image']?.trim();
+  if (repository === undefined)
+    return { force: false, lines: [otherProductBlocker(version, questions)] };
+  if (!isAtLeast(version, 2, 1))
+    return { force: false, lines: [tooOldBlocker(version, questions)] };
+  const lines = manifestVersion === undefined ? [assumedVersionLine(version, questions)] : [];
+  const requested = facts.answers['image']?.trim();
   // Uninstalling can't be undone, so only the exact version that the vendor requires is accepted.
-  const isExact = goesFirst(facts);
-  const takes = ({ version: own }: ProductImage) =>
-    isExact ? own === version : restores(own, version);
-  const fit = facts.images.filter(takes);
-  const exact = fit.find((image) => image.version === version);
+  const isExact = uninstallsFirst(facts);
+  const isSuitable = ({ version: imageVersion }: UcpImage) =>
+    isExact ? imageVersion === version : canRestore(imageVersion, version);
+  const suitable = facts.images.filter(isSuitable);
+  const exact = suitable.find((image) => image.version === version);
   const image =
-    wanted === undefined ? (exact ?? fit[0]) : facts.images.find((i) => i.reference === wanted);
+    requested === undefined
+      ? (exact ?? suitable[0])
+      : facts.images.find((i) => i.reference === requested);
   if (image === undefined) {
     return {
       force: false,
-      lines: [...lines, missing(facts, version, wanted ?? `${repository}:${version}`)],
+      lines: [
+        ...lines,
+        missingImageBlocker(facts, version, requested ?? `${repository}:${version}`),
+      ],
     };
   }
-  if (takes(image)) {
-    return { image, force: false, lines: [...lines, fits(facts, image, version)] };
+  if (isSuitable(image)) {
+    return { image, force: false, lines: [...lines, suitableImageLine(facts, image, version)] };
   }
   // Only 3.2 and later can be forced to restore another version.
   const canForce = isAtLeast(image.version, 3, 2);
   const accepted = canForce && facts.accepted.has(VERSION_DIFFERS);
-  const line = differs(facts, image, version, { canForce, accepted });
+  const line = versionDiffersLine(facts, image, version, { canForce, accepted });
   return { ...(accepted && { image }), force: accepted, lines: [...lines, line] };
 }
 
-function unknown(facts: Facts, questions: PlanQuestion[]): ImageDecision {
+function unknownVersionDecision(facts: Facts, questions: PlanQuestion[]): ImageDecision {
   const line = blocker(
     'ucp.versionUnknown',
     'The version that made this backup is unknown',
@@ -90,7 +98,7 @@ function unknown(facts: Facts, questions: PlanQuestion[]): ImageDecision {
   return { force: false, lines: [line] };
 }
 
-function otherProduct(version: string, questions: PlanQuestion[]): PlanLine {
+function otherProductBlocker(version: string, questions: PlanQuestion[]): PlanLine {
   return blocker(
     'ucp.otherProduct',
     `${version} is not a version of UCP 2 or 3, or of MKE 3`,
@@ -103,7 +111,7 @@ function otherProduct(version: string, questions: PlanQuestion[]): PlanLine {
  * UCP 2.0 restores over the existing installation, and only on the node that made the backup (docker/orca,
  * bootstrap/restore).
  */
-function tooOld(version: string, questions: PlanQuestion[]): PlanLine {
+function tooOldBlocker(version: string, questions: PlanQuestion[]): PlanLine {
   return blocker(
     'ucp.restoreTooOld',
     `A backup of UCP ${version} can be inspected, but not restored with Cluster Backup`,
@@ -125,7 +133,7 @@ function versionQuestion({ images, answers }: Facts): PlanQuestion {
   };
 }
 
-function assumed(version: string, questions: PlanQuestion[]): PlanLine {
+function assumedVersionLine(version: string, questions: PlanQuestion[]): PlanLine {
   return warning(
     'ucp.versionUnknown',
     `This backup is treated as one of ${productName(version)} ${version}, as you entered`,
@@ -135,7 +143,7 @@ function assumed(version: string, questions: PlanQuestion[]): PlanLine {
 }
 
 /** Returns a question only if there is another image to choose. */
-function imageQuestion({ images, answers }: Facts, used?: ProductImage): PlanQuestion[] {
+function imageQuestion({ images, answers }: Facts, used?: UcpImage): PlanQuestion[] {
   const value = answers['image'] ?? used?.reference;
   const others = images.filter((image) => image !== used);
   if (others.length === 0) return [];
@@ -149,8 +157,8 @@ function imageQuestion({ images, answers }: Facts, used?: ProductImage): PlanQue
   ];
 }
 
-function missing(facts: Facts, version: string, reference: string): PlanLine {
-  const mayBeLater = isAtLeast(version, 3, 2) && !goesFirst(facts);
+function missingImageBlocker(facts: Facts, version: string, reference: string): PlanLine {
+  const mayBeLater = isAtLeast(version, 3, 2) && !uninstallsFirst(facts);
   const later = mayBeLater ? ' or a later patch' : '';
   return blocker(
     'ucp.imageMissing',
@@ -160,7 +168,7 @@ function missing(facts: Facts, version: string, reference: string): PlanLine {
   );
 }
 
-function fits(facts: Facts, image: ProductImage, version: string): PlanLine {
+function suitableImageLine(facts: Facts, image: UcpImage, version: string): PlanLine {
   const questions = imageQuestion(facts, image);
   if (image.version === version) {
     return {
@@ -178,15 +186,15 @@ function fits(facts: Facts, image: ProductImage, version: string): PlanLine {
   );
 }
 
-function differs(
+function versionDiffersLine(
   facts: Facts,
-  image: ProductImage,
+  image: UcpImage,
   version: string,
   { canForce, accepted }: { canForce: boolean; accepted: boolean },
 ): PlanLine {
   const rule = !isAtLeast(version, 3, 2)
     ? `A backup of ${version} can be restored only by ${version}.`
-    : !goesFirst(facts)
+    : !uninstallsFirst(facts)
       ? `A backup of ${version} can be restored only by the same minor version, with this patch or a later one.`
       : `The current installation is removed first, and after that only exactly ${version} is certain to work.`;
   return {

@@ -1,49 +1,49 @@
 import type { PlanLine } from '../../core/plan';
-import { blocker, warning, info, applying } from '../../core/planLines';
+import { blocker, warning, info, applicableLines } from '../../core/planLines';
 import { productName } from './archive/layout';
-import { isBare } from './installed';
-import { membership } from './membershipLines';
+import { isAbsent } from './installed';
+import { membershipLines } from './membershipLines';
 import { isAtLeast } from './productImages';
 import {
   forcesMinimums,
-  hostAddress,
+  chosenHostAddress,
   isCertificateName,
   isUnlockKey,
-  namesOf,
-  UNLOCK_KEY,
+  parseCertificateNames,
+  UNLOCK_KEY_ID,
   type RestoreFacts,
 } from './restoreFacts';
-import { decideImage } from './restoreImage';
+import { chooseRestoreImage } from './restoreImage';
 import { installedLine } from './uninstall';
 
 /** Builds the lines of the restore plan from the facts and answers alone. */
-export function planLines(facts: RestoreFacts): PlanLine[] {
-  return applying(
-    ...decideImage(facts).lines,
-    ...membership(facts),
+export function ucpRestoreLines(facts: RestoreFacts): PlanLine[] {
+  return applicableLines(
+    ...chooseRestoreImage(facts).lines,
+    ...membershipLines(facts),
     installedLine(facts),
-    autolock(facts),
-    instance(facts),
-    ...certificateNames(facts),
-    rule(facts),
-    minimums(facts),
-    notRestored(),
+    autolockLine(facts),
+    sourceSwarmLine(facts),
+    ...certificateNameLines(facts),
+    vendorRuleLine(facts),
+    minimumsLine(facts),
+    notRestoredLine(),
   );
 }
 
 /** Returns why no safety backup is possible, or undefined if it is. */
-export function noSafetyBackup({ installed }: RestoreFacts): string | undefined {
-  if (isBare(installed)) return 'UCP is not installed, so there is nothing to back up.';
+export function noSafetyBackupReason({ installed }: RestoreFacts): string | undefined {
+  if (isAbsent(installed)) return 'UCP is not installed, so there is nothing to back up.';
   if (installed.version === undefined) {
     return 'Only parts of UCP are installed, without a controller to back up.';
   }
   return undefined;
 }
 
-function autolock({ swarm, unlockKey }: RestoreFacts): PlanLine | undefined {
+function autolockLine({ swarm, unlockKey }: RestoreFacts): PlanLine | undefined {
   if (swarm.state !== 'manager' || !swarm.autolock) return undefined;
   const isGiven = unlockKey !== undefined;
-  const asks = { id: UNLOCK_KEY, title: 'Unlock key of the swarm (SWMKEY-1-…)', given: isGiven };
+  const asks = { id: UNLOCK_KEY_ID, title: 'Unlock key of the swarm (SWMKEY-1-…)', given: isGiven };
   if (!isGiven || !isUnlockKey(unlockKey)) {
     return blocker(
       'ucp.autolock',
@@ -62,7 +62,7 @@ function autolock({ swarm, unlockKey }: RestoreFacts): PlanLine | undefined {
   );
 }
 
-function instance({ backup, swarm }: RestoreFacts): PlanLine {
+function sourceSwarmLine({ backup, swarm }: RestoreFacts): PlanLine {
   const bundles =
     'Its root CA is not restored. Administrators must download their client bundles again, and other users may have to, ' +
     'too.';
@@ -89,10 +89,10 @@ function instance({ backup, swarm }: RestoreFacts): PlanLine {
 }
 
 /** Returns the addresses that are missing from the controllers' certificate. */
-export function unnamed(facts: RestoreFacts): string[] {
+export function addressesMissingFromCertificate(facts: RestoreFacts): string[] {
   const { backup, swarm } = facts;
   if (backup.sans === undefined) return [];
-  const address = hostAddress(facts);
+  const address = chosenHostAddress(facts);
   const reached =
     swarm.state === 'manager'
       ? swarm.managers.filter(({ isUp }) => isUp).map((manager) => manager.address)
@@ -102,11 +102,11 @@ export function unnamed(facts: RestoreFacts): string[] {
   return [...new Set(reached)].filter((one) => one !== '' && backup.sans?.includes(one) === false);
 }
 
-function certificateNames(facts: RestoreFacts): PlanLine[] {
-  const missing = unnamed(facts);
+function certificateNameLines(facts: RestoreFacts): PlanLine[] {
+  const missing = addressesMissingFromCertificate(facts);
   const answer = facts.answers['san']?.trim();
-  const asked = namesOf(answer);
-  if (missing.length === 0 && asked.length === 0) return [];
+  const requested = parseCertificateNames(answer);
+  if (missing.length === 0 && requested.length === 0) return [];
   const value = answer ?? missing.join(', ');
   const questions = [
     {
@@ -116,35 +116,35 @@ function certificateNames(facts: RestoreFacts): PlanLine[] {
       action: 'Add these names',
     },
   ];
-  const bad = asked.find((name) => !isCertificateName(name));
-  if (bad !== undefined) {
+  const invalid = requested.find((name) => !isCertificateName(name));
+  if (invalid !== undefined) {
     return [
       blocker(
         'ucp.badName',
-        `"${bad}" is not a valid name for a certificate`,
+        `"${invalid}" is not a valid name for a certificate`,
         'Enter host names and addresses, separated by commas.',
         { questions },
       ),
     ];
   }
-  const left = missing.filter((name) => !asked.includes(name));
-  const told: PlanLine[] =
-    asked.length === 0
+  const stillMissing = missing.filter((name) => !requested.includes(name));
+  const addedLines: PlanLine[] =
+    requested.length === 0
       ? []
       : [
           {
             severity: 'info',
             code: 'ucp.namesAdded',
-            title: `These names are added to the certificate: ${asked.join(', ')}`,
-            ...(left.length === 0 && { questions }),
+            title: `These names are added to the certificate: ${requested.join(', ')}`,
+            ...(stillMissing.length === 0 && { questions }),
           },
         ];
-  if (left.length === 0) return told;
+  if (stillMissing.length === 0) return addedLines;
   return [
-    ...told,
+    ...addedLines,
     warning(
       'ucp.names',
-      `The certificate in the backup does not contain ${left.join(', ')}`,
+      `The certificate in the backup does not contain ${stillMissing.join(', ')}`,
       'UCP restores the controllers’ certificate unchanged. Browsers and client bundles refuse it at ' +
         'addresses that it does not contain. To add names, enter them here (--san).',
       { questions },
@@ -152,7 +152,7 @@ function certificateNames(facts: RestoreFacts): PlanLine[] {
   ];
 }
 
-function rule({ backup }: RestoreFacts): PlanLine | undefined {
+function vendorRuleLine({ backup }: RestoreFacts): PlanLine | undefined {
   if (backup.rule === undefined) return undefined;
   const { version } = backup;
   const older = backup.rule === 'older';
@@ -171,8 +171,8 @@ function rule({ backup }: RestoreFacts): PlanLine | undefined {
 }
 
 /** UCP refuses small machines, such as those of a test cluster, without `--force-minimums` (3.2 and later). */
-function minimums(facts: RestoreFacts): PlanLine | undefined {
-  const version = decideImage(facts).image?.version;
+function minimumsLine(facts: RestoreFacts): PlanLine | undefined {
+  const version = chooseRestoreImage(facts).image?.version;
   if (version === undefined || !isAtLeast(version, 3, 2)) return undefined;
   const isIgnored = forcesMinimums(facts);
   return {
@@ -195,7 +195,7 @@ function minimums(facts: RestoreFacts): PlanLine | undefined {
   };
 }
 
-function notRestored(): PlanLine {
+function notRestoredLine(): PlanLine {
   return info(
     'ucp.notRestored',
     'Not in the backup: swarm services, stacks, networks, configs, secrets, volumes, and the registry',

@@ -1,22 +1,22 @@
 import type { ErrorInfo } from '../../core/errors';
 import type { Manifest } from '../../core/model';
 import type { Description, Inspector, ReadBackup } from '../../core/ports';
-import { listed } from '../../core/sheet';
+import { applicableEntries } from '../../core/sheet';
 import type { Cell, Fact, Notice, Row, Sheet, Table } from '../../core/sheet';
 import { ageText, counted, countText, spanText } from '../../text/figures';
 import {
   browseAction,
-  damaged,
+  damagedNotice,
   figure,
   listNotice,
   sizeTable,
   tableOf,
-  verified,
+  verifiedNotice,
 } from '../shared/sheetParts';
 import { UcpChecker } from './archive/checker';
-import { expiryState, productTitle, ruleDoubt, SERVER_KEY } from './archive/layout';
+import { expiryState, productTitle, fewEntriesWarning, SERVER_KEY } from './archive/layout';
 import type { UcpCertificate, UcpRule, UcpVolume } from './archive/layout';
-import { UNREHEARSED } from './definition';
+import { NO_REHEARSAL_ADVICE } from './definition';
 
 /** What was found in an archive. */
 export interface UcpFindings {
@@ -26,14 +26,14 @@ export interface UcpFindings {
   rule: UcpRule;
 }
 
-export function openInspector(): Inspector {
+export function createUcpInspector(): Inspector {
   const checker = new UcpChecker();
   const describe = (read: ReadBackup): Description => {
     const { volumes, certificates, rule } = checker;
     const found = { volumes, certificates: certificates.sorted(), rule };
-    const product = { id: 'ucp', title: productOf(read) ?? 'UCP or MKE backup' };
+    const product = { id: 'ucp', title: productTitleOf(read) ?? 'UCP or MKE backup' };
     return {
-      sheet: sheetOf(found, certificates.unreadable, read),
+      sheet: buildUcpSheet(found, certificates.unreadable, read),
       browsable: volumes.length > 0,
       notRestorable:
         read.error && 'Only an intact backup that meets the vendor’s rule can be restored.',
@@ -49,23 +49,23 @@ function originOf({ cluster, system, source, created, origin, label, mode, notes
   return { cluster, system, created, origin, source, label, mode, notes };
 }
 
-function productOf({ manifest }: ReadBackup): string | undefined {
+function productTitleOf({ manifest }: ReadBackup): string | undefined {
   return manifest?.system.version && productTitle(manifest.system.version);
 }
 
 /** @param unreadable files with a certificate that can't be read */
-function sheetOf(found: UcpFindings, unreadable: readonly string[], read: ReadBackup): Sheet {
+function buildUcpSheet(found: UcpFindings, unreadable: readonly string[], read: ReadBackup): Sheet {
   const { volumes, certificates, rule } = found;
   const { manifest, error, now } = read;
   const isOther = error?.code === 'snapshot.notUcp';
   const title = isOther
     ? 'Opened as a backup of UCP or MKE'
-    : `Backup of ${productOf(read) ?? 'UCP or MKE'}`;
+    : `Backup of ${productTitleOf(read) ?? 'UCP or MKE'}`;
   const expiring = (state: string) =>
     certificates.filter(({ notAfter }) => expiryState(notAfter, now) === state).length;
   return {
     title: manifest ? `${title}, cluster ${manifest.cluster}` : title,
-    verdict: verdictOn(found, error),
+    verdict: verdictOf(found, error),
     notices: [
       listNotice('info', 'Notes on this backup', [{ lines: manifest?.notes ?? [] }]),
       listNotice('warning', 'Certificates that can’t be read', [{ lines: unreadable }]),
@@ -79,7 +79,7 @@ function sheetOf(found: UcpFindings, unreadable: readonly string[], read: ReadBa
     ],
     facts: isOther ? [] : factsOf(read),
     tables: [
-      volumes.length > 0 && ruleTable(rule, isReadWhole(error)),
+      volumes.length > 0 && ruleTable(rule, wasReadCompletely(error)),
       sizeTable('volume', ['Volume', 'Files'], volumes.map(volumeRow)),
       certificatesTable(certificates, now),
     ],
@@ -87,7 +87,7 @@ function sheetOf(found: UcpFindings, unreadable: readonly string[], read: ReadBa
 }
 
 const UNKNOWN = 'Unknown: not in the archive';
-const SOURCES: Readonly<Record<string, string>> = {
+const SOURCE_TITLES: Readonly<Record<string, string>> = {
   node: 'Made on manager',
   address: 'Address of the manager',
   instance: 'Instance (swarm)',
@@ -98,83 +98,83 @@ function factsOf(read: ReadBackup): Fact[] {
   // The manifest of an imported file has the time of the import.
   const isImported = origin?.kind === 'adopted';
   const impossible = 'Not possible: no temporary UCP or MKE can be started';
-  const detail = `Instead, the archive is read completely, and each volume and the vendor’s rule are checked. ${UNREHEARSED}`;
+  const detail = `Instead, the archive is read completely, and each volume and the vendor’s rule are checked. ${NO_REHEARSAL_ADVICE}`;
   return [
-    ['Product', productOf(read) ?? UNKNOWN],
+    ['Product', productTitleOf(read) ?? UNKNOWN],
     ['Created', (isImported || !created) && UNKNOWN],
     [isImported ? 'Imported' : 'Created', created, { as: 'time' }],
     ...Object.entries(source).map(([name, value]): Fact => {
-      return [SOURCES[name] ?? `From ${name}`, value, { as: 'code' }];
+      return [SOURCE_TITLES[name] ?? `From ${name}`, value, { as: 'code' }];
     }),
     ['Restore rehearsed', !read.error && impossible, { detail }],
   ];
 }
 
 /** Also true for a complete archive that does not meet the vendor's rule. */
-function isReadWhole(error: ErrorInfo | undefined): boolean {
+function wasReadCompletely(error: ErrorInfo | undefined): boolean {
   return error === undefined || error.code === 'snapshot.ucpUnsound';
 }
 
-const TITLES: Readonly<Record<string, string>> = {
+const ERROR_TITLES: Readonly<Record<string, string>> = {
   'snapshot.notUcp': 'Not a backup of UCP or MKE',
   'snapshot.truncated': 'Incomplete',
   'snapshot.ucpUnsound': 'Complete, but not usable',
 };
 
-function verdictOn({ volumes, certificates, rule }: UcpFindings, error?: ErrorInfo): Notice {
+function verdictOf({ volumes, certificates, rule }: UcpFindings, error?: ErrorInfo): Notice {
   if (error !== undefined) {
-    const isCut = !isReadWhole(error) && error.code !== 'snapshot.notUcp';
-    const whole = volumes.filter((volume) => volume.whole).length;
+    const isCut = !wasReadCompletely(error) && error.code !== 'snapshot.notUcp';
+    const completeCount = volumes.filter((volume) => volume.whole).length;
     const readable =
       volumes.length === 0
         ? 'nothing.'
-        : `${countText(whole)} of ${counted(volumes.length, 'volume')} complete, ` +
+        : `${countText(completeCount)} of ${counted(volumes.length, 'volume')} complete, ` +
           `${counted(rule.files, 'file')}, ${counted(certificates.length, 'certificate')}.`;
-    return damaged(error, isCut ? readable : undefined, TITLES[error.code]);
+    return damagedNotice(error, isCut ? readable : undefined, ERROR_TITLES[error.code]);
   }
-  const sound =
+  const intactText =
     'The archive is intact: every entry was read, and it contains the controller’s server key.';
-  return verified(listed([sound, ruleDoubt(rule)]).join(' '));
+  return verifiedNotice(applicableEntries([intactText, fewEntriesWarning(rule)]).join(' '));
 }
 
 /** @param isComplete whether all of the archive was read */
-function ruleTable({ id, entries, needed, missing }: UcpRule, isWhole: boolean): Table {
+function ruleTable({ id, entries, needed, missing }: UcpRule, isComplete: boolean): Table {
   const result = (holds: boolean, otherwise: Cell): Cell => {
     if (holds) return { text: 'Holds', tone: 'good' };
-    return isWhole ? otherwise : { text: 'Not known', tone: 'info' };
+    return isComplete ? otherwise : { text: 'Not known', tone: 'info' };
   };
   const hasKey = !missing.includes(SERVER_KEY);
   const key = [
     `The controller’s server key, ${SERVER_KEY}`,
     result(hasKey, { text: 'Fails', tone: 'bad' }),
-    hasKey ? 'there' : isWhole ? 'missing or empty' : 'not in the readable part',
+    hasKey ? 'there' : isComplete ? 'missing or empty' : 'not in the readable part',
   ];
   const count = [
     `Usually at least ${countText(needed)} files and folders`,
     result(entries >= needed, { text: 'Fewer', tone: 'warning' }),
-    countText(entries) + (isWhole ? '' : ' so far'),
+    countText(entries) + (isComplete ? '' : ' so far'),
   ];
-  const whose =
+  const ruleSource =
     id === 'older'
       ? 'As documented for UCP up to 3.1: the backup contains volumes that only those versions back up.'
       : 'As documented for UCP 3.2 and later, and for MKE.';
   return {
     ...tableOf('condition', ['Requirement', 'Result', 'Found'], [{ cells: key }, { cells: count }]),
     title: 'The vendor’s rule for valid backups',
-    about: isWhole ? whose : `${whose} Only the readable part was checked.`,
+    about: isComplete ? ruleSource : `${ruleSource} Only the readable part was checked.`,
   };
 }
 
-function volumeRow({ name, files, bytes, whole }: UcpVolume): Row {
+function volumeRow({ name, files, bytes, whole: completeCount }: UcpVolume): Row {
   const lines = ['Incomplete: the archive ends or is damaged here'];
-  const title: Cell = whole ? name : { text: name, tone: 'bad', lines };
+  const title: Cell = completeCount ? name : { text: name, tone: 'bad', lines };
   return { cells: [title, files, bytes], actions: [browseAction(name, name)] };
 }
 
 function certificatesTable(certificates: readonly UcpCertificate[], now: Date): Table {
   const rows = certificates.map(({ subject, issuer, path, isCa, names, notAfter }) => {
     const text = `${subject || '(no subject)'}${isCa ? ' (CA)' : ''}`;
-    const lines = listed([subject !== issuer && `Issued by ${issuer}`, path]);
+    const lines = applicableEntries([subject !== issuer && `Issued by ${issuer}`, path]);
     const hosts = { text: '', value: names[0], lines: names.length === 0 ? ['none'] : names };
     return { cells: [{ text, lines }, hosts, expiryCell(notAfter, now)] };
   });
@@ -189,8 +189,8 @@ function expiryCell(notAfter: string, now: Date): Cell {
     const text = `Expired ${ageText(notAfter, now)}`;
     return { text, value: notAfter, tone: 'bad', lines };
   }
-  const left = spanText((Date.parse(notAfter) - now.getTime()) / 1000);
+  const remaining = spanText((Date.parse(notAfter) - now.getTime()) / 1000);
   return state === 'soon'
-    ? { text: `Expires soon, in ${left}`, value: notAfter, tone: 'warning', lines }
-    : { text: `Valid for ${left}`, value: notAfter, tone: 'good', lines };
+    ? { text: `Expires soon, in ${remaining}`, value: notAfter, tone: 'warning', lines }
+    : { text: `Valid for ${remaining}`, value: notAfter, tone: 'good', lines };
 }

@@ -1,14 +1,14 @@
 import * as z from 'zod';
 import { decodeText } from '../../core/config/textFile';
 import type { RunContext } from '../../core/ports';
-import { readSmallFile, whyUnreadable } from '../../vault/smallFile';
+import { readSmallFile, unreadableReasonText } from '../../vault/smallFile';
 import type { NodeEngine } from '../shared/docker/cluster/engines';
 import type { DockerEngine } from '../shared/docker/engine/engine';
-import { onlyFile } from '../shared/docker/engine/onlyFile';
+import { readFirstTarFile } from '../shared/docker/engine/onlyFile';
 import { ucpErrors } from './errors';
 import { CONTROLLER } from './installed';
 
-const VOLUME = 'ucp-controller-server-certs';
+const SERVER_CERTS_VOLUME = 'ucp-controller-server-certs';
 /** Certificate files are far smaller. */
 const MAX_BYTES = 256 << 10;
 
@@ -27,22 +27,22 @@ const swarmSchema = z.looseObject({
  * @returns PEM
  * @throws `ucp.badCaFile`
  */
-export async function authorities(
+export async function collectAuthorities(
   { apiCaFile, members, facts }: AuthoritySources,
   context: Pick<RunContext, 'signal'>,
 ): Promise<string[]> {
-  const ofEntry = apiCaFile === undefined ? undefined : await caFile(apiCaFile);
+  const configured = apiCaFile === undefined ? undefined : await readCaFile(apiCaFile);
   const ca = facts?.['ca'];
-  const ofBackup = Array.isArray(ca) ? ca.map(String) : [];
+  const fromBackup = Array.isArray(ca) ? ca.map(String) : [];
   // Not every manager has a controller.
-  const told = await Promise.all(
+  const fromEngines = await Promise.all(
     members.flatMap(({ engine }) => [
-      besideController(engine, context).catch(() => undefined),
-      swarmRoot(engine, context).catch(() => undefined),
+      readControllerCa(engine, context).catch(() => undefined),
+      readSwarmRootCa(engine, context).catch(() => undefined),
     ]),
   );
   context.signal.throwIfAborted();
-  const all = [ofEntry, ...ofBackup, ...told].filter(
+  const all = [configured, ...fromBackup, ...fromEngines].filter(
     (pem): pem is string => pem?.includes('-----BEGIN CERTIFICATE-----') === true,
   );
   return [...new Set(all)];
@@ -56,17 +56,17 @@ interface AuthoritySources {
   facts?: Readonly<Record<string, unknown>>;
 }
 
-async function caFile(path: string): Promise<string> {
+async function readCaFile(path: string): Promise<string> {
   try {
     return decodeText(await readSmallFile(path)).text;
   } catch (cause) {
-    const message = `The file ${path} (apiCaFile) ${whyUnreadable(cause)}.`;
+    const message = `The file ${path} (apiCaFile) ${unreadableReasonText(cause)}.`;
     throw ucpErrors.badCaFile({ message, cause });
   }
 }
 
 /** Reads `ca.pem` next to the controller's certificate, through the engine, from the mounted volume. */
-async function besideController(
+async function readControllerCa(
   engine: DockerEngine,
   { signal }: Pick<RunContext, 'signal'>,
 ): Promise<string | undefined> {
@@ -75,17 +75,17 @@ async function besideController(
     { purpose: 'inspect the controller', signal },
     controllerSchema,
   );
-  const mount = (Mounts ?? []).find(({ Name }) => Name === VOLUME);
+  const mount = (Mounts ?? []).find(({ Name }) => Name === SERVER_CERTS_VOLUME);
   if (mount === undefined) return undefined;
   const { body } = await engine.stream(`/containers/${CONTROLLER}/archive`, {
     query: { path: `${mount.Destination}/ca.pem` },
     purpose: 'read the CA of the controller',
     signal,
   });
-  return (await onlyFile(body, MAX_BYTES))?.bytes.toString('utf8');
+  return (await readFirstTarFile(body, MAX_BYTES))?.bytes.toString('utf8');
 }
 
-async function swarmRoot(
+async function readSwarmRootCa(
   engine: DockerEngine,
   { signal }: Pick<RunContext, 'signal'>,
 ): Promise<string | undefined> {

@@ -6,31 +6,31 @@ import type { NodeEngine } from '../shared/docker/cluster/engines';
 import { productName } from './archive/layout';
 import type { UcpConnections } from './connections';
 import { ucpErrors } from './errors';
-import { isBare, isInstalled, joinInstalled, lookInstalled } from './installed';
+import { isAbsent, isInstalled, mergeInstallations, readInstallation } from './installed';
 import { isAtLeast } from './productImages';
-import { runProduct } from './productRun';
+import { runUcpCommand } from './productRun';
 import type { RestoreFacts } from './restoreFacts';
-import { decideImage } from './restoreImage';
-import { versionOf } from './versions';
+import { chooseRestoreImage } from './restoreImage';
+import { resolveUcpVersion } from './versions';
 
 type Facts = RestoreFacts;
 
 /** Describes the effects of uninstalling, for the restore plan and the recovery. */
-export const UNINSTALL_TELLS =
+export const UNINSTALL_EFFECTS =
   'uninstall-ucp removes the containers and volumes of UCP on every node of the swarm: users, teams, grants, ' +
   'settings, certificates and Kubernetes with everything in it. Swarm services and other workloads are kept.';
 
 /** Returns the version of the image that uninstalls: the installed version, or else the one to be restored. */
 export function uninstallVersion(facts: Facts): string | undefined {
-  return facts.installed.version ?? decideImage(facts).image?.version;
+  return facts.installed.version ?? chooseRestoreImage(facts).image?.version;
 }
 
 /** Whether the user chose to uninstall UCP first. */
 export function isUninstallChosen(facts: Facts): boolean {
   const { installed, swarm, answers } = facts;
   const version = uninstallVersion(facts);
-  const can = version !== undefined && swarm.state === 'manager' && !isBare(installed);
-  return can && answers['uninstall'] === version;
+  const canUninstall = version !== undefined && swarm.state === 'manager' && !isAbsent(installed);
+  return canUninstall && answers['uninstall'] === version;
 }
 
 /** Whether the files of a custom network plug-in are kept (`--unmanaged-cni`). */
@@ -57,18 +57,18 @@ function networkPluginQuestion(version: string, { answers }: Facts): PlanQuestio
 /** Returns the plan line about the existing installation. */
 export function installedLine(facts: Facts): PlanLine {
   const { installed, images, repositoryOf, uninstallLimit, swarm } = facts;
-  if (isBare(installed)) {
+  if (isAbsent(installed)) {
     return info('ucp.notInstalled', 'UCP is not installed');
   }
   const version = uninstallVersion(facts);
   const name = `${productName(installed.version ?? version)}${installed.version === undefined ? '' : ` ${installed.version}`}`;
   const action = `Uninstall ${name} first`;
   // `uninstall-ucp` works on managers only.
-  const can = version !== undefined && swarm.state === 'manager';
-  const questions = can
+  const canUninstall = version !== undefined && swarm.state === 'manager';
+  const questions = canUninstall
     ? [{ answer: 'uninstall', title: action, options: [{ value: version, label: action }], action }]
     : [];
-  if (can && isUninstallChosen(facts)) {
+  if (canUninstall && isUninstallChosen(facts)) {
     const reference = `${repositoryOf(version) ?? 'docker/ucp'}:${version}`;
     if (!images.some((image) => image.reference === reference)) {
       return blocker(
@@ -81,7 +81,7 @@ export function installedLine(facts: Facts): PlanLine {
     return warning(
       'ucp.uninstall',
       `${name} is uninstalled before the restore`,
-      `${UNINSTALL_TELLS} If this takes more than ${uninstallLimit} seconds, it stops, and nothing is restored. The safety ` +
+      `${UNINSTALL_EFFECTS} If this takes more than ${uninstallLimit} seconds, it stops, and nothing is restored. The safety ` +
         'backup is made before that, if possible.',
       { destructive: true, questions: [...questions, ...networkPluginQuestion(version, facts)] },
     );
@@ -99,8 +99,8 @@ export function installedLine(facts: Facts): PlanLine {
     installed.version === undefined
       ? 'Parts of UCP are still installed'
       : `${name} is still installed`,
-    can
-      ? `A restore needs a swarm without UCP. ${UNINSTALL_TELLS}`
+    canUninstall
+      ? `A restore needs a swarm without UCP. ${UNINSTALL_EFFECTS}`
       : swarm.state === 'manager'
         ? 'A restore needs a swarm without UCP, but the version needed to uninstall it is not known yet.'
         : 'A restore needs an engine without UCP, which can be uninstalled only from a manager. Remove its containers by hand.',
@@ -133,7 +133,7 @@ export function uninstallArguments(instance: string, keepsNetworkPlugin = false)
  * @throws `ucp.uninstallTimeout` after `timeouts.uninstall` or UCP's own timeout; `ucp.uninstallFailed`;
  *   `core.cancelled`, which says that parts may remain; `ucp.imageMissing`, `ucp.busy`, `docker.*`
  */
-export async function uninstallProduct(
+export async function uninstallUcp(
   ucp: UcpConnections,
   { target, members, version, instance, keepsNetworkPlugin }: Uninstallation,
   context: RunContext,
@@ -145,11 +145,11 @@ export async function uninstallProduct(
   context.log.info(`Uninstalling ${name} from the swarm of ${target.node}.`);
   context.progress({ phase: `Uninstalling ${name}` });
   try {
-    const { stdout, done } = await runProduct(
+    const { stdout, done } = await runUcpCommand(
       ucp,
       target,
       {
-        version: versionOf(version, image),
+        version: resolveUcpVersion(version, image),
         command: 'uninstall-ucp',
         args: uninstallArguments(instance, keepsNetworkPlugin),
         // docs.mirantis.com/mke/3.8/cli-ref/mke-cli-uninstall.html
@@ -163,40 +163,41 @@ export async function uninstallProduct(
     );
     stdout.resume();
     const { log } = await done;
-    if (log.some(({ message }) => TOOK_TOO_LONG.test(message))) throw tookTooLong(name);
+    if (log.some(({ message }) => TOOK_TOO_LONG.test(message))) throw uninstallTimeoutError(name);
   } catch (error) {
-    if (context.signal.aborted) throw cancelled(name, error);
+    if (context.signal.aborted) throw uninstallCancelledError(name, error);
     if (limit.aborted) {
       throw ucpErrors.uninstallTimeout({
         message: `${name} was not uninstalled within ${timeouts.uninstall} seconds; parts of it may still be installed.`,
         cause: error,
       });
     }
-    if (isClusterBackupError(error) && TOOK_TOO_LONG.test(error.message)) throw tookTooLong(name);
+    if (isClusterBackupError(error) && TOOK_TOO_LONG.test(error.message))
+      throw uninstallTimeoutError(name);
     if (isClusterBackupError(error) && error.code === 'ucp.failed') {
       throw ucpErrors.uninstallFailed({ message: error.message, cause: error });
     }
     throw error;
   }
-  const left = joinInstalled(
-    await Promise.all(members.map(({ engine }) => lookInstalled(engine, context))),
+  const remaining = mergeInstallations(
+    await Promise.all(members.map(({ engine }) => readInstallation(engine, context))),
   );
-  if (isInstalled(left)) {
+  if (isInstalled(remaining)) {
     throw ucpErrors.uninstallFailed({
-      message: `${name} was uninstalled, but these containers still exist: ${left.containers.join(', ')}.`,
+      message: `${name} was uninstalled, but these containers still exist: ${remaining.containers.join(', ')}.`,
       next: 'Nothing has been restored yet. Remove these containers by hand, then restore again.',
     });
   }
   context.log.info(`${name} is uninstalled.`);
 }
 
-function tookTooLong(name: string) {
+function uninstallTimeoutError(name: string) {
   return ucpErrors.uninstallTimeout({
     message: `${name} reports that uninstalling it took too long; parts of it may still be installed.`,
   });
 }
 
-function cancelled(name: string, cause: unknown) {
+function uninstallCancelledError(name: string, cause: unknown) {
   return coreErrors.cancelled({
     message: `Cancelled while ${name} was uninstalled: parts of it may still be installed, and nothing has been restored.`,
     next: 'On a manager, remove the service ucp-uninstall-agent if docker service ls shows it. Then restore again: the new plan shows what is installed now, and can uninstall it first.',

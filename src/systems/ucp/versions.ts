@@ -20,15 +20,15 @@ export interface UcpVersion {
   /** `backup` requires `--id`, which later versions do not accept. */
   takesId: boolean;
   /** `backup` stops UCP's containers on that manager while it runs. */
-  stops: boolean;
+  stopsContainers: boolean;
   /** `backup` requires `--passphrase` or `--no-passphrase`. These versions also have backups over the HTTP API. */
   choosesPassphrase: boolean;
   /** The minimum length of a passphrase. */
-  passphraseLength: number;
+  minPassphraseLength: number;
   /** The vendor's rule for valid backups of this version. */
   rule: UcpRule['id'];
   /** False for versions that had no documentation when this was written. */
-  described: boolean;
+  isDocumented: boolean;
 }
 
 /**
@@ -39,7 +39,7 @@ export interface UcpVersion {
  * @param image the image repository, if it is not the vendor's
  * @throws `ucp.otherProduct` for MKE 4 and later, `ucp.tooOld` before 2.0, `ucp.unknownVersion` for an invalid version
  */
-export function versionOf(text: string, image?: string): UcpVersion {
+export function resolveUcpVersion(text: string, image?: string): UcpVersion {
   const [, majorText = '', minorText = '', patch = '0'] =
     /^v?(\d{1,4})\.(\d{1,4})(?:\.(\d{1,4}))?(?:[.+-]|$)/.exec(text) ?? [];
   if (majorText === '' || !/^[A-Za-z0-9_.+-]{1,64}$/.test(text)) {
@@ -57,7 +57,7 @@ export function versionOf(text: string, image?: string): UcpVersion {
   if (major < 2) {
     throw ucpErrors.tooOld({ message: `UCP ${plain} is older than 2.0.` });
   }
-  const from = (wantedMajor: number, wantedMinor: number) =>
+  const atLeast = (wantedMajor: number, wantedMinor: number) =>
     major > wantedMajor || (major === wantedMajor && minor >= wantedMinor);
   const repository = image ?? vendorRepository({ major, minor, patch: Number(patch) });
   return {
@@ -67,12 +67,12 @@ export function versionOf(text: string, image?: string): UcpVersion {
     title: productTitle(plain),
     repository,
     image: `${repository}:${plain}`,
-    takesId: !from(3, 2),
-    stops: !from(3, 2),
-    choosesPassphrase: from(3, 2),
-    passphraseLength: from(3, 0) ? 12 : 1,
-    rule: from(3, 2) ? 'current' : 'older',
-    described: !from(3, 10),
+    takesId: !atLeast(3, 2),
+    stopsContainers: !atLeast(3, 2),
+    choosesPassphrase: atLeast(3, 2),
+    minPassphraseLength: atLeast(3, 0) ? 12 : 1,
+    rule: atLeast(3, 2) ? 'current' : 'older',
+    isDocumented: !atLeast(3, 10),
   };
 }
 
@@ -86,7 +86,7 @@ export function backupArguments(
   version: UcpVersion,
   { instance, passphrase }: { instance: string | undefined; passphrase: string | undefined },
 ): string[] {
-  if (passphrase !== undefined) checkPassphrase(version, passphrase);
+  if (passphrase !== undefined) assertPassphraseLength(version, passphrase);
   if (version.takesId && instance === undefined) {
     throw coreErrors.unexpected({ message: `The instance of ${version.title} is not known.` });
   }
@@ -102,9 +102,9 @@ export function backupArguments(
 }
 
 /** @throws `ucp.passphraseTooShort` */
-export function checkPassphrase(version: UcpVersion, passphrase: string): void {
-  if (Array.from(passphrase).length >= version.passphraseLength) return;
+export function assertPassphraseLength(version: UcpVersion, passphrase: string): void {
+  if (Array.from(passphrase).length >= version.minPassphraseLength) return;
   throw ucpErrors.passphraseTooShort({
-    message: `The passphrase has fewer than ${counted(version.passphraseLength, 'character')}, the minimum for ${version.title}.`,
+    message: `The passphrase has fewer than ${counted(version.minPassphraseLength, 'character')}, the minimum for ${version.title}.`,
   });
 }

@@ -1,7 +1,7 @@
 import type { RunContext } from '../../core/ports';
-import { carryOut } from './activities';
+import { runActivity } from './activities';
 import type { UpsunApi } from './api';
-import { isActive, isBusy, readOffering } from './environments';
+import { isActive, isBusy, readEnvironmentWithLinks } from './environments';
 import { upsunErrors } from './errors';
 import type { Environment } from './wire';
 
@@ -9,7 +9,7 @@ import type { Environment } from './wire';
  * The operation that makes an environment active again, by its state. The plan's answer that allows it has the
  * operation's name.
  */
-export const WAKES: Readonly<Record<string, { operation: string; noun: string }>> = {
+export const ACTIVATIONS: Readonly<Record<string, { operation: string; noun: string }>> = {
   inactive: { operation: 'activate', noun: 'activation' },
   paused: { operation: 'resume', noun: 'resumption' },
 };
@@ -21,45 +21,45 @@ export const WAKES: Readonly<Record<string, { operation: string; noun: string }>
  * @param answers `activate: yes`, `resume: yes`
  * @throws `upsun.inactive`, `upsun.silent`, and the errors of `runActivity`
  */
-export async function readyEnvironment(
+export async function ensureEnvironmentReady(
   api: UpsunApi,
   id: string,
   answers: Readonly<Record<string, string>> | undefined,
   context: RunContext,
 ): Promise<Environment> {
   const { signal } = context;
-  let environment = await readOffering(api, id, signal);
+  let environment = await readEnvironmentWithLinks(api, id, signal);
   if (!isActive(environment)) {
-    const wake = WAKES[environment.status ?? ''];
-    if (wake === undefined || answers?.[wake.operation] !== 'yes') {
+    const activation = ACTIVATIONS[environment.status ?? ''];
+    if (activation === undefined || answers?.[activation.operation] !== 'yes') {
       throw upsunErrors.inactive({
         message: `Environment ${id} is ${environment.status ?? 'in an unknown state'}: only active environments can be backed up or restored to.`,
       });
     }
-    const { operation, noun } = wake;
+    const { operation, noun } = activation;
     const href = environment._links[`#${operation}`];
-    const own = `${api.environment(id)}/${operation}`;
-    await carryOut(api, context, {
-      what: `the ${noun} of ${id}`,
-      path: href === undefined ? own : api.path(href),
+    const defaultPath = `${api.environment(id)}/${operation}`;
+    await runActivity(api, context, {
+      subject: `the ${noun} of ${id}`,
+      path: href === undefined ? defaultPath : api.path(href),
       // Resuming takes no body.
       ...(operation === 'activate' && { body: {} }),
       type: `environment.${operation}`,
       environment: id,
     });
-    environment = await readOffering(api, id, signal);
+    environment = await readEnvironmentWithLinks(api, id, signal);
   }
   if (!isBusy(environment)) return environment;
   // The platform runs one activity at a time on an environment.
   const other = `another activity on ${id}`;
   context.log.info(`Another activity is running on ${id}: waiting until it ends.`);
   await api.task(other, context).follow({
-    look: () => api.readEnvironment(id, signal),
+    poll: () => api.readEnvironment(id, signal),
     isOver: (seen) => !isBusy(seen),
     status: ({ status = 'dirty' }) => status,
     progress: (_, elapsed) => ({ phase: `Waiting for ${other} (${elapsed})` }),
     silent: ({ message, cause }) =>
       upsunErrors.silent({ message: `${message} This operation was not started.`, cause }),
   });
-  return readOffering(api, id, signal);
+  return readEnvironmentWithLinks(api, id, signal);
 }

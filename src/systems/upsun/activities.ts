@@ -4,7 +4,7 @@ import type { RunContext, ProgressUpdate } from '../../core/ports';
 import { capitalised } from '../../text/figures';
 import type { PlatformTask } from '../shared/platformTask';
 import { pauseFor } from '../shared/retry';
-import { LOG_PATIENCE, readLog } from './activityLog';
+import { LOG_TIMEOUTS, streamActivityOutput } from './activityLog';
 import type { UpsunApi } from './api';
 import { upsunErrors } from './errors';
 import type { UpsunActivity } from './wire';
@@ -12,7 +12,7 @@ import type { UpsunActivity } from './wire';
 /** A request that starts an activity on the platform. */
 interface ActivityRequest {
   /** For messages: "the backup of main". */
-  what: string;
+  subject: string;
   /** Default: POST. */
   method?: 'DELETE';
   /** Relative to the configured API address. */
@@ -23,18 +23,18 @@ interface ActivityRequest {
   /** The environment whose activities are searched. Default: the whole project. */
   environment?: string;
   /** The environment that the activity must name, to distinguish it from others in the list. */
-  about?: string;
+  affectedEnvironment?: string;
 }
 
 /** How many of the newest activities are listed before the request, to recognize a new one. */
-const KNOWN = 20;
+const RECENT_COUNT = 20;
 /** How long a new activity may be unknown to the API. */
-const UNKNOWN_FOR = 60_000;
+const NOT_FOUND_GRACE_MS = 60_000;
 /** The timeout for the cancel request. A cancelled run is killed after ten seconds. */
-const STOP_WITHIN = 5000;
+const CANCEL_TIMEOUT_MS = 5000;
 /** How many log lines an error message includes. */
-const LAST_LINES = 5;
-const WORDS: Readonly<Record<string, string>> = {
+const LOG_TAIL_LINES = 5;
+const STATE_TEXTS: Readonly<Record<string, string>> = {
   pending: 'queued',
   scheduled: 'scheduled',
   in_progress: 'in progress',
@@ -46,23 +46,25 @@ const WORDS: Readonly<Record<string, string>> = {
  *
  * @throws `upsun.noActivity`, the errors of `followActivities`, and the API's errors
  */
-export async function carryOut(
+export async function runActivity(
   api: UpsunApi,
   context: RunContext,
-  { what, method, path, body, type, environment, about }: ActivityRequest,
+  { subject, method, path, body, type, environment, affectedEnvironment }: ActivityRequest,
 ): Promise<UpsunActivity[]> {
   const { signal } = context;
-  const filter = { types: [type], count: KNOWN, ...defined({ environment }) };
+  const filter = { types: [type], count: RECENT_COUNT, ...defined({ environment }) };
   const before = new Set((await api.activities(filter, signal)).map(({ id }) => id));
   const isNew = ({ id, environments = [] }: UpsunActivity) =>
-    !before.has(id) && (about === undefined || environments.includes(about));
+    !before.has(id) &&
+    (affectedEnvironment === undefined || environments.includes(affectedEnvironment));
   const ifAny = (found: UpsunActivity[]) => (found.length > 0 ? found : undefined);
-  const task = api.task(what, context);
+  const task = api.task(subject, context);
   const started = await task.start({
-    send: async () => ifAny(await api.send(method ?? 'POST', path, body, `start ${what}`, signal)),
+    send: async () =>
+      ifAny(await api.send(method ?? 'POST', path, body, `start ${subject}`, signal)),
     find: async () => ifAny((await api.activities(filter, signal)).filter(isNew).slice(0, 1)),
     unconfirmed: (cause) => {
-      const message = `${api.where} was asked to start ${what}, but no activity for it exists. ${cause?.message ?? ''}`;
+      const message = `${api.where} was asked to start ${subject}, but no activity for it exists. ${cause?.message ?? ''}`;
       return upsunErrors.noActivity({ message: message.trim(), cause });
     },
   });
@@ -82,89 +84,100 @@ export async function followActivities(
   activities: readonly UpsunActivity[],
 ): Promise<UpsunActivity[]> {
   // The requested activity comes before those of integrations, as in the vendor's command line.
-  const isSide = ({ type }: UpsunActivity) => type.startsWith('integration.');
-  const ordered = [...activities.filter((a) => !isSide(a)), ...activities.filter(isSide)];
+  const isIntegration = ({ type }: UpsunActivity) => type.startsWith('integration.');
+  const ordered = [
+    ...activities.filter((a) => !isIntegration(a)),
+    ...activities.filter(isIntegration),
+  ];
   const ended: UpsunActivity[] = [];
   for (const activity of ordered) ended.push(await followActivity(api, task, activity));
   return ended;
 }
 
 async function followActivity(api: UpsunApi, task: PlatformTask, started: UpsunActivity) {
-  const { what, context } = task;
+  const { what: subject, context } = task;
   const { id } = started;
   const since = Date.now();
-  const over = new AbortController();
+  const logController = new AbortController();
   const lines: string[] = [];
-  let seen = started;
+  let latest = started;
   let reading: Promise<void> | undefined;
 
   const progress = (): ProgressUpdate => {
-    const { completion_percent: percent, state } = seen;
-    const phase = lines.at(-1) ?? `${capitalised(what)} is ${WORDS[state] ?? state}`;
+    const { completion_percent: percent, state } = latest;
+    const phase = lines.at(-1) ?? `${capitalised(subject)} is ${STATE_TEXTS[state] ?? state}`;
     if (percent === undefined) return { phase };
     return { phase, done: Math.min(100, Math.max(0, percent)), total: 100, unit: 'percent' };
   };
   const onMessage = (message: string) => {
     for (const line of message.split('\n').filter((each) => each.trim() !== '')) {
       context.log.info(line.trimEnd());
-      if (lines.push(line.trim()) > LAST_LINES) lines.shift();
+      if (lines.push(line.trim()) > LOG_TAIL_LINES) lines.shift();
     }
-    if (!isOver(seen)) context.progress(progress());
+    if (!hasEnded(latest)) context.progress(progress());
   };
   // The link to the log may come late, and only once.
-  const see = (now: UpsunActivity) => {
+  const recordActivity = (now: UpsunActivity) => {
     const href = now._links['log'];
     if (href !== undefined && reading === undefined) {
-      const signal = AbortSignal.any([context.signal, over.signal]);
-      const limits = { signal, idle: api.timeouts.idle, patience: LOG_PATIENCE };
-      reading = readLog(api, href, onMessage, limits).catch((error: unknown) => {
-        context.log.debug(`The log of ${what} could not be read: ${String(error)}`);
+      const signal = AbortSignal.any([context.signal, logController.signal]);
+      const limits = { signal, idle: api.timeouts.idle, timeouts: LOG_TIMEOUTS };
+      reading = streamActivityOutput(api, href, onMessage, limits).catch((error: unknown) => {
+        context.log.debug(`The log of ${subject} could not be read: ${String(error)}`);
       });
     }
-    return (seen = now);
+    return (latest = now);
   };
 
   try {
-    see(started);
+    recordActivity(started);
     await task.follow({
-      look: () => api.activity(id, context.signal).then(see),
-      isOver,
+      poll: () => api.activity(id, context.signal).then(recordActivity),
+      isOver: hasEnded,
       progress,
       status: ({ state, completion_percent: percent = 0 }) => `${state}, ${percent}%`,
-      passes: (error) => hasCode(error, 'upsun.unknown') && Date.now() - since < UNKNOWN_FOR,
+      isTransient: (error) =>
+        hasCode(error, 'upsun.unknown') && Date.now() - since < NOT_FOUND_GRACE_MS,
       silent: ({ message, cause }) =>
         upsunErrors.silent({ message: `${message} Its activity is ${id}.`, cause }),
     });
     // The last lines come with the seal of the log, which may never come.
-    await Promise.race([reading, pauseFor(LOG_PATIENCE.rest, over.signal).catch(() => undefined)]);
-    return judged(seen, capitalised(what), lines);
+    await Promise.race([
+      reading,
+      pauseFor(LOG_TIMEOUTS.rest, logController.signal).catch(() => undefined),
+    ]);
+    return requireSuccess(latest, capitalised(subject), lines);
   } catch (error) {
-    throw isCancellation(error) ? await stop(api, task, seen) : error;
+    throw isCancellation(error) ? await cancelActivity(api, task, latest) : error;
   } finally {
-    over.abort();
+    logController.abort();
     await reading;
   }
 }
 
 /** Whether the activity has ended, successfully or not. */
-function isOver({ state, completion_percent: percent, result }: UpsunActivity): boolean {
+function hasEnded({ state, completion_percent: percent, result }: UpsunActivity): boolean {
   if (['complete', 'cancelled', 'staged'].includes(state)) return true;
   return (percent ?? 0) >= 100 && result !== undefined;
 }
 
-function judged(activity: UpsunActivity, what: string, log: readonly string[]): UpsunActivity {
+function requireSuccess(
+  activity: UpsunActivity,
+  subject: string,
+  log: readonly string[],
+): UpsunActivity {
   const { result, state, failure_reason: reason, id } = activity;
   if (state === 'cancelled') {
-    const message = `${what} was cancelled on the platform (activity ${id}).`;
+    const message = `${subject} was cancelled on the platform (activity ${id}).`;
     throw upsunErrors.activityCancelled({ message });
   }
   if (state === 'staged') {
-    const message = `${what} is waiting for the next deployment of the environment, with other staged changes (activity ${id}).`;
+    const message = `${subject} is waiting for the next deployment of the environment, with other staged changes (activity ${id}).`;
     throw upsunErrors.staged({ message });
   }
   if (result === 'success') return activity;
-  const why = reason === undefined ? 'no reason given' : `reason: ${reason}`;
-  const message = `${what} failed on the platform (activity ${id}; ${why}).`;
+  const detail = reason === undefined ? 'no reason given' : `reason: ${reason}`;
+  const message = `${subject} failed on the platform (activity ${id}; ${detail}).`;
   throw upsunErrors.activityFailed(
     log.length === 0
       ? { message, next: 'Check the activity in the console and fix the problem that it reports.' }
@@ -173,24 +186,28 @@ function judged(activity: UpsunActivity, what: string, log: readonly string[]): 
 }
 
 /** Asks the platform to stop an activity, and returns a cancellation error that describes the result. */
-async function stop(api: UpsunApi, { what, context }: PlatformTask, { id, _links }: UpsunActivity) {
+async function cancelActivity(
+  api: UpsunApi,
+  { what: subject, context }: PlatformTask,
+  { id, _links }: UpsunActivity,
+) {
   const href = _links['#cancel'];
-  let why = 'It can’t be stopped on the platform, which will finish it.';
+  let detail = 'It can’t be stopped on the platform, which will finish it.';
   if (href !== undefined) {
     try {
-      const signal = AbortSignal.timeout(STOP_WITHIN);
-      await api.send('POST', api.path(href), undefined, `cancel ${what}`, signal);
+      const signal = AbortSignal.timeout(CANCEL_TIMEOUT_MS);
+      await api.send('POST', api.path(href), undefined, `cancel ${subject}`, signal);
       return coreErrors.cancelled({
-        message: `Cancelled: the platform accepted the request to stop ${what}.`,
+        message: `Cancelled: the platform accepted the request to stop ${subject}.`,
         next: `Check in the console that activity ${id} has ended.`,
       });
     } catch (error) {
       context.log.warn(`The platform could not be asked to stop: ${messageOf(error)}`);
-      why = 'The platform could not be asked to stop it, and may finish it.';
+      detail = 'The platform could not be asked to stop it, and may finish it.';
     }
   }
   return coreErrors.cancelled({
-    message: `Cancelled: ${what} is no longer being followed. ${why}`,
+    message: `Cancelled: ${subject} is no longer being followed. ${detail}`,
     next: `To see the result, check activity ${id} in the console and the list of backups.`,
   });
 }

@@ -1,13 +1,13 @@
 import type { Readable } from 'node:stream';
 import { isCancellation } from '../../core/errors';
-import { isStatus, parseJson } from '../shared/jsonApi';
+import { hasHttpStatus, parseJson } from '../shared/jsonApi';
 import { pauseFor } from '../shared/retry';
 import type { UpsunApi } from './api';
 import { withoutQuery } from './links';
 import { logLineSchema } from './wire';
 
 /** The times for reading a log, in milliseconds. */
-export interface LogPatience {
+export interface LogTimeouts {
   /** How long to wait for a log that does not exist yet. */
   missing: number;
   /** The delay before the log is requested again. */
@@ -16,15 +16,15 @@ export interface LogPatience {
   rest: number;
 }
 
-export const LOG_PATIENCE: LogPatience = { missing: 120_000, pause: 500, rest: 5000 };
+export const LOG_TIMEOUTS: LogTimeouts = { missing: 120_000, pause: 500, rest: 5000 };
 /** The platform ends an idle response after this time. It is kept below `timeouts.idle`. */
-const LONGEST_DELAY = 20;
+const MAX_DELAY_SECONDS = 20;
 /** The maximum length of a line without a line break. */
-const LONGEST_LINE = 1 << 20;
+const MAX_LINE_CHARS = 1 << 20;
 /** Far more than anybody reads. */
-const LONGEST_LOG = 16 << 20;
+const MAX_LOG_CHARS = 16 << 20;
 /** The maximum size of one response, including repeated lines and lines without a message. */
-const LONGEST_RESPONSE = 64 << 20;
+const MAX_RESPONSE_BYTES = 64 << 20;
 
 /** Parses chunks of a log into messages, and returns each only once, even if the log is read again. */
 export class LogReader {
@@ -44,11 +44,11 @@ export class LogReader {
 
   /** Whether the log is too long. The rest is then left out. */
   isFull(): boolean {
-    return this.#length > LONGEST_LOG;
+    return this.#length > MAX_LOG_CHARS;
   }
 
   /** Call this before the log is read again from its start. */
-  again(): void {
+  restart(): void {
     this.#rest = '';
     this.#unnamedBefore = Math.max(this.#unnamedBefore, this.#unnamed);
     this.#unnamed = 0;
@@ -59,7 +59,7 @@ export class LogReader {
     const end = text.lastIndexOf('\n');
     // Only complete lines are joined, because a long line arrives in many chunks.
     if (end < 0) {
-      if (this.#rest.length < LONGEST_LINE) this.#rest += text;
+      if (this.#rest.length < MAX_LINE_CHARS) this.#rest += text;
       return [];
     }
     const lines = (this.#rest + text.slice(0, end)).split('\n');
@@ -92,49 +92,50 @@ export class LogReader {
  * @param idle the idle timeout of the connection, in seconds
  * @param signal ends reading, without an error
  */
-export async function readLog(
+export async function streamActivityOutput(
   api: UpsunApi,
   href: string,
-  told: (message: string) => void,
-  { signal, idle, patience }: { signal: AbortSignal; idle: number; patience: LogPatience },
+  onMessage: (message: string) => void,
+  { signal, idle, timeouts }: { signal: AbortSignal; idle: number; timeouts: LogTimeouts },
 ): Promise<void> {
   const reader = new LogReader();
-  const delay = Math.max(1, Math.floor(Math.min(LONGEST_DELAY, idle / 2)));
+  const delay = Math.max(1, Math.floor(Math.min(MAX_DELAY_SECONDS, idle / 2)));
   const path = `${withoutQuery(api.path(href))}?max_delay=${delay}`;
-  const begun = Date.now();
-  let isThere = false;
+  const startedAt = Date.now();
+  let exists = false;
   let isTooLong = false;
   for (;;) {
     try {
-      reader.again();
+      reader.restart();
       const { body } = await api.stream(path, 'show the log of an activity', signal);
-      isThere = true;
-      isTooLong = await readPiece(body, reader, told);
+      exists = true;
+      isTooLong = await readLogResponse(body, reader, onMessage);
     } catch (error) {
       if (isCancellation(error)) return;
-      const isEarly = isStatus(error, 404) && Date.now() - begun < patience.missing;
+      const isEarly = hasHttpStatus(error, 404) && Date.now() - startedAt < timeouts.missing;
       // Give up after other refusals, but retry after a lost connection.
-      if (!isEarly && isRefusal(error) && !isThere) return;
+      if (!isEarly && isRefusal(error) && !exists) return;
     }
-    if (isTooLong) told('The log is too long: the rest is not shown here.');
+    if (isTooLong) onMessage('The log is too long: the rest is not shown here.');
     if (isTooLong || reader.isSealed() || signal.aborted) return;
-    await pauseFor(patience.pause, signal).catch(() => undefined);
+    await pauseFor(timeouts.pause, signal).catch(() => undefined);
   }
 }
 
 /** @returns whether the log is too long */
-async function readPiece(
+async function readLogResponse(
   body: Readable,
   reader: LogReader,
-  told: (message: string) => void,
+  onMessage: (message: string) => void,
 ): Promise<boolean> {
   let bytes = 0;
   const decoder = new TextDecoder();
   try {
     for await (const chunk of body as AsyncIterable<Buffer>) {
-      for (const message of reader.push(decoder.decode(chunk, { stream: true }))) told(message);
+      for (const message of reader.push(decoder.decode(chunk, { stream: true })))
+        onMessage(message);
       bytes += chunk.length;
-      if (reader.isFull() || bytes > LONGEST_RESPONSE) return true;
+      if (reader.isFull() || bytes > MAX_RESPONSE_BYTES) return true;
       if (reader.isSealed()) break;
     }
     return false;
@@ -144,5 +145,5 @@ async function readPiece(
 }
 
 function isRefusal(error: unknown): boolean {
-  return [400, 401, 403, 404, 410].some((status) => isStatus(error, status));
+  return [400, 401, 403, 404, 410].some((status) => hasHttpStatus(error, status));
 }

@@ -1,7 +1,7 @@
 import { defined } from '../../core/defined';
 import type { ClusterStatus, Inventory } from '../../core/model';
 import type {
-  AdapterPlaces,
+  AdapterFolders,
   ConnectedCluster,
   HostedAdapter,
   HostedBackups,
@@ -9,46 +9,46 @@ import type {
 } from '../../core/ports';
 import { planUpsunBackup } from './create';
 import { UpsunConnections } from './connection';
-import { upsunContents } from './contents';
+import { readUpsunContents } from './contents';
 import { createUpsunBackup } from './create';
-import { isActive, shownOf } from './environments';
-import { upsunOptions } from './finding';
-import { listBackups, readHoldings } from './listing';
+import { isActive, selectEnvironments } from './environments';
+import { listSetupOptions } from './finding';
+import { listUpsunBackups, readEnvironmentBackups } from './listing';
 import { planUpsunRemove, removeUpsunBackup } from './remove';
 import { restoreUpsunBackup } from './restore';
 import { planUpsunRestore } from './restore';
 import { UpsunRetention } from './retention';
-import { removeUpsunRehearsal, upsunRehearsal } from './scratch';
+import { removeUpsunRehearsal, prepareUpsunRehearsal } from './scratch';
 import type { Project } from './wire';
 
 /** Creates the adapter for Upsun and Platform.sh: backups of a project's environments, over the REST API. */
 export const createUpsunAdapter = (
   cluster: ConnectedCluster,
   _env: Readonly<Record<string, string | undefined>>,
-  _places: AdapterPlaces,
+  _folders: AdapterFolders,
 ): HostedAdapter => {
   const upsun = new UpsunConnections(cluster);
   return {
-    status: (context) => upsunStatus(upsun, context),
-    inventory: (context) => upsunInventory(upsun, context),
-    contents: (context) => upsunContents(upsun, context),
+    status: (context) => readUpsunStatus(upsun, context),
+    inventory: (context) => readUpsunInventory(upsun, context),
+    contents: (context) => readUpsunContents(upsun, context),
     planBackup: (request, context) => planUpsunBackup(upsun, request, context),
-    hosted: () => hostedBackups(upsun),
+    hosted: () => upsunHostedBackups(upsun),
     retention: () => new UpsunRetention(upsun),
-    setupOptions: (field, context) => upsunOptions(upsun, field, context),
+    setupOptions: (field, context) => listSetupOptions(upsun, field, context),
     close: () => upsun.close(),
   };
 };
 
 /** The backups of a project's environments, which are stored on the platform. */
-function hostedBackups(upsun: UpsunConnections): HostedBackups {
+function upsunHostedBackups(upsun: UpsunConnections): HostedBackups {
   return {
-    list: (context) => listBackups(upsun, context),
+    list: (context) => listUpsunBackups(upsun, context),
     create: (request, context) => createUpsunBackup(upsun, request, context),
     planRestore: (request, context) => planUpsunRestore(upsun, request, context),
     restore: (request, context) => restoreUpsunBackup(upsun, request, context),
-    rehearsal: (ref, context) => upsunRehearsal(upsun, ref, context),
-    removeRehearsal: (place, context) => removeUpsunRehearsal(upsun, place, context),
+    rehearsal: (ref, context) => prepareUpsunRehearsal(upsun, ref, context),
+    removeRehearsal: (environment, context) => removeUpsunRehearsal(upsun, environment, context),
     planRemove: (ref, context) => planUpsunRemove(upsun, ref, context),
     remove: (ref, context) => removeUpsunBackup(upsun, ref, context),
   };
@@ -58,16 +58,16 @@ function hostedBackups(upsun: UpsunConnections): HostedBackups {
  * Status codes of an unusable project (`Project.status.code`). The API specification lists codes only for
  * `OrganizationProject`.
  */
-const UNWELL = /suspend|fail|delet/i;
+const UNUSABLE_STATUS = /suspend|fail|delet/i;
 
-async function upsunStatus(
+async function readUpsunStatus(
   upsun: UpsunConnections,
   { signal }: RunContext,
 ): Promise<ClusterStatus> {
   const api = await upsun.api();
   const [project, all] = await Promise.all([api.readProject(signal), api.environments(signal)]);
-  const { shown, warnings: missing } = shownOf(all, upsun.connection.environments);
-  const reason = unwell(project);
+  const { shown, warnings: missing } = selectEnvironments(all, upsun.connection.environments);
+  const reason = findProjectProblem(project);
   return {
     ...defined({ title: project.title, datacenter: project.region }),
     health: reason === undefined ? 'healthy' : 'degraded',
@@ -80,17 +80,20 @@ async function upsunStatus(
   };
 }
 
-function unwell({ status, subscription }: Project): string | undefined {
-  if (status?.code !== undefined && UNWELL.test(status.code)) {
-    const said = status.message === undefined ? '' : `: ${status.message.replace(/\.$/, '')}`;
-    return `The project is "${status.code}"${said}.`;
+function findProjectProblem({ status, subscription }: Project): string | undefined {
+  if (status?.code !== undefined && UNUSABLE_STATUS.test(status.code)) {
+    const detail = status.message === undefined ? '' : `: ${status.message.replace(/\.$/, '')}`;
+    return `The project is "${status.code}"${detail}.`;
   }
   return subscription?.suspended === true ? "The project's subscription is suspended." : undefined;
 }
 
 /** Counts environments and backups. Backups are counted only if every environment could be queried. */
-async function upsunInventory(upsun: UpsunConnections, context: RunContext): Promise<Inventory> {
-  const { environments, backups, failures } = await readHoldings(upsun, context);
+async function readUpsunInventory(
+  upsun: UpsunConnections,
+  context: RunContext,
+): Promise<Inventory> {
+  const { environments, backups, failures } = await readEnvironmentBackups(upsun, context);
   let count = 0;
   for (const list of backups.values()) count += list.length;
   return {

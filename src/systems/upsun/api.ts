@@ -6,8 +6,8 @@ import { JsonApi, ifNotFound } from '../shared/jsonApi';
 import type { Platform } from '../shared/platformTask';
 import { PlatformTask } from '../shared/platformTask';
 import { upsunErrors } from './errors';
-import { pathOf, rebased } from './links';
-import { accessTokens, wordsOf } from './tokens';
+import { encodePath, linkToApiPath } from './links';
+import { upsunTokenKeeper, upsunErrorText } from './tokens';
 import {
   acceptedSchema,
   activitiesSchema,
@@ -17,12 +17,12 @@ import {
   capabilitiesSchema,
   environmentSchema,
   environmentsSchema,
-  keptSchema,
+  projectSettingsSchema,
   projectSchema,
 } from './wire';
 import type {
   Environment,
-  Kept,
+  ProjectSettings,
   Project,
   ProjectCapabilities,
   UpsunActivity,
@@ -30,7 +30,7 @@ import type {
 } from './wire';
 
 /** After these errors, the platform may still have started the work. */
-const LOST = /^(http\.(timeout|reset|cut|stalled)|upsun\.(apiFailed|notApi))$/;
+const UNCERTAIN_CODES = /^(http\.(timeout|reset|cut|stalled)|upsun\.(apiFailed|notApi))$/;
 
 export interface UpsunTarget {
   api: HttpSettings;
@@ -73,10 +73,10 @@ export class UpsunApi {
         failed: upsunErrors.apiFailed,
         notApi: upsunErrors.notApi,
       },
-      words: wordsOf,
+      parseErrorMessage: upsunErrorText,
       who: 'the API token',
       login: {
-        tokens: accessTokens(auth, token),
+        tokens: upsunTokenKeeper(auth, token),
         header: (access) => ({ authorization: `Bearer ${access}` }),
       },
       secrets: [token],
@@ -86,7 +86,7 @@ export class UpsunApi {
   /** Path of the project, encoded. @throws `upsun.badConnection` */
   get project(): string {
     const { project, cluster } = this.target;
-    if (project !== undefined) return pathOf('projects', project);
+    if (project !== undefined) return encodePath('projects', project);
     throw upsunErrors.badConnection({
       message: `Cluster "${cluster}" has no \`project\` in the configuration.`,
     });
@@ -99,12 +99,12 @@ export class UpsunApi {
 
   /** Path of an environment, encoded. */
   environment(id: string): string {
-    return this.project + pathOf('environments', id);
+    return this.project + encodePath('environments', id);
   }
 
   /** Converts a link to a path at the configured address. */
   path(href: string): string {
-    return rebased(href, this.target.api.pathPrefix);
+    return linkToApiPath(href, this.target.api.pathPrefix);
   }
 
   get<T extends z.ZodType>(
@@ -142,9 +142,9 @@ export class UpsunApi {
   }
 
   /** Reads the project's settings, with the limits for backups. */
-  readKept(signal: AbortSignal): Promise<Kept> {
+  readSettings(signal: AbortSignal): Promise<ProjectSettings> {
     const path = `${this.project}/settings`;
-    return this.get(path, keptSchema, "show the project's settings", signal);
+    return this.get(path, projectSettingsSchema, "show the project's settings", signal);
   }
 
   environments(signal: AbortSignal): Promise<Environment[]> {
@@ -163,7 +163,7 @@ export class UpsunApi {
 
   /** @returns undefined if there is no backup with this ID */
   backup(environment: string, id: string, signal: AbortSignal): Promise<UpsunBackup | undefined> {
-    const path = this.environment(environment) + pathOf('backups', id);
+    const path = this.environment(environment) + encodePath('backups', id);
     return this.get(path, backupSchema, `show the backup ${id}`, signal).catch(ifNotFound);
   }
 
@@ -175,32 +175,32 @@ export class UpsunApi {
       ...states.map((state) => ['state', state]),
       ...(count === undefined ? [] : [['count', String(count)]]),
     ]).toString();
-    const of = environment === undefined ? this.project : this.environment(environment);
-    const path = `${of}/activities${query === '' ? '' : `?${query}`}`;
+    const basePath = environment === undefined ? this.project : this.environment(environment);
+    const path = `${basePath}/activities${query === '' ? '' : `?${query}`}`;
     return this.get(path, activitiesSchema, 'list the activities', signal);
   }
 
   activity(id: string, signal: AbortSignal): Promise<UpsunActivity> {
-    const path = this.project + pathOf('activities', id);
+    const path = this.project + encodePath('activities', id);
     return this.get(path, activitySchema, `show the activity ${id}`, signal);
   }
 
   /** Creates a task that follows work on the platform. @param subject for messages: "the backup of main" */
-  task(what: string, context: RunContext, other?: Partial<Platform>): PlatformTask {
+  task(subject: string, context: RunContext, overrides?: Partial<Platform>): PlatformTask {
     const platform: Platform = {
       name: 'the platform',
       where: this.where,
       next: 'check the activities of the environment in the console, and the list of backups',
-      passing: /^upsun\.(apiFailed|limited|notApi)$/,
-      isRefusal: (error) => !hasCode(error, LOST),
+      transientCodes: /^upsun\.(apiFailed|limited|notApi)$/,
+      isRefusal: (error) => !hasCode(error, UNCERTAIN_CODES),
       // An activity may be listed a moment later.
-      search: { looks: 7, patient: false },
+      search: { attempts: 7, patient: false },
       // The vendor's command line polls every three seconds.
       pauses: { first: 250, longest: 4000 },
-      silence: this.timeouts.silence * 1000,
+      stallTimeoutMs: this.timeouts.silence * 1000,
       silent: upsunErrors.silent,
     };
-    return new PlatformTask({ ...platform, ...other }, what, context);
+    return new PlatformTask({ ...platform, ...overrides }, subject, context);
   }
 
   close(): Promise<void> {

@@ -1,27 +1,27 @@
 import { defined } from '../../core/defined';
 import type { HostedBackup } from '../../core/model';
-import { atText } from './times';
+import { utcMinuteText } from './times';
 import type { Environment, UpsunActivity, UpsunBackup } from './wire';
 
 /** Statuses of a backup that is still listed, but can't be used. */
-const DELETING = ['DELETING', 'DELETED'];
-const SHOWN = new Set([
+const DELETING_STATUSES = ['DELETING', 'DELETED'];
+const KNOWN_FIELDS = new Set([
   ...['id', 'created_at', 'status', 'environment', 'automated', 'restorable', '_links'],
   ...['safe', 'index', 'commit_id', 'expires_at', 'size_of_volumes', 'size_used'],
   ...['deployment', 'updated_at', 'attributes'],
 ]);
 
 /** Returns true if a backup can be restored now, otherwise the reason. */
-export function restorable({ status, restorable: can }: UpsunBackup): true | string {
-  if (status !== undefined && DELETING.includes(status)) return 'It is being deleted.';
-  if (can === false) return 'The platform reports that it can’t be restored.';
+export function checkRestorable({ status, restorable: restorability }: UpsunBackup): true | string {
+  if (status !== undefined && DELETING_STATUSES.includes(status)) return 'It is being deleted.';
+  if (restorability === false) return 'The platform reports that it can’t be restored.';
   if (status !== 'CREATED') return `It has an unknown state: ${status ?? 'none'}.`;
   return true;
 }
 
 /** Whether a backup is neither deleted nor being deleted. */
 export function isKept({ status }: UpsunBackup): boolean {
-  return status === undefined || !DELETING.includes(status);
+  return status === undefined || !DELETING_STATUSES.includes(status);
 }
 
 /**
@@ -30,34 +30,34 @@ export function isKept({ status }: UpsunBackup): boolean {
  * @param environment the environment that lists it
  * @param running a restore of this backup that is in progress
  */
-export function backupRow(
+export function toHostedBackup(
   backup: UpsunBackup,
   environment: string | Pick<Environment, 'id' | 'type' | 'title'>,
   running?: UpsunActivity,
 ): HostedBackup {
-  const of = typeof environment === 'string' ? { id: environment } : environment;
-  const can = restorable(backup);
+  const source = typeof environment === 'string' ? { id: environment } : environment;
+  const restorability = checkRestorable(backup);
   const isRestoring = running !== undefined;
   const mode = modeOf(backup);
   return {
     id: backup.id,
     name: backup.id,
-    group: of.id,
+    group: source.id,
     state: isRestoring ? 'restoring' : stateOf(backup),
     stateText: isRestoring ? running.state : (backup.status ?? 'not reported'),
     ...defined({ automated: backup.automated, mode, expires: backup.expires_at }),
-    restore: isRestoring ? 'It is being restored.' : can,
+    restore: isRestoring ? 'It is being restored.' : restorability,
     ...defined({ created: backup.created_at }),
-    facts: facts(backup, of),
+    facts: backupFacts(backup, source),
   };
 }
 
 function stateOf({ status }: UpsunBackup): HostedBackup['state'] {
   if (status === 'CREATED') return 'ready';
-  return status !== undefined && DELETING.includes(status) ? 'deleting' : 'unknown';
+  return status !== undefined && DELETING_STATUSES.includes(status) ? 'deleting' : 'unknown';
 }
 
-function facts(
+function backupFacts(
   backup: UpsunBackup,
   { id, type, title }: Partial<Pick<Environment, 'type' | 'title'>> & { id: string },
 ): HostedBackup['facts'] {
@@ -71,20 +71,20 @@ function facts(
     ['Mode', modeOf(backup)],
     ['Restorable', yesNo(backup.restorable)],
     ['Status', backup.status],
-    ['Expires', backup.expires_at === undefined ? 'never' : atText(backup.expires_at)],
+    ['Expires', backup.expires_at === undefined ? 'never' : utcMinuteText(backup.expires_at)],
     ['Index', index === undefined ? undefined : String(index)],
     ['Commit', backup.commit_id],
     ['Deployment', backup.deployment],
     ['Size of volumes', size(volumes)],
     ['Size used', size(used)],
-    ['Changed', backup.updated_at === undefined ? undefined : atText(backup.updated_at)],
+    ['Changed', backup.updated_at === undefined ? undefined : utcMinuteText(backup.updated_at)],
     ...Object.entries(attributes).map(
-      ([name, value]) => [`Attribute ${name}`, plain(value)] as const,
+      ([name, value]) => [`Attribute ${name}`, valueText(value)] as const,
     ),
     // Fields that a later version of the platform may add.
     ...Object.entries(backup)
-      .filter(([name, value]) => !SHOWN.has(name) && value !== null && value !== undefined)
-      .map(([name, value]) => [name, plain(value)] as const),
+      .filter(([name, value]) => !KNOWN_FIELDS.has(name) && value !== null && value !== undefined)
+      .map(([name, value]) => [name, valueText(value)] as const),
   ];
   return rows.flatMap(([name, value]) =>
     value === undefined ? [] : [[name, value] as [string, string]],
@@ -101,12 +101,12 @@ function yesNo(value: boolean | undefined): string | undefined {
   return value ? 'yes' : 'no';
 }
 
-function plain(value: unknown): string {
+function valueText(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
 /** Builds an entry for a backup in progress, from its activity. */
-export function runningRow(activity: UpsunActivity): HostedBackup {
+export function activityToHostedBackup(activity: UpsunActivity): HostedBackup {
   const { id, state, payload, environments = [], completion_percent: percent } = activity;
   const [group] = environments;
   const began = activity.started_at ?? activity.created_at;
@@ -134,13 +134,13 @@ export function newestFirst(backups: readonly HostedBackup[]): HostedBackup[] {
 }
 
 /** Returns the creation time in milliseconds since 1970, or 0 if it is not reported. */
-export function madeAt({ created_at: created }: UpsunBackup): number {
+export function createdAtMs({ created_at: created }: UpsunBackup): number {
   return Date.parse(created ?? '') || 0;
 }
 
 /** The newest backup that can be restored. */
 export function newestRestorable(backups: readonly UpsunBackup[]): UpsunBackup | undefined {
   return backups
-    .filter((backup) => restorable(backup) === true)
-    .sort((a, b) => madeAt(b) - madeAt(a))[0];
+    .filter((backup) => checkRestorable(backup) === true)
+    .sort((a, b) => createdAtMs(b) - createdAtMs(a))[0];
 }

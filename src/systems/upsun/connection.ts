@@ -1,5 +1,5 @@
 import type { ConnectedCluster } from '../../core/ports';
-import { trusting } from '../shared/caFile';
+import { loadTlsTrust } from '../shared/caFile';
 import type { HttpSettings } from '../shared/http';
 import { jsonSettings } from '../shared/jsonApi';
 import { UpsunApi } from './api';
@@ -40,7 +40,7 @@ export class UpsunConnections {
       });
     }
     const where = `Upsun "${name}" at ${apiAddress}`;
-    const tls = await trusting(where, caFile);
+    const tls = await loadTlsTrust(where, caFile);
     const settings = (address: string): HttpSettings => ({
       ...jsonSettings(address, `Upsun "${name}" at ${address}`, tls, timeouts),
       connections: parallel,

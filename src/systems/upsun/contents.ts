@@ -2,17 +2,20 @@ import type { ContentsGroup, ContentsItem } from '../../core/model';
 import type { RunContext } from '../../core/ports';
 import { isKept, newestRestorable } from './backupRows';
 import type { UpsunConnections } from './connection';
-import { described, isActive } from './environments';
-import { readHoldings } from './listing';
-import { atText } from './times';
+import { describeEnvironment, isActive } from './environments';
+import { readEnvironmentBackups } from './listing';
+import { utcMinuteText } from './times';
 import type { Environment, UpsunBackup } from './wire';
 
 /** The environments, each with the age of the newest backup that can be restored. */
-export async function upsunContents(
+export async function readUpsunContents(
   upsun: UpsunConnections,
   context: RunContext,
 ): Promise<ContentsGroup[]> {
-  const { environments, backups, failures, warnings } = await readHoldings(upsun, context);
+  const { environments, backups, failures, warnings } = await readEnvironmentBackups(
+    upsun,
+    context,
+  );
   const now = context.clock.now();
   return [
     {
@@ -20,14 +23,14 @@ export async function upsunContents(
       title: 'Environments',
       items: environments.map((environment) => {
         const { id } = environment;
-        return itemOf(environment, backups.get(id), failures.get(id), now);
+        return environmentItem(environment, backups.get(id), failures.get(id), now);
       }),
       ...(warnings.length > 0 && { warning: warnings.join(' ') }),
     },
   ];
 }
 
-function itemOf(
+function environmentItem(
   environment: Environment,
   backups: readonly UpsunBackup[] | undefined,
   failure: Error | undefined,
@@ -36,13 +39,13 @@ function itemOf(
   const { id, title, name, type, status, parent } = environment;
   const newest = newestRestorable(backups ?? []);
   const active = isActive(environment);
-  const known: [string, string | undefined][] = [
+  const facts: [string, string | undefined][] = [
     ['Title', title ?? name],
     ['Type', type],
     ['Status', status],
     ['Parent', parent],
     ['Backups', backups === undefined ? undefined : String(backups.filter(isKept).length)],
-    ['Newest restorable backup', newest?.created_at && atText(newest.created_at)],
+    ['Newest restorable backup', newest?.created_at && utcMinuteText(newest.created_at)],
     [
       'To be backed up',
       active ? undefined : 'First activate it: only active environments can be backed up.',
@@ -54,11 +57,11 @@ function itemOf(
     kind: 'environment',
     name: id,
     description: [
-      described({ ...environment, title: undefined, name: undefined }),
-      failure === undefined ? ageOf(newest, now) : 'backups not known',
+      describeEnvironment({ ...environment, title: undefined, name: undefined }),
+      failure === undefined ? newestBackupAgeText(newest, now) : 'backups not known',
     ].join(' · '),
     state: stateOf(environment, newest, failure),
-    facts: known.flatMap(([fact, value]) => (value === undefined ? [] : [[fact, value]])),
+    facts: facts.flatMap(([fact, value]) => (value === undefined ? [] : [[fact, value]])),
   };
 }
 
@@ -72,7 +75,7 @@ function stateOf(
   return newest === undefined ? 'warning' : 'good';
 }
 
-function ageOf(newest: UpsunBackup | undefined, now: Date): string {
+function newestBackupAgeText(newest: UpsunBackup | undefined, now: Date): string {
   if (newest === undefined) return 'no restorable backup';
   const made = Date.parse(newest.created_at ?? '');
   if (Number.isNaN(made)) return 'newest backup of unknown age';

@@ -1,29 +1,29 @@
 import { coreErrors, isCancellation, unlessCancelled } from '../../core/errors';
 import type { HostedBackup } from '../../core/model';
 import type { PlanLine } from '../../core/plan';
-import { applying, info, warning } from '../../core/planLines';
+import { applicableLines, info, warning } from '../../core/planLines';
 import type { BackupPlan, BackupRequest, RunContext } from '../../core/ports';
 import { pauseFor } from '../shared/retry';
-import { readyEnvironment } from './activate';
-import { carryOut } from './activities';
+import { ensureEnvironmentReady } from './activate';
+import { runActivity } from './activities';
 import type { UpsunApi } from './api';
-import { backupRow, madeAt } from './backupRows';
+import { toHostedBackup, createdAtMs } from './backupRows';
 import type { UpsunConnections } from './connection';
 import {
-  described,
-  environmentOf,
-  lacksOffer,
-  offers,
-  readOffering,
-  shownOf,
+  describeEnvironment,
+  resolveEnvironment,
+  lacksBackupLink,
+  offersOperation,
+  readEnvironmentWithLinks,
+  selectEnvironments,
 } from './environments';
 import { upsunErrors } from './errors';
-import { stateLine } from './lines';
-import { BACKUP } from './listing';
-import { forecast, quotaLine } from './quota';
-import type { Environment, Kept, UpsunActivity, UpsunBackup } from './wire';
+import { environmentStateLine } from './lines';
+import { BACKUP_ACTIVITY } from './listing';
+import { forecastQuota, quotaLine } from './quota';
+import type { Environment, ProjectSettings, UpsunActivity, UpsunBackup } from './wire';
 
-export const CONSISTENT = 'consistent';
+export const CONSISTENT_MODE = 'consistent';
 
 /**
  * Plans a backup: which environment, whether its site pauses, and which older backup is deleted.
@@ -37,26 +37,26 @@ export async function planUpsunBackup(
 ): Promise<BackupPlan> {
   const { signal } = context;
   const api = await upsun.api();
-  const kept = keptIn(api, signal);
+  const settings = tryReadSettings(api, signal);
   // It is awaited later. This prevents an unhandled rejection until then.
-  kept.catch(() => undefined);
+  settings.catch(() => undefined);
   const all = await api.environments(signal);
-  const listed = environmentOf(all, request.on, upsun.connection.environments);
+  const listed = resolveEnvironment(all, request.on, upsun.connection.environments);
   const { id, type } = listed;
   const unknown = `It is not known whether an older backup of ${id} will be deleted`;
   const [environment, quota] = await Promise.all([
-    lacksOffer(listed) ? readOffering(api, id, signal) : listed,
+    lacksBackupLink(listed) ? readEnvironmentWithLinks(api, id, signal) : listed,
     api.backups(id, signal).then(
-      async (backups) => quotaLine(forecast(backups, await kept, type), id),
+      async (backups) => quotaLine(forecastQuota(backups, await settings, type), id),
       unlessCancelled((why) =>
         warning('upsun.limitUnknown', unknown, `Its backups could not be listed: ${why}`),
       ),
     ),
   ]);
-  const { shown } = shownOf(all, upsun.connection.environments);
+  const { shown } = selectEnvironments(all, upsun.connection.environments);
   return {
-    items: applying(
-      stateLine(environment, request.answers, 'backed up'),
+    items: applicableLines(
+      environmentStateLine(environment, request.answers, 'backed up'),
       modeLine(request.mode, environment),
       quota,
       info(
@@ -67,18 +67,21 @@ export async function planUpsunBackup(
       ),
     ),
     on: environment.id,
-    candidates: shown.map((each) => ({ name: each.id, description: described(each) })),
+    candidates: shown.map((each) => ({ name: each.id, description: describeEnvironment(each) })),
   };
 }
 
 /** Reads the project's settings, or returns undefined on failure. The plan then reports an unknown limit. */
-export function keptIn(api: UpsunApi, signal: AbortSignal): Promise<Kept | undefined> {
-  return api.readKept(signal).catch(unlessCancelled(() => undefined));
+export function tryReadSettings(
+  api: UpsunApi,
+  signal: AbortSignal,
+): Promise<ProjectSettings | undefined> {
+  return api.readSettings(signal).catch(unlessCancelled(() => undefined));
 }
 
 /** Returns the plan line about the effect on the site. */
 function modeLine(mode: string, { id }: Pick<Environment, 'id'>): PlanLine {
-  return mode === CONSISTENT
+  return mode === CONSISTENT_MODE
     ? warning(
         'upsun.paused',
         `The site of ${id} is paused for 15 to 30 seconds`,
@@ -92,8 +95,8 @@ function modeLine(mode: string, { id }: Pick<Environment, 'id'>): PlanLine {
 }
 
 /** A new backup may not be listed yet, so it is polled. */
-const LOOKS = 6;
-const PAUSE = 500;
+const MAX_POLLS = 6;
+const POLL_INTERVAL_MS = 500;
 
 /**
  * Backs up an environment, and waits until the backup ends. Activates the environment first if the user agreed.
@@ -108,10 +111,10 @@ export async function createUpsunBackup(
   const { signal, log } = context;
   const api = await upsun.api();
   const all = await api.environments(signal);
-  const { id } = environmentOf(all, request.on, upsun.connection.environments);
-  const environment = await readyEnvironment(api, id, request.answers, context);
+  const { id } = resolveEnvironment(all, request.on, upsun.connection.environments);
+  const environment = await ensureEnvironmentReady(api, id, request.answers, context);
   const href = environment._links['#backup'];
-  if (href === undefined || !offers(environment, 'backup')) {
+  if (href === undefined || !offersOperation(environment, 'backup')) {
     throw upsunErrors.notOffered({
       message: `${api.where} does not allow a backup of ${id}, although it is active and idle: the user of the API token lacks the role.`,
     });
@@ -119,14 +122,14 @@ export async function createUpsunBackup(
   if (request.label !== undefined && request.label !== '') {
     log.warn(`The label "${request.label}" is left out: the platform does not support labels.`);
   }
-  const ended = await carryOut(api, context, {
-    what: `the backup of ${id}`,
+  const ended = await runActivity(api, context, {
+    subject: `the backup of ${id}`,
     path: api.path(href),
-    body: { safe: request.mode === CONSISTENT },
-    type: BACKUP,
+    body: { safe: request.mode === CONSISTENT_MODE },
+    type: BACKUP_ACTIVITY,
     environment: id,
   });
-  const made = await readMade(api, id, ended, signal).catch((error: unknown) => {
+  const created = await readCreatedBackup(api, id, ended, signal).catch((error: unknown) => {
     if (!isCancellation(error)) throw error;
     throw coreErrors.cancelled({
       message: `Cancelled too late: the backup of ${id} was already made.`,
@@ -134,26 +137,26 @@ export async function createUpsunBackup(
       cause: error,
     });
   });
-  return backupRow(made, environment);
+  return toHostedBackup(created, environment);
 }
 
 /** Reads the new backup, which its activity names. */
-async function readMade(
+async function readCreatedBackup(
   api: UpsunApi,
   environment: string,
   activities: readonly UpsunActivity[],
   signal: AbortSignal,
 ): Promise<UpsunBackup> {
   const [name] = activities.flatMap(({ payload }) => payload?.backup_name ?? []);
-  const begun = activities.flatMap(({ created_at: at }) => at ?? []).sort()[0] ?? '';
-  for (let look = 1; ; look++) {
-    const made =
+  const startedAt = activities.flatMap(({ created_at: at }) => at ?? []).sort()[0] ?? '';
+  for (let poll = 1; ; poll++) {
+    const created =
       name === undefined
-        ? newestSince(await api.backups(environment, signal), begun)
+        ? newestManualSince(await api.backups(environment, signal), startedAt)
         : await api.backup(environment, name, signal);
-    if (made !== undefined) return made;
-    if (look === LOOKS) break;
-    await pauseFor(PAUSE, signal);
+    if (created !== undefined) return created;
+    if (poll === MAX_POLLS) break;
+    await pauseFor(POLL_INTERVAL_MS, signal);
   }
   throw upsunErrors.unknownBackup({
     message: `${api.where} reports that the backup of ${environment} succeeded, but does not list it${name === undefined ? '' : ` (${name})`}.`,
@@ -161,9 +164,12 @@ async function readMade(
 }
 
 /** Finds the newest manual backup since a time. Used if the activity names no backup. */
-function newestSince(backups: readonly UpsunBackup[], since: string): UpsunBackup | undefined {
+function newestManualSince(
+  backups: readonly UpsunBackup[],
+  since: string,
+): UpsunBackup | undefined {
   const from = Date.parse(since) || 0;
   return backups
-    .filter((backup) => backup.automated !== true && madeAt(backup) >= from)
-    .sort((a, b) => madeAt(b) - madeAt(a))[0];
+    .filter((backup) => backup.automated !== true && createdAtMs(backup) >= from)
+    .sort((a, b) => createdAtMs(b) - createdAtMs(a))[0];
 }

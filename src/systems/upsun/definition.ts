@@ -191,14 +191,14 @@ export const upsun: SystemDefinition = {
   },
   warnings: (connection) => {
     const { authAddress, apiAddress } = upsunConnectionSchema.parse(connection);
-    const isClear = [authAddress, apiAddress].some((given) => {
-      const { protocol, hostname } = new URL(given);
-      return protocol !== 'https:' && !LOCAL.test(hostname);
+    const isUnencrypted = [authAddress, apiAddress].some((url) => {
+      const { protocol, hostname } = new URL(url);
+      return protocol !== 'https:' && !LOOPBACK_HOST.test(hostname);
     });
-    return isClear ? [IN_CLEAR] : [];
+    return isUnencrypted ? [UNENCRYPTED_WARNING] : [];
   },
   load: async () => (await import('./adapter')).createUpsunAdapter,
 };
 
-const LOCAL = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])$/;
-const IN_CLEAR = 'The API token is sent unencrypted: use https://.';
+const LOOPBACK_HOST = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])$/;
+const UNENCRYPTED_WARNING = 'The API token is sent unencrypted: use https://.';

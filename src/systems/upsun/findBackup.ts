@@ -3,7 +3,7 @@ import type { RunContext } from '../../core/ports';
 import { ifNotFound } from '../shared/jsonApi';
 import type { UpsunConnections } from './connection';
 import { upsunErrors } from './errors';
-import { readHoldings } from './listing';
+import { readEnvironmentBackups } from './listing';
 import type { UpsunBackup } from './wire';
 
 export interface FoundBackup {
@@ -11,7 +11,7 @@ export interface FoundBackup {
   /** Id of the environment it is listed in. */
   environment: string;
   /** All backups of that environment, itself included. */
-  beside: UpsunBackup[];
+  environmentBackups: UpsunBackup[];
 }
 
 /**
@@ -19,28 +19,28 @@ export interface FoundBackup {
  *
  * @throws `upsun.unknownBackup`
  */
-export async function findBackup(
+export async function findUpsunBackup(
   upsun: UpsunConnections,
   { id, group }: HostedRef,
   context: RunContext,
 ): Promise<FoundBackup> {
   const api = await upsun.api();
   const lists = new Map<string, UpsunBackup[]>();
-  let missed = '';
+  let uncheckedText = '';
   if (group === undefined) {
-    const { backups, failures } = await readHoldings(upsun, context);
+    const { backups, failures } = await readEnvironmentBackups(upsun, context);
     for (const [environment, list] of backups) lists.set(environment, list);
     const names = [...failures.keys()].join(', ');
-    if (names !== '') missed = ` These environments could not be checked: ${names}.`;
+    if (names !== '') uncheckedText = ` These environments could not be checked: ${names}.`;
   } else {
     lists.set(group, (await api.backups(group, context.signal).catch(ifNotFound)) ?? []);
   }
-  for (const [environment, beside] of lists) {
-    const backup = beside.find((each) => each.id === id);
-    if (backup !== undefined) return { backup, environment, beside };
+  for (const [environment, environmentBackups] of lists) {
+    const backup = environmentBackups.find((each) => each.id === id);
+    if (backup !== undefined) return { backup, environment, environmentBackups };
   }
   const where = group === undefined ? 'not in any of the environments shown' : `not in ${group}`;
   throw upsunErrors.unknownBackup({
-    message: `${api.where} has no backup ${id}: it is ${where}.${missed}`,
+    message: `${api.where} has no backup ${id}: it is ${where}.${uncheckedText}`,
   });
 }

@@ -4,9 +4,9 @@ import type { RunContext, SetupOption } from '../../core/ports';
 import { httpErrors } from '../shared/httpErrors';
 import type { UpsunApi } from './api';
 import type { UpsunConnections } from './connection';
-import { described } from './environments';
+import { describeEnvironment } from './environments';
 import { upsunErrors } from './errors';
-import { pathOf } from './links';
+import { encodePath } from './links';
 import {
   accessSchema,
   meSchema,
@@ -16,12 +16,12 @@ import {
 } from './wire';
 
 /** The maximum page size, according to the API specification. */
-const PAGE = 'page%5Bsize%5D=100';
+const PAGE_SIZE_QUERY = 'page%5Bsize%5D=100';
 /** Protects against endless pagination. */
-const MOST_PAGES = 200;
+const MAX_PAGES = 200;
 /** The limits for all responses of one list together. */
-const LONGEST_LIST = 64 << 20;
-const LIST_TIME = 300_000;
+const MAX_LIST_CHARS = 64 << 20;
+const LIST_TIMEOUT_MS = 300_000;
 
 type ListApi = Pick<UpsunApi, 'where' | 'path' | 'get'>;
 
@@ -31,7 +31,7 @@ type ListApi = Pick<UpsunApi, 'where' | 'path' | 'get'>;
  *
  * @throws the API's errors; `upsun.badConnection` for environments without a project
  */
-export async function upsunOptions(
+export async function listSetupOptions(
   upsun: UpsunConnections,
   field: string,
   { signal }: Pick<RunContext, 'signal'>,
@@ -40,18 +40,18 @@ export async function upsunOptions(
   const { organization } = upsun.connection;
   switch (field) {
     case 'organization':
-      return byLabel(await organisations(forOneList(api), signal));
+      return uniqueSortedByLabel(await listOrganisations(withListLimits(api), signal));
     case 'project':
-      return byLabel(
+      return uniqueSortedByLabel(
         organization === undefined
-          ? await projectsOfUser(forOneList(api), signal)
-          : await projectsOf(forOneList(api), organization, signal),
+          ? await listUserProjects(withListLimits(api), signal)
+          : await listOrganisationProjects(withListLimits(api), organization, signal),
       );
     case 'environments':
       return (await api.environments(signal)).map((environment) => ({
         value: environment.id,
         label: environment.id,
-        description: described(environment),
+        description: describeEnvironment(environment),
       }));
     default:
       return [];
@@ -59,34 +59,40 @@ export async function upsunOptions(
 }
 
 /** Limits the size and time of all responses together. */
-function forOneList(api: UpsunApi): ListApi {
+function withListLimits(api: UpsunApi): ListApi {
   const { where } = api;
-  const late = AbortSignal.timeout(LIST_TIME);
+  const timeout = AbortSignal.timeout(LIST_TIMEOUT_MS);
   let length = 0;
   return {
     where,
     path: (href) => api.path(href),
     async get(path, schema, purpose, signal) {
-      const asked = `${where} was asked to ${purpose}`;
+      const requestText = `${where} was asked to ${purpose}`;
       const next = 'Try again, or set `project` to the ID of the project in the configuration.';
       const value = await api
-        .get(path, schema, purpose, AbortSignal.any([signal, late]))
+        .get(path, schema, purpose, AbortSignal.any([signal, timeout]))
         .catch((error: unknown) => {
-          if (signal.aborted || !late.aborted) throw error;
-          const message = `${asked}, but did not finish within ${LIST_TIME / 60_000} minutes.`;
+          if (signal.aborted || !timeout.aborted) throw error;
+          const message = `${requestText}, but did not finish within ${LIST_TIMEOUT_MS / 60_000} minutes.`;
           throw httpErrors.timeout({ message, next });
         });
       length += JSON.stringify(value).length;
-      if (length <= LONGEST_LIST) return value;
-      const message = `${asked}, but its result is larger than ${LONGEST_LIST >> 20} MiB.`;
+      if (length <= MAX_LIST_CHARS) return value;
+      const message = `${requestText}, but its result is larger than ${MAX_LIST_CHARS >> 20} MiB.`;
       throw httpErrors.tooLarge({ message, next });
     },
   };
 }
 
-async function organisations(api: ListApi, signal: AbortSignal): Promise<SetupOption[]> {
+async function listOrganisations(api: ListApi, signal: AbortSignal): Promise<SetupOption[]> {
   const purpose = 'list the organisations';
-  const items = await pages(api, `/organizations?${PAGE}`, organisationsSchema, purpose, signal);
+  const items = await readAllPages(
+    api,
+    `/organizations?${PAGE_SIZE_QUERY}`,
+    organisationsSchema,
+    purpose,
+    signal,
+  );
   return items.map(({ id, label, name }) => ({
     value: id,
     label: label ?? name ?? id,
@@ -94,45 +100,47 @@ async function organisations(api: ListApi, signal: AbortSignal): Promise<SetupOp
   }));
 }
 
-async function projectsOf(
+async function listOrganisationProjects(
   api: ListApi,
   organisation: string,
   signal: AbortSignal,
 ): Promise<SetupOption[]> {
-  const path = `${pathOf('organizations', organisation)}/projects?${PAGE}`;
+  const path = `${encodePath('organizations', organisation)}/projects?${PAGE_SIZE_QUERY}`;
   const purpose = 'list the projects of the organisation';
-  const items = await pages(api, path, organisationProjectsSchema, purpose, signal);
+  const items = await readAllPages(api, path, organisationProjectsSchema, purpose, signal);
   return items.map(({ id, title, region, status }) =>
-    option(id, title, [region, status === 'active' ? undefined : status]),
+    projectOption(id, title, [region, status === 'active' ? undefined : status]),
   );
 }
 
 /** Lists all projects that the user can see, in any organisation. Their titles are read from links in the response. */
-async function projectsOfUser(api: ListApi, signal: AbortSignal): Promise<SetupOption[]> {
+async function listUserProjects(api: ListApi, signal: AbortSignal): Promise<SetupOption[]> {
   const me = await api.get('/users/me', meSchema, 'show the user of the API token', signal);
-  const path = `${pathOf('users', me.id)}/extended-access?filter%5Bresource_type%5D=project`;
+  const path = `${encodePath('users', me.id)}/extended-access?filter%5Bresource_type%5D=project`;
   const purpose = 'list what the user can see';
   const ids = new Set<string>();
-  const known = new Map<string, { title?: string | undefined; region?: string | undefined }>();
+  const projects = new Map<string, { title?: string | undefined; region?: string | undefined }>();
   for await (const page of eachPage(api, path, accessSchema, purpose, signal)) {
     for (const { resource_id: id } of page.items) ids.add(id);
     const links = Object.entries(page._links).filter(([name]) => name.startsWith('ref:projects:'));
     for (const [, href] of links) {
-      const told = await api.get(
+      const references = await api.get(
         api.path(href),
         referencesSchema,
         'list the names of the projects',
         signal,
       );
-      for (const project of Object.values(told)) {
-        if (project !== null) known.set(project.id, project);
+      for (const project of Object.values(references)) {
+        if (project !== null) projects.set(project.id, project);
       }
     }
   }
-  return [...ids].map((id) => option(id, known.get(id)?.title, [known.get(id)?.region]));
+  return [...ids].map((id) =>
+    projectOption(id, projects.get(id)?.title, [projects.get(id)?.region]),
+  );
 }
 
-function option(
+function projectOption(
   id: string,
   title: string | undefined,
   more: readonly (string | undefined)[],
@@ -142,14 +150,14 @@ function option(
 }
 
 /** Sorts and removes duplicates. A list that changes while its pages are read can contain an item twice. */
-function byLabel(options: SetupOption[]): SetupOption[] {
+function uniqueSortedByLabel(options: SetupOption[]): SetupOption[] {
   const unique = new Map(options.map((one) => [one.value, one]));
   return [...unique.values()].sort((a, b) => a.label.localeCompare(b.label, 'en'));
 }
 
 type Paged = z.ZodType<{ items: unknown[]; _links: Readonly<Record<string, string>> }>;
 
-async function pages<T extends Paged>(
+async function readAllPages<T extends Paged>(
   api: ListApi,
   path: string,
   schema: T,
@@ -177,7 +185,7 @@ async function* eachPage<T extends Paged>(
     yield page;
     const href: string | undefined = page._links['next'];
     next = href === undefined ? undefined : api.path(href);
-    if (next !== undefined && (seen.has(next) || seen.size >= MOST_PAGES)) {
+    if (next !== undefined && (seen.has(next) || seen.size >= MAX_PAGES)) {
       throw upsunErrors.notApi({
         message: `${api.where} was asked to ${purpose}, but its result has too many pages.`,
       });

@@ -1,7 +1,7 @@
 import type { PlanLine } from '../../core/plan';
 import { warning, blocker } from '../../core/planLines';
-import { WAKES } from './activate';
-import { isActive, isBusy, offers } from './environments';
+import { ACTIVATIONS } from './activate';
+import { isActive, isBusy, offersOperation } from './environments';
 import type { Environment } from './wire';
 
 export const YES_NO = [
@@ -15,7 +15,7 @@ export const YES_NO = [
  * @param answers to the questions of an earlier plan
  * @param purpose "backed up", "restored to"
  */
-export function stateLine(
+export function environmentStateLine(
   environment: Environment,
   answers: Readonly<Record<string, string>> | undefined,
   purpose: 'backed up' | 'restored to',
@@ -29,7 +29,7 @@ export function stateLine(
       `The platform runs one activity at a time on an environment, and reports the state "${status ?? 'dirty'}".`,
     );
   }
-  if (purpose === 'restored to' || offers(environment, 'backup')) return undefined;
+  if (purpose === 'restored to' || offersOperation(environment, 'backup')) return undefined;
   return blocker(
     'upsun.notOffered',
     `The platform does not allow a backup of ${id}`,
@@ -43,17 +43,17 @@ function inactiveLine(
   purpose: string,
 ): PlanLine {
   const { id, status } = environment;
-  const wake = WAKES[status ?? ''];
-  if (wake === undefined) {
+  const activation = ACTIVATIONS[status ?? ''];
+  if (activation === undefined) {
     return blocker(
       'upsun.notActive',
       `${id} is ${status ?? 'in an unknown state'}`,
       `Only active environments can be ${purpose}.`,
     );
   }
-  const { operation } = wake;
+  const { operation } = activation;
   const isPaused = operation === 'resume';
-  if (!offers(environment, operation)) {
+  if (!offersOperation(environment, operation)) {
     return blocker(
       'upsun.notActive',
       `${id} is ${status ?? ''}, and the platform does not allow you to ${operation} it`,

@@ -5,7 +5,7 @@
  * @param href the platform's link, absolute or relative
  * @param prefix the path prefix of the configured address; removed if the link has it too
  */
-export function rebased(href: string, prefix: string): string {
+export function linkToApiPath(href: string, prefix: string): string {
   const { pathname, search } = new URL(href, 'https://link.invalid');
   const path = pathname + search;
   for (const before of [prefix, '/api']) {
@@ -20,6 +20,6 @@ export function withoutQuery(path: string): string {
 }
 
 /** Builds a path from encoded IDs. IDs may contain slashes, because environments are named after branches. */
-export function pathOf(...parts: readonly string[]): string {
+export function encodePath(...parts: readonly string[]): string {
   return parts.map((part) => `/${encodeURIComponent(part)}`).join('');
 }

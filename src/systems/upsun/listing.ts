@@ -2,20 +2,20 @@ import pLimit from 'p-limit';
 import { isCancellation, unlessCancelled } from '../../core/errors';
 import type { HostedBackup, HostedListing } from '../../core/model';
 import type { RunContext } from '../../core/ports';
-import { backupRow, newestFirst, runningRow } from './backupRows';
+import { toHostedBackup, newestFirst, activityToHostedBackup } from './backupRows';
 import type { UpsunConnections } from './connection';
-import { shownOf } from './environments';
+import { selectEnvironments } from './environments';
 import type { Environment, UpsunActivity, UpsunBackup } from './wire';
 
-const RUNNING = ['pending', 'scheduled', 'in_progress'];
-const isRunning = ({ state }: UpsunActivity) => RUNNING.includes(state);
+const RUNNING_STATES = ['pending', 'scheduled', 'in_progress'];
+const isRunning = ({ state }: UpsunActivity) => RUNNING_STATES.includes(state);
 /** Without a count, the API returns only a few activities. */
-const MOST = 100;
-export const BACKUP = 'environment.backup';
-export const RESTORE = 'environment.restore';
+const MAX_ACTIVITIES = 100;
+export const BACKUP_ACTIVITY = 'environment.backup';
+export const RESTORE_ACTIVITY = 'environment.restore';
 
 /** The backups of each environment, or the error if an environment could not be queried. */
-export interface Holdings {
+export interface EnvironmentBackups {
   environments: Environment[];
   /** By the id of the environment. */
   backups: ReadonlyMap<string, UpsunBackup[]>;
@@ -28,14 +28,14 @@ export interface Holdings {
  *
  * @throws the first error, if no environment could be queried
  */
-export async function readHoldings(
+export async function readEnvironmentBackups(
   upsun: UpsunConnections,
   context: RunContext,
-): Promise<Holdings> {
+): Promise<EnvironmentBackups> {
   const { signal } = context;
   const api = await upsun.api();
   const all = await api.environments(signal);
-  const { shown, warnings: missing } = shownOf(all, upsun.connection.environments);
+  const { shown, warnings: missing } = selectEnvironments(all, upsun.connection.environments);
   const limit = pLimit(upsun.connection.parallel);
   const backups = new Map<string, UpsunBackup[]>();
   const failures = new Map<string, Error>();
@@ -67,39 +67,49 @@ export async function readHoldings(
 }
 
 /** Lists the backups of the shown environments, and marks those that are being made or restored. */
-export async function listBackups(
+export async function listUpsunBackups(
   upsun: UpsunConnections,
   context: RunContext,
 ): Promise<HostedListing> {
   const api = await upsun.api();
-  const filter = { types: [BACKUP, RESTORE], states: RUNNING, count: MOST };
-  const [holdings, running] = await Promise.all([
-    readHoldings(upsun, context),
+  const filter = {
+    types: [BACKUP_ACTIVITY, RESTORE_ACTIVITY],
+    states: RUNNING_STATES,
+    count: MAX_ACTIVITIES,
+  };
+  const [listing, running] = await Promise.all([
+    readEnvironmentBackups(upsun, context),
     api
       .activities(filter, context.signal)
       .catch(unlessCancelled((why) => `Backups in progress are not shown: ${why}`)),
   ]);
-  const { environments, backups, warnings } = holdings;
+  const { environments, backups, warnings } = listing;
   const activities = Array.isArray(running) ? running.filter(isRunning) : [];
   const shown = new Set(environments.map(({ id }) => id));
   const rows = environments.flatMap((environment) =>
     (backups.get(environment.id) ?? []).map((backup) =>
-      backupRow(backup, environment, restoreOf(activities, backup.id)),
+      toHostedBackup(backup, environment, findRestoreActivity(activities, backup.id)),
     ),
   );
-  const known = new Set(rows.map(({ id }) => id));
-  const made = activities
+  const listedIds = new Set(rows.map(({ id }) => id));
+  const inProgress = activities
     .filter(
-      ({ type, environments: of }) => type === BACKUP && (of ?? []).some((id) => shown.has(id)),
+      ({ type, environments: environmentIds }) =>
+        type === BACKUP_ACTIVITY && (environmentIds ?? []).some((id) => shown.has(id)),
     )
-    .map((activity): HostedBackup => runningRow(activity))
-    .filter(({ id }) => !known.has(id));
+    .map((activity): HostedBackup => activityToHostedBackup(activity))
+    .filter(({ id }) => !listedIds.has(id));
   return {
-    backups: newestFirst([...made, ...rows]),
+    backups: newestFirst([...inProgress, ...rows]),
     warnings: [...warnings, ...(Array.isArray(running) ? [] : [running])],
   };
 }
 
-function restoreOf(activities: readonly UpsunActivity[], id: string): UpsunActivity | undefined {
-  return activities.find(({ type, payload }) => type === RESTORE && payload?.backup_name === id);
+function findRestoreActivity(
+  activities: readonly UpsunActivity[],
+  id: string,
+): UpsunActivity | undefined {
+  return activities.find(
+    ({ type, payload }) => type === RESTORE_ACTIVITY && payload?.backup_name === id,
+  );
 }

@@ -1,21 +1,21 @@
 import { defined } from '../../core/defined';
 import type { PlanLine } from '../../core/plan';
 import { warning, info } from '../../core/planLines';
-import { displacedByAnother } from '../../core/retention/limits';
+import { displacedByNewBackup } from '../../core/retention/limits';
 import type { Displaced } from '../../core/retention/limits';
 import { isKept } from './backupRows';
-import { atText } from './times';
-import type { Kept, UpsunBackup } from './wire';
+import { utcMinuteText } from './times';
+import type { ProjectSettings, UpsunBackup } from './wire';
 
 /** The number of manual backups that the smallest plan keeps ("fixed" projects of Platform.sh: Basic). */
-const SMALLEST = 2;
+const SMALLEST_PLAN_LIMIT = 2;
 
 /** The effect of another manual backup on the existing ones. */
-export type Forecast =
+export type QuotaForecast =
   /** Nothing is deleted. */
   | { kind: 'fits'; manual: number; limit: number }
   /** These are deleted without warning, oldest first. There are several if a limit was lowered. */
-  | { kind: 'evicts'; going: Displaced<UpsunBackup>[]; counts: Counts }
+  | { kind: 'evicts'; evicted: Displaced<UpsunBackup>[]; counts: Counts }
   /** The limit is unknown. If it is reached, `oldest` is deleted. */
   | { kind: 'unknown'; manual: number; oldest?: UpsunBackup }
   /** No manual backups are kept. */
@@ -37,56 +37,62 @@ interface Counts {
  * @param settings undefined if they could not be read
  * @param type of the environment
  */
-export function forecast(
+export function forecastQuota(
   backups: readonly UpsunBackup[],
-  kept: Kept | undefined,
+  settings: ProjectSettings | undefined,
   type: string | undefined,
-): Forecast {
-  const there = backups.filter(isKept).map((backup) => ({
+): QuotaForecast {
+  const existing = backups.filter(isKept).map((backup) => ({
     backup,
     created: backup.created_at ?? '',
     automated: backup.automated === true,
   }));
-  const byHand = there.filter(({ automated }) => !automated);
-  const policy = type === undefined ? undefined : kept?.data_retention?.[type];
+  const manualBackups = existing.filter(({ automated }) => !automated);
+  const policy = type === undefined ? undefined : settings?.data_retention?.[type];
   const manualCount = policy?.default_config?.manual_count;
   // The meaning of 0 is not documented.
   const maxBackups = policy?.max_backups || undefined;
-  const manual = byHand.length;
+  const manual = manualBackups.length;
   if (manualCount === 0) return { kind: 'keepsNone' };
-  const going = displacedByAnother(there, { manualCount, maxBackups }).map(
+  const evicted = displacedByNewBackup(existing, { manualCount, maxBackups }).map(
     ({ backup: { backup }, by }) => ({ backup, by }),
   );
-  if (going.length > 0) {
+  if (evicted.length > 0) {
     return {
       kind: 'evicts',
-      going,
-      counts: { manual, all: there.length, manualCount, maxBackups },
+      evicted,
+      counts: { manual, all: existing.length, manualCount, maxBackups },
     };
   }
   if (manualCount !== undefined) return { kind: 'fits', manual, limit: manualCount };
-  const [oldest] = displacedByAnother(byHand, { manualCount: manual });
+  const [oldest] = displacedByNewBackup(manualBackups, { manualCount: manual });
   return { kind: 'unknown', manual, ...defined({ oldest: oldest?.backup.backup }) };
 }
 
 /** Returns the backups that another one will or may replace, oldest first. */
-export function mayGo(seen: Forecast): UpsunBackup[] {
-  if (seen.kind === 'evicts') return seen.going.map(({ backup }) => backup);
-  return seen.kind === 'unknown' && seen.manual >= SMALLEST && seen.oldest !== undefined
-    ? [seen.oldest]
+export function backupsAtRisk(quota: QuotaForecast): UpsunBackup[] {
+  if (quota.kind === 'evicts') return quota.evicted.map(({ backup }) => backup);
+  return quota.kind === 'unknown' &&
+    quota.manual >= SMALLEST_PLAN_LIMIT &&
+    quota.oldest !== undefined
+    ? [quota.oldest]
     : [];
 }
 
 /** Returns the plan line for a forecast. */
-export function quotaLine(seen: Forecast, environment: string, whose = 'This backup'): PlanLine {
-  switch (seen.kind) {
+export function quotaLine(
+  quota: QuotaForecast,
+  environment: string,
+  subject = 'This backup',
+): PlanLine {
+  switch (quota.kind) {
     case 'evicts': {
-      const [first = '', ...more] = mayGo(seen).map(named);
+      const [first = '', ...more] = backupsAtRisk(quota).map(backupLabel);
       const also = more.length === 0 ? '' : ` These will also be deleted: ${more.join(', ')}.`;
       return warning(
         'upsun.evicts',
-        `${whose} replaces ${first}${more.length === 0 ? '' : ` and ${more.length} more`} of ${environment}`,
-        `${limitsText(seen)}${also} ${HIGHER}`,
+        `${subject} replaces ${first}${more.length === 0 ? '' : ` and ${more.length} more`} of ${environment}`,
+        `${limitsText(quota)}${also} ${CHANGE_LIMIT_HINT}`,
         { destructive: true },
       );
     }
@@ -94,34 +100,38 @@ export function quotaLine(seen: Forecast, environment: string, whose = 'This bac
       return warning(
         'upsun.keepsNone',
         `The retention settings keep no manual backups of ${environment}`,
-        `The documentation does not say what happens to a manual backup in that case. ${HIGHER}`,
+        `The documentation does not say what happens to a manual backup in that case. ${CHANGE_LIMIT_HINT}`,
       );
     case 'unknown': {
-      const [oldest] = mayGo(seen);
-      const there = seen.manual === 1 ? 'is 1 manual backup' : `are ${seen.manual} manual backups`;
+      const [oldest] = backupsAtRisk(quota);
+      const countPhrase =
+        quota.manual === 1 ? 'is 1 manual backup' : `are ${quota.manual} manual backups`;
       return {
         severity: oldest === undefined ? 'info' : 'warning',
         code: 'upsun.limitUnknown',
         title:
           oldest === undefined
             ? `The platform does not report how many manual backups of ${environment} it keeps`
-            : `${whose} may replace ${named(oldest)} of ${environment}: the platform does not report how many it keeps`,
-        detail: `No retention policy is set, or it can't be read, so the platform's own limit applies. There ${there}. At the limit, the oldest is deleted without confirmation.`,
+            : `${subject} may replace ${backupLabel(oldest)} of ${environment}: the platform does not report how many it keeps`,
+        detail: `No retention policy is set, or it can't be read, so the platform's own limit applies. There ${countPhrase}. At the limit, the oldest is deleted without confirmation.`,
       };
     }
     case 'fits':
       return info(
         'upsun.quota',
         `No other backup of ${environment} will be deleted`,
-        `It has ${seen.manual} of ${seen.limit} manual backups.`,
+        `It has ${quota.manual} of ${quota.limit} manual backups.`,
       );
   }
 }
 
 /** Describes which limit is reached, and what the platform does then. */
-export function limitsText({ going, counts }: Extract<Forecast, { kind: 'evicts' }>): string {
+export function limitsText({
+  evicted,
+  counts,
+}: Extract<QuotaForecast, { kind: 'evicts' }>): string {
   const { manual, all, manualCount, maxBackups } = counts;
-  const reached = (limit: string) => going.some(({ by }) => by === limit);
+  const reached = (limit: string) => evicted.some(({ by }) => by === limit);
   return [
     ...(reached('manualCount')
       ? [
@@ -136,9 +146,9 @@ export function limitsText({ going, counts }: Extract<Forecast, { kind: 'evicts'
   ].join(' ');
 }
 
-const HIGHER = 'You can change the number in the retention settings.';
+const CHANGE_LIMIT_HINT = 'You can change the number in the retention settings.';
 
 /** Formats a backup's ID and creation time. */
-export function named({ id, created_at: created }: UpsunBackup): string {
-  return created === undefined ? `backup ${id}` : `backup ${id} (${atText(created)})`;
+export function backupLabel({ id, created_at: created }: UpsunBackup): string {
+  return created === undefined ? `backup ${id}` : `backup ${id} (${utcMinuteText(created)})`;
 }

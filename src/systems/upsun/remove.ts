@@ -2,12 +2,12 @@ import type { HostedBackup, HostedRef } from '../../core/model';
 import type { PlanLine, RemovePlan } from '../../core/plan';
 import { blocker, warning, info } from '../../core/planLines';
 import type { RunContext } from '../../core/ports';
-import { carryOut } from './activities';
-import { backupRow, isKept, restorable } from './backupRows';
+import { runActivity } from './activities';
+import { toHostedBackup, isKept, checkRestorable } from './backupRows';
 import type { UpsunConnections } from './connection';
-import { findBackup } from './findBackup';
-import { pathOf } from './links';
-import { named } from './quota';
+import { findUpsunBackup } from './findBackup';
+import { encodePath } from './links';
+import { backupLabel } from './quota';
 
 /** Plans the deletion of a backup. @throws `upsun.unknownBackup` */
 export async function planUpsunRemove(
@@ -15,7 +15,7 @@ export async function planUpsunRemove(
   ref: HostedRef,
   context: RunContext,
 ): Promise<RemovePlan<HostedBackup>> {
-  const { backup, environment, beside } = await findBackup(upsun, ref, context);
+  const { backup, environment, environmentBackups } = await findUpsunBackup(upsun, ref, context);
   const items: PlanLine[] = [];
   if (!isKept(backup)) {
     items.push(blocker('upsun.goingAlready', `The backup ${backup.id} is already being deleted`));
@@ -23,13 +23,15 @@ export async function planUpsunRemove(
   items.push(
     warning(
       'upsun.removed',
-      `There is no other copy of ${named(backup)} of ${environment}`,
+      `There is no other copy of ${backupLabel(backup)} of ${environment}`,
       'Backups on this platform can’t be downloaded.',
       { destructive: true },
     ),
   );
-  const isLast = !beside.some((each) => each.id !== backup.id && restorable(each) === true);
-  if (isLast && restorable(backup) === true) {
+  const isLast = !environmentBackups.some(
+    (each) => each.id !== backup.id && checkRestorable(each) === true,
+  );
+  if (isLast && checkRestorable(backup) === true) {
     items.push({
       severity: 'warning',
       code: 'upsun.lastRestorable',
@@ -46,7 +48,7 @@ export async function planUpsunRemove(
       ),
     );
   }
-  return { backup: backupRow(backup, environment), items };
+  return { backup: toHostedBackup(backup, environment), items };
 }
 
 /** Deletes a backup, and waits until that is done. @throws the errors of `runActivity` */
@@ -56,11 +58,11 @@ export async function removeUpsunBackup(
   context: RunContext,
 ): Promise<void> {
   const api = await upsun.api();
-  const { backup, environment } = await findBackup(upsun, ref, context);
-  await carryOut(api, context, {
-    what: `the deletion of ${backup.id}`,
+  const { backup, environment } = await findUpsunBackup(upsun, ref, context);
+  await runActivity(api, context, {
+    subject: `the deletion of ${backup.id}`,
     method: 'DELETE',
-    path: api.environment(environment) + pathOf('backups', backup.id),
+    path: api.environment(environment) + encodePath('backups', backup.id),
     type: 'environment.backup.delete',
     environment,
   });

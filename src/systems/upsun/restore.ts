@@ -1,25 +1,31 @@
 import { defined } from '../../core/defined';
 import type { HostedBackup } from '../../core/model';
 import type { PlanLine } from '../../core/plan';
-import { applying, blocker, info, warning } from '../../core/planLines';
+import { applicableLines, blocker, info, warning } from '../../core/planLines';
 import type { HostedRestoreLines, HostedRestoreRequest, RunContext } from '../../core/ports';
-import { readyEnvironment } from './activate';
-import { carryOut } from './activities';
+import { ensureEnvironmentReady } from './activate';
+import { runActivity } from './activities';
 import type { UpsunApi } from './api';
-import { CONSISTENT, keptIn } from './create';
-import { backupRow, restorable } from './backupRows';
+import { CONSISTENT_MODE, tryReadSettings } from './create';
+import { toHostedBackup, checkRestorable } from './backupRows';
 import type { UpsunConnections } from './connection';
-import { isActive, lacksOffer, readOffering } from './environments';
+import { isActive, lacksBackupLink, readEnvironmentWithLinks } from './environments';
 import { upsunErrors } from './errors';
-import { findBackup } from './findBackup';
+import { findUpsunBackup } from './findBackup';
 import type { FoundBackup } from './findBackup';
-import { stateLine } from './lines';
-import { pathOf } from './links';
-import { RESTORE } from './listing';
-import { forecast, limitsText, mayGo, named, quotaLine } from './quota';
-import { badAnswers, codeLines, restoreBody, targetLines, targetOf } from './restoreAnswers';
+import { environmentStateLine } from './lines';
+import { encodePath } from './links';
+import { RESTORE_ACTIVITY } from './listing';
+import { forecastQuota, limitsText, backupsAtRisk, backupLabel, quotaLine } from './quota';
+import {
+  invalidAnswerLines,
+  codeLines,
+  restoreBody,
+  targetLines,
+  resolveRestoreTarget,
+} from './restoreAnswers';
 import type { RestoreTarget } from './restoreAnswers';
-import type { Environment, Kept } from './wire';
+import type { Environment, ProjectSettings } from './wire';
 
 /**
  * Plans a restore: its target, what is replaced, and whether a safety backup is possible without replacing the backup
@@ -35,35 +41,37 @@ export async function planUpsunRestore(
   const { signal } = context;
   const api = await upsun.api();
   const answers = choices.answers ?? {};
-  const [found, all, kept] = await Promise.all([
-    findBackup(upsun, ref, context),
+  const [found, all, settings] = await Promise.all([
+    findUpsunBackup(upsun, ref, context),
     api.environments(signal),
-    keptIn(api, signal),
+    tryReadSettings(api, signal),
   ]);
-  const { backup, environment: own } = found;
-  const of = all.find(({ id }) => id === own) ?? own;
-  const target = targetOf(answers, own, all);
-  if (target.existing !== undefined && lacksOffer(target.existing)) {
-    target.existing = await readOffering(api, target.existing.id, signal);
+  const { backup, environment: sourceId } = found;
+  const source = all.find(({ id }) => id === sourceId) ?? sourceId;
+  const target = resolveRestoreTarget(answers, sourceId, all);
+  if (target.existing !== undefined && lacksBackupLink(target.existing)) {
+    target.existing = await readEnvironmentWithLinks(api, target.existing.id, signal);
   }
-  const safety = await safetyOf(api, target, found, kept, signal);
+  const safety = await planSafetyBackup(api, target, found, settings, signal);
   const { existing } = target;
-  const can = restorable(backup);
-  const isMade = safetyBackup && safety.why === undefined;
+  const restorability = checkRestorable(backup);
+  const makesSafetyBackup = safetyBackup && safety.why === undefined;
   return {
-    backup: backupRow(backup, of),
-    items: applying(
-      can !== true &&
-        blocker('upsun.notRestorable', `The backup ${backup.id} can't be restored`, can),
-      ...targetLines(target, answers, own, all),
-      ...badAnswers(answers),
-      existing === undefined ? costLine(target) : stateLine(existing, answers, 'restored to'),
+    backup: toHostedBackup(backup, source),
+    items: applicableLines(
+      restorability !== true &&
+        blocker('upsun.notRestorable', `The backup ${backup.id} can't be restored`, restorability),
+      ...targetLines(target, answers, sourceId, all),
+      ...invalidAnswerLines(answers),
+      existing === undefined
+        ? costLine(target)
+        : environmentStateLine(existing, answers, 'restored to'),
       existing && replacedLine(found, existing, answers['code'] !== 'no'),
-      ...codeLines(backup, answers, kept?.sizing_api_enabled === true),
-      remoteLine(target, all),
-      ...(isMade ? safety.items : []),
+      ...codeLines(backup, answers, settings?.sizing_api_enabled === true),
+      missingBranchLine(target, all),
+      ...(makesSafetyBackup ? safety.items : []),
     ),
-    ...(target.id !== undefined && { safety: { mode: CONSISTENT, on: target.id } }),
+    ...(target.id !== undefined && { safety: { mode: CONSISTENT_MODE, on: target.id } }),
     ...defined({ noSafetyBackup: safety.why }),
   };
 }
@@ -79,22 +87,22 @@ function costLine({ id }: RestoreTarget): PlanLine | undefined {
 }
 
 function replacedLine(
-  { backup, environment: own }: FoundBackup,
+  { backup, environment: sourceId }: FoundBackup,
   { id, type }: Environment,
   withCode: boolean,
 ): PlanLine {
-  const what = withCode ? 'data and deployed code' : 'data';
-  const other = id === own ? '' : `, which was made on ${own}`;
+  const replaced = withCode ? 'data and deployed code' : 'data';
+  const other = id === sourceId ? '' : `, which was made on ${sourceId}`;
   return warning(
     'upsun.replaces',
-    `All ${what} of ${id} (${type ?? 'type unknown'}) are replaced by those of ${named(backup)}${other}`,
+    `All ${replaced} of ${id} (${type ?? 'type unknown'}) are replaced by those of ${backupLabel(backup)}${other}`,
     'Data written since the backup is lost. The environment is deployed again, and its site does not respond until that is done.',
     { destructive: true },
   );
 }
 
 /** With a source integration, the platform immediately deletes an environment that has no branch. */
-function remoteLine(
+function missingBranchLine(
   { id, existing }: RestoreTarget,
   all: readonly Environment[],
 ): PlanLine | undefined {
@@ -109,11 +117,11 @@ function remoteLine(
 }
 
 /** Plans the safety backup: returns its plan lines, or the reason why it is not possible. */
-async function safetyOf(
+async function planSafetyBackup(
   api: UpsunApi,
   { id, existing }: RestoreTarget,
-  { backup, environment: own, beside }: FoundBackup,
-  kept: Kept | undefined,
+  { backup, environment: sourceId, environmentBackups }: FoundBackup,
+  settings: ProjectSettings | undefined,
   signal: AbortSignal,
 ): Promise<{ items: PlanLine[]; why?: string }> {
   const none = (why: string) => ({ items: [], why });
@@ -123,20 +131,20 @@ async function safetyOf(
   if (!isActive(existing)) {
     return none(`${id} is not active, so it can’t be backed up.`);
   }
-  if (lacksOffer(existing)) {
+  if (lacksBackupLink(existing)) {
     return none(
       `The platform does not allow a backup of ${id}: the user of the API token lacks the role.`,
     );
   }
-  const backups = id === own ? beside : await api.backups(id, signal);
-  const seen = forecast(backups, kept, existing.type);
-  if (seen.kind === 'keepsNone') {
+  const backups = id === sourceId ? environmentBackups : await api.backups(id, signal);
+  const quota = forecastQuota(backups, settings, existing.type);
+  if (quota.kind === 'keepsNone') {
     return none(`The retention settings keep no manual backups of ${id}.`);
   }
-  if (mayGo(seen).some(({ id: going }) => going === backup.id)) {
+  if (backupsAtRisk(quota).some(({ id: evictedId }) => evictedId === backup.id)) {
     const [replaces, why] =
-      seen.kind === 'evicts'
-        ? ['would replace', limitsText(seen)]
+      quota.kind === 'evicts'
+        ? ['would replace', limitsText(quota)]
         : ['might replace', 'The platform does not report how many manual backups it keeps.'];
     return none(`It ${replaces} the backup that you want to restore. ${why}`);
   }
@@ -147,7 +155,7 @@ async function safetyOf(
         `A safety backup of ${id} is made first, in mode "consistent"`,
         'This pauses its site for 15 to 30 seconds. The restore interrupts the site anyway, and all data in a safety backup should be from the same moment.',
       ),
-      quotaLine(seen, id, 'The safety backup'),
+      quotaLine(quota, id, 'The safety backup'),
     ],
   };
 }
@@ -166,32 +174,32 @@ export async function restoreUpsunBackup(
   const { signal } = context;
   const api = await upsun.api();
   const answers = choices.answers ?? {};
-  const [{ backup, environment: own }, all] = await Promise.all([
-    findBackup(upsun, ref, context),
+  const [{ backup, environment: sourceId }, all] = await Promise.all([
+    findUpsunBackup(upsun, ref, context),
     api.environments(signal),
   ]);
-  const can = restorable(backup);
-  const target = targetOf(answers, own, all);
+  const restorability = checkRestorable(backup);
+  const target = resolveRestoreTarget(answers, sourceId, all);
   const { id } = target;
-  if (can !== true || id === undefined) {
-    const why = can === true ? 'The new environment has no name.' : can;
+  if (restorability !== true || id === undefined) {
+    const why = restorability === true ? 'The new environment has no name.' : restorability;
     throw upsunErrors.refused({ message: `The backup ${backup.id} can't be restored: ${why}` });
   }
-  if (target.existing !== undefined) await readyEnvironment(api, id, answers, context);
+  if (target.existing !== undefined) await ensureEnvironmentReady(api, id, answers, context);
   const href = backup._links['#restore'];
-  const path = `${api.environment(own)}${pathOf('backups', backup.id)}/restore`;
-  await carryOut(api, context, {
-    what: `the restore of ${backup.id} to ${id}`,
+  const path = `${api.environment(sourceId)}${encodePath('backups', backup.id)}/restore`;
+  await runActivity(api, context, {
+    subject: `the restore of ${backup.id} to ${id}`,
     path: href === undefined ? path : api.path(href),
     body: restoreBody({ ...target, id }, answers),
-    type: RESTORE,
-    about: id,
+    type: RESTORE_ACTIVITY,
+    affectedEnvironment: id,
   });
-  const after = await api.backup(own, backup.id, signal).catch((error: unknown) => {
+  const after = await api.backup(sourceId, backup.id, signal).catch((error: unknown) => {
     // The restore has succeeded. Only the backup's current state is unknown.
     context.log.warn(`The backup could not be read afterwards: ${String(error)}`);
     return undefined;
   });
-  const of = all.find((each) => each.id === own) ?? own;
-  return backupRow(after ?? backup, of);
+  const source = all.find((each) => each.id === sourceId) ?? sourceId;
+  return toHostedBackup(after ?? backup, source);
 }

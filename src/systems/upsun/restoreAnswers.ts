@@ -1,13 +1,13 @@
 import { defined } from '../../core/defined';
 import type { PlanLine, PlanQuestion } from '../../core/plan';
-import { blocker, applying, info } from '../../core/planLines';
-import { described, isActive } from './environments';
+import { blocker, applicableLines, info } from '../../core/planLines';
+import { describeEnvironment, isActive } from './environments';
 import { YES_NO } from './lines';
 import type { Environment, UpsunBackup } from './wire';
 
 /** The answer for a new environment. No branch name contains a colon. */
-export const NEW = ':new';
-const RESOURCES = [
+export const NEW_ENVIRONMENT = ':new';
+const RESOURCE_OPTIONS = [
   { value: 'backup', label: 'As in the backup' },
   { value: 'parent', label: 'As in the parent environment' },
   { value: 'default', label: "The platform's default" },
@@ -16,7 +16,7 @@ const RESOURCES = [
 ];
 /** Matches names that are invalid for a Git branch (git-check-ref-format) or in a path. */
 // eslint-disable-next-line no-control-regex
-const BAD_NAME = /[\s~^:?*[\\\u0000-\u001f\u007f]|\.\.|@\{|\/\/|^[-/.]|[/.]$|\.lock$/;
+const INVALID_NAME = /[\s~^:?*[\\\u0000-\u001f\u007f]|\.\.|@\{|\/\/|^[-/.]|[/.]$|\.lock$/;
 
 export type Answers = Readonly<Record<string, string>>;
 
@@ -34,13 +34,13 @@ export interface RestoreTarget {
  * Reads the answers `target`, `name` and `branchFrom`. By default, a backup is restored to the environment where it was
  * made.
  */
-export function targetOf(
+export function resolveRestoreTarget(
   answers: Answers,
-  own: string,
+  sourceId: string,
   all: readonly Environment[],
 ): RestoreTarget {
   const chosen = answers['target'];
-  const id = chosen === NEW ? answers['name'] : (chosen ?? own);
+  const id = chosen === NEW_ENVIRONMENT ? answers['name'] : (chosen ?? sourceId);
   if (id === undefined || id === '') return { id: undefined };
   const existing = all.find((each) => each.id === id);
   if (existing !== undefined) return { id, existing };
@@ -57,7 +57,7 @@ export function restoreBody(
   { id, existing, branchFrom }: RestoreTarget & { id: string },
   { code, resources }: Answers,
 ): Record<string, unknown> {
-  const init = RESOURCES.map(({ value }) => value).find((value) => value === resources);
+  const init = RESOURCE_OPTIONS.map(({ value }) => value).find((value) => value === resources);
   return {
     environment_name: id,
     ...(existing === undefined && branchFrom !== undefined && { branch_from: branchFrom }),
@@ -71,26 +71,26 @@ export function restoreBody(
 export function targetLines(
   target: RestoreTarget,
   answers: Answers,
-  own: string,
+  sourceId: string,
   all: readonly Environment[],
 ): PlanLine[] {
   const { id, existing } = target;
   const options = [
     ...all.map((each) => ({
       value: each.id,
-      label: `${each.id} (${described(each)}${each.id === own ? '; where it was made' : ''})`,
+      label: `${each.id} (${describeEnvironment(each)}${each.id === sourceId ? '; where it was made' : ''})`,
     })),
-    { value: NEW, label: 'New environment' },
+    { value: NEW_ENVIRONMENT, label: 'New environment' },
   ];
   const questions: PlanQuestion[] = [
     {
       answer: 'target',
       title: 'Environment to restore to',
-      value: answers['target'] ?? own,
+      value: answers['target'] ?? sourceId,
       options,
     },
   ];
-  if (answers['target'] === NEW) {
+  if (answers['target'] === NEW_ENVIRONMENT) {
     const name = answers['name'];
     questions.push({
       answer: 'name',
@@ -98,7 +98,7 @@ export function targetLines(
       ...defined({ value: name }),
     });
   }
-  if (existing === undefined && (id !== undefined || answers['target'] === NEW)) {
+  if (existing === undefined && (id !== undefined || answers['target'] === NEW_ENVIRONMENT)) {
     const { branchFrom } = answers;
     questions.push({
       answer: 'branchFrom',
@@ -111,22 +111,22 @@ export function targetLines(
     {
       severity: 'info',
       code: 'upsun.target',
-      title: targetTitle(target, own),
+      title: targetTitle(target, sourceId),
       questions,
     },
     ...nameLines(target, all),
   ];
 }
 
-function targetTitle({ id, existing, branchFrom }: RestoreTarget, own: string): string {
+function targetTitle({ id, existing, branchFrom }: RestoreTarget, sourceId: string): string {
   if (id === undefined) return 'Restore to a new environment';
   if (existing === undefined) {
     const from = branchFrom === undefined ? '' : `, branched from ${branchFrom}`;
     return `Restore to the new environment ${id}${from}`;
   }
-  return id === own
+  return id === sourceId
     ? `Restore to ${id}`
-    : `Restore to ${id}, not to ${own}, where the backup was made`;
+    : `Restore to ${id}, not to ${sourceId}, where the backup was made`;
 }
 
 function nameLines(
@@ -137,7 +137,7 @@ function nameLines(
   if (id === undefined) {
     return [blocker('upsun.needsName', 'The new environment has no name yet', 'Enter a name.')];
   }
-  if (BAD_NAME.test(id)) {
+  if (INVALID_NAME.test(id)) {
     const detail =
       'An environment has the name of its branch, so the rules for Git branch names apply.';
     return [blocker('upsun.badName', `"${id}" is not a valid name for an environment`, detail)];
@@ -163,7 +163,7 @@ export function codeLines(
 ): PlanLine[] {
   const withCode = code !== 'no';
   const at = commit === undefined ? '' : ` (commit ${commit})`;
-  return applying(
+  return applicableLines(
     info(
       'upsun.code',
       withCode
@@ -192,7 +192,7 @@ export function codeLines(
           answer: 'resources',
           title: 'Resources of the services',
           value: resources ?? 'backup',
-          options: RESOURCES,
+          options: RESOURCE_OPTIONS,
         },
       ],
     },
@@ -200,18 +200,18 @@ export function codeLines(
 }
 
 function resourcesTitle(resources: string | undefined): string {
-  const found = RESOURCES.find(({ value }) => value === (resources ?? 'backup'));
+  const found = RESOURCE_OPTIONS.find(({ value }) => value === (resources ?? 'backup'));
   if (resources === 'no') return 'The resources of the services do not change';
   return `Resources of the services: ${(found?.label ?? 'As in the backup').replace(/^[A-Z]/, (c) => c.toLowerCase())}`;
 }
 
 /** Returns blockers for invalid answers. */
-export function badAnswers({ code = 'yes', resources = 'backup' }: Answers): PlanLine[] {
-  const known = RESOURCES.map(({ value }) => value);
+export function invalidAnswerLines({ code = 'yes', resources = 'backup' }: Answers): PlanLine[] {
+  const allowed = RESOURCE_OPTIONS.map(({ value }) => value);
   const bad = (title: string) => blocker('upsun.badAnswer', `The choice for ${title}`);
-  return applying(
+  return applicableLines(
     !['yes', 'no'].includes(code) && bad(`the code must be "yes" or "no", not "${code}"`),
-    !known.includes(resources) &&
-      bad(`resources must be one of ${known.join(', ')}, not "${resources}"`),
+    !allowed.includes(resources) &&
+      bad(`resources must be one of ${allowed.join(', ')}, not "${resources}"`),
   );
 }

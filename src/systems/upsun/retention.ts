@@ -8,21 +8,21 @@ import type {
   RetentionPlan,
   RetentionSettings,
 } from '../../core/retention/settings';
-import { isStatus } from '../shared/jsonApi';
+import { hasHttpStatus } from '../shared/jsonApi';
 import { pauseFor } from '../shared/retry';
 import { followActivities } from './activities';
 import type { UpsunApi } from './api';
 import type { UpsunConnections } from './connection';
 import { upsunErrors } from './errors';
-import { retentionItems } from './retentionItems';
+import { retentionPlanLines } from './retentionItems';
 import {
-  changed,
-  differences,
-  kindsOf,
+  applyRetentionChange,
+  findDifferences,
+  environmentTypesOf,
   policyOf,
   retentionSchema,
   retentionText,
-  sorted,
+  sortKeysDeep,
 } from './retentionWire';
 import type { DataRetention } from './retentionWire';
 import type { Environment } from './wire';
@@ -35,8 +35,8 @@ export interface ReadBack {
 
 const READ_BACK: ReadBack = { limit: 15_000, pause: 1000 };
 /** Statuses that mean that nothing was changed. */
-const REFUSED = [400, 401, 403, 404, 409, 422, 429];
-const LOCKED = 'The platform does not allow changes to the backup policy of this project';
+const REFUSAL_STATUSES = [400, 401, 403, 404, 409, 422, 429];
+const LOCKED_MESSAGE = 'The platform does not allow changes to the backup policy of this project';
 
 /** The retention of a project's backups: `data_retention` in its settings, by environment type. */
 export class UpsunRetention implements HostedRetention {
@@ -59,13 +59,13 @@ export class UpsunRetention implements HostedRetention {
         next: 'Choose one of them.',
       });
     }
-    const after = changed(settings, change);
-    const items = retentionItems({
+    const after = applyRetentionChange(settings, change);
+    const items = retentionPlanLines({
       kind: change.kind,
       before: kind.isDefault ? undefined : kind.policy,
       after: policyOf(after, change.kind).policy,
       editable: known.editable,
-      same: differences(after, settings ?? {}).length === 0,
+      same: findDifferences(after, settings ?? {}).length === 0,
       existing: kind.existing,
       now: context.clock.now(),
     });
@@ -88,8 +88,8 @@ export class UpsunRetention implements HostedRetention {
   async write(plan: RetentionPlan, context: RunContext): Promise<RetentionSettings> {
     const { signal } = context;
     const api = await this.upsun.api();
-    const settings = await settingsOf(api, signal);
-    const sent = changed(settings, plan.change);
+    const settings = await readDataRetention(api, signal);
+    const sent = applyRetentionChange(settings, plan.change);
     const request = `PATCH ${api.project}/settings\n${retentionText(sent)}`;
     if (fingerprintOf(api, settings) !== plan.fingerprint || request !== plan.request) {
       throw coreErrors.planChanged({
@@ -97,8 +97,8 @@ export class UpsunRetention implements HostedRetention {
       });
     }
     const task = api.task('the change of the backup policy', context, {
-      isRefusal: (error) => REFUSED.some((status) => isStatus(error, status)),
-      search: { looks: 1, patient: false },
+      isRefusal: (error) => REFUSAL_STATUSES.some((status) => hasHttpStatus(error, status)),
+      search: { attempts: 1, patient: false },
       next: 'check the current policy',
     });
     const path = `${api.project}/settings`;
@@ -107,14 +107,14 @@ export class UpsunRetention implements HostedRetention {
         api.send('PATCH', path, { data_retention: sent }, 'set the backup policy', signal),
       find: async () => {
         // If this fails too, the first failure is reported.
-        const stored = await settingsOf(api, signal).catch(() => undefined);
-        return differences(sent, stored).length === 0 ? [] : undefined;
+        const stored = await readDataRetention(api, signal).catch(() => undefined);
+        return findDifferences(sent, stored).length === 0 ? [] : undefined;
       },
       unconfirmed: (lost) => lost,
     });
-    await followActivities(api, task, await starting.catch(afterSending));
-    await this.#settled(api, sent, context).catch(afterSending);
-    return this.read(context).catch(afterSending);
+    await followActivities(api, task, await starting.catch(rethrowAfterSending));
+    await this.#waitUntilStored(api, sent, context).catch(rethrowAfterSending);
+    return this.read(context).catch(rethrowAfterSending);
   }
 
   async #read(
@@ -122,16 +122,16 @@ export class UpsunRetention implements HostedRetention {
     { signal, log }: RunContext,
   ): Promise<{ settings: DataRetention; known: RetentionSettings }> {
     const [settings, editable, environments] = await Promise.all([
-      settingsOf(api, signal),
-      editableOf(api, signal),
+      readDataRetention(api, signal),
+      checkEditable(api, signal),
       api.environments(signal),
     ]);
     const limit = pLimit(this.upsun.connection.parallel);
-    const kinds = kindsOf(settings).map(async (kind) => {
+    const kinds = environmentTypesOf(settings).map(async (kind) => {
       const existing = await Promise.all(
         environments
           .filter(({ type }) => type === kind.id)
-          .map((environment) => limit(() => backupsOf(api, environment, signal))),
+          .map((environment) => limit(() => listRetainedBackups(api, environment, signal))),
       ).catch((error: unknown) => {
         throwIfCancelled(signal);
         log.warn(`Backups of ${kind.id} could not be read: ${String(error)}`);
@@ -149,28 +149,28 @@ export class UpsunRetention implements HostedRetention {
   }
 
   /** Waits until the platform returns the sent settings. Its response only confirms that it accepted them. */
-  async #settled(
+  async #waitUntilStored(
     api: UpsunApi,
     sent: DataRetention,
     { signal, progress }: RunContext,
   ): Promise<void> {
-    const { limit, pause: between } = this.readBack;
+    const { limit, pause: intervalMs } = this.readBack;
     const started = performance.now();
     progress({ phase: 'Reading the new settings' });
     for (;;) {
-      const differing = differences(sent, await settingsOf(api, signal));
+      const differing = findDifferences(sent, await readDataRetention(api, signal));
       if (differing.length === 0) return;
       if (performance.now() - started >= limit) {
         throw upsunErrors.retentionDiffers({
           message: `${api.where} accepted the backup policy, but stored other values: ${differing.join('; ')}.`,
         });
       }
-      await pauseFor(between, signal);
+      await pauseFor(intervalMs, signal);
     }
   }
 }
 
-function afterSending(cause: unknown): never {
+function rethrowAfterSending(cause: unknown): never {
   if (!isCancellation(cause)) throw cause;
   throw coreErrors.cancelled({
     message:
@@ -180,7 +180,7 @@ function afterSending(cause: unknown): never {
   });
 }
 
-async function settingsOf(api: UpsunApi, signal: AbortSignal): Promise<DataRetention> {
+async function readDataRetention(api: UpsunApi, signal: AbortSignal): Promise<DataRetention> {
   const path = `${api.project}/settings`;
   const { data_retention: settings } = await api.get(
     path,
@@ -191,12 +191,12 @@ async function settingsOf(api: UpsunApi, signal: AbortSignal): Promise<DataReten
   return settings;
 }
 
-async function editableOf(api: UpsunApi, signal: AbortSignal): Promise<true | string> {
+async function checkEditable(api: UpsunApi, signal: AbortSignal): Promise<true | string> {
   const { data_retention: retention } = await api.readCapabilities(signal);
-  return retention?.enabled === true ? true : LOCKED;
+  return retention?.enabled === true ? true : LOCKED_MESSAGE;
 }
 
-async function backupsOf(
+async function listRetainedBackups(
   api: UpsunApi,
   { id: group }: Environment,
   signal: AbortSignal,
@@ -215,6 +215,6 @@ function newestFirst(lists: readonly RetainedBackup[][]): RetainedBackup[] {
 
 /** Hashes all settings, independent of their order. */
 function fingerprintOf(api: UpsunApi, settings: DataRetention): string {
-  const told = JSON.stringify([api.projectId, sorted(settings ?? null)]);
-  return createHash('sha256').update(told).digest('hex');
+  const json = JSON.stringify([api.projectId, sortKeysDeep(settings ?? null)]);
+  return createHash('sha256').update(json).digest('hex');
 }

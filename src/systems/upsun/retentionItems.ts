@@ -1,10 +1,10 @@
 import type { PlanLine } from '../../core/plan';
 import { blocker, warning, info } from '../../core/planLines';
-import { goingSooner } from '../../core/retention/forecast';
-import type { SoonerBackup } from '../../core/retention/forecast';
+import { earlierDeletions } from '../../core/retention/forecast';
+import type { EarlierDeletion } from '../../core/retention/forecast';
 import { policyProblems } from '../../core/retention/settings';
 import type { RetentionPolicy, RetainedBackup } from '../../core/retention/settings';
-import { counted, someText } from '../../text/figures';
+import { counted, truncatedListText } from '../../text/figures';
 
 /** The facts about a change to the policy of one environment type. */
 export interface ChangeFacts {
@@ -21,11 +21,11 @@ export interface ChangeFacts {
 }
 
 /** How many names a title shows. The others are counted. */
-const NAMED = 4;
-const YEAR = 366 * 86_400_000;
+const MAX_NAMES = 4;
+const YEAR_MS = 366 * 86_400_000;
 
 /** Returns the plan lines for a change of the retention. */
-export function retentionItems(facts: ChangeFacts): PlanLine[] {
+export function retentionPlanLines(facts: ChangeFacts): PlanLine[] {
   const { kind, after, editable, same } = facts;
   const items: PlanLine[] = [];
   if (editable !== true) {
@@ -45,10 +45,10 @@ export function retentionItems(facts: ChangeFacts): PlanLine[] {
     const title = `No more automatic backups of ${kind} will be made`;
     items.push(warning('upsun.retentionNoSchedule', title));
   }
-  return [...items, ...soonerItems(facts), EXPERIMENTAL];
+  return [...items, ...earlierDeletionLines(facts), EXPERIMENTAL_LINE];
 }
 
-function soonerItems({ kind, before, after, existing, now }: ChangeFacts): PlanLine[] {
+function earlierDeletionLines({ kind, before, after, existing, now }: ChangeFacts): PlanLine[] {
   const unknown =
     existing === undefined
       ? 'they could not be read'
@@ -59,26 +59,26 @@ function soonerItems({ kind, before, after, existing, now }: ChangeFacts): PlanL
     const title = `It is not known which backups of ${kind} will be deleted earlier: ${unknown ?? ''}`;
     return [{ severity: 'warning', code: 'upsun.retentionUnknown', title, destructive: true }];
   }
-  const time = { from: now, until: new Date(now.getTime() + YEAR) };
-  const sooner = goingSooner({ before, after }, existing, time);
+  const time = { from: now, until: new Date(now.getTime() + YEAR_MS) };
+  const sooner = earlierDeletions({ before, after }, existing, time);
   const environments = [...new Set(sooner.map(({ backup }) => backup.group))];
   return environments.map((environment) => {
-    const going = sooner.filter(({ backup }) => backup.group === environment);
+    const affected = sooner.filter(({ backup }) => backup.group === environment);
     return warning(
       'upsun.retentionGoes',
-      `${counted(going.length, 'backup')} of ${environment ?? kind} will be deleted earlier: ${namesOf(going, now)}`,
-      `${going.map((one) => toldOf(one, now)).join('. ')}. This is a forecast: the platform does not report when it deletes backups.`,
+      `${counted(affected.length, 'backup')} of ${environment ?? kind} will be deleted earlier: ${deletionSummary(affected, now)}`,
+      `${affected.map((one) => describeDeletion(one, now)).join('. ')}. This is a forecast: the platform does not report when it deletes backups.`,
       { destructive: true },
     );
   });
 }
 
-function namesOf(going: readonly SoonerBackup[], now: Date): string {
-  const names = going.map(({ backup, after }) => `${backup.id} ${whenText(after, now)}`);
-  return someText(names, NAMED);
+function deletionSummary(affected: readonly EarlierDeletion[], now: Date): string {
+  const names = affected.map(({ backup, after }) => `${backup.id} ${whenText(after, now)}`);
+  return truncatedListText(names, MAX_NAMES);
 }
 
-function toldOf({ backup, before, after, why }: SoonerBackup, now: Date): string {
+function describeDeletion({ backup, before, after, why }: EarlierDeletion, now: Date): string {
   const date = (time: Date) => time.toISOString().slice(0, 10);
   const made = `${backup.id} (${backup.created.slice(0, 10)}, ${backup.automated ? 'automatic' : 'manual'})`;
   const deleted = whenText(after, now);
@@ -90,7 +90,7 @@ function whenText(time: Date, now: Date): string {
   return time <= now ? 'immediately' : `on ${time.toISOString().slice(0, 10)}`;
 }
 
-const EXPERIMENTAL = info(
+const EXPERIMENTAL_LINE = info(
   'upsun.retentionExperimental',
   'The new settings are read again afterwards and compared',
   'The platform marks them as experimental and does not document how it merges changes, so all settings are sent.',

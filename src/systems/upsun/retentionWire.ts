@@ -22,17 +22,19 @@ export const retentionSchema = z.looseObject({
 export type DataRetention = z.infer<typeof retentionSchema>['data_retention'];
 
 /** The environment types, in display order. */
-const KINDS: readonly (readonly [string, string])[] = [
+const ENVIRONMENT_TYPES: readonly (readonly [string, string])[] = [
   ['production', 'Production'],
   ['staging', 'Staging'],
   ['development', 'Development'],
 ];
 
 /** Returns the standard environment types, then any others in the settings. */
-export function kindsOf(settings: DataRetention): { id: string; title: string }[] {
-  const known = KINDS.map(([id, title]) => ({ id, title }));
-  const others = Object.keys(settings ?? {}).filter((id) => !known.some((kind) => kind.id === id));
-  return [...known, ...others.map((id) => ({ id, title: id }))];
+export function environmentTypesOf(settings: DataRetention): { id: string; title: string }[] {
+  const standard = ENVIRONMENT_TYPES.map(([id, title]) => ({ id, title }));
+  const others = Object.keys(settings ?? {}).filter(
+    (id) => !standard.some((kind) => kind.id === id),
+  );
+  return [...standard, ...others.map((id) => ({ id, title: id }))];
 }
 
 /**
@@ -65,7 +67,7 @@ export function policyOf(
  * Returns the complete settings with a change applied. It is not documented how the platform merges a partial update,
  * so all existing settings are sent too.
  */
-export function changed(
+export function applyRetentionChange(
   settings: DataRetention,
   { kind, policy }: RetentionChange,
 ): NonNullable<DataRetention> {
@@ -98,31 +100,32 @@ export function retentionText(settings: DataRetention): string {
  *
  * @returns sentences like `production.max_backups is 5 instead of 10`
  */
-export function differences(sent: unknown, held: unknown, at = 'data_retention'): string[] {
+export function findDifferences(sent: unknown, stored: unknown, path = 'data_retention'): string[] {
   if (Array.isArray(sent)) {
-    const same = JSON.stringify(sorted(sent)) === JSON.stringify(sorted(held));
-    return same ? [] : [told(at, sent, held)];
+    const same = JSON.stringify(sortKeysDeep(sent)) === JSON.stringify(sortKeysDeep(stored));
+    return same ? [] : [differenceText(path, sent, stored)];
   }
-  if (typeof sent !== 'object' || sent === null) return sent === held ? [] : [told(at, sent, held)];
-  if (typeof held !== 'object' || held === null) return [told(at, sent, held)];
+  if (typeof sent !== 'object' || sent === null)
+    return sent === stored ? [] : [differenceText(path, sent, stored)];
+  if (typeof stored !== 'object' || stored === null) return [differenceText(path, sent, stored)];
   return Object.entries(sent).flatMap(([name, value]) =>
     value === undefined
       ? []
-      : differences(value, (held as Record<string, unknown>)[name], `${at}.${name}`),
+      : findDifferences(value, (stored as Record<string, unknown>)[name], `${path}.${name}`),
   );
 }
 
-function told(at: string, sent: unknown, held: unknown): string {
+function differenceText(path: string, sent: unknown, stored: unknown): string {
   const text = (value: unknown) => (value === undefined ? 'not set' : JSON.stringify(value));
-  return `${at} is ${text(held)} instead of ${text(sent)}`;
+  return `${path} is ${text(stored)} instead of ${text(sent)}`;
 }
 
 /** Sorts the fields of all objects, so that equal values give equal JSON. */
-export function sorted(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(sorted);
+export function sortKeysDeep(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(sortKeysDeep);
   if (typeof value !== 'object' || value === null) return value;
   const entries = Object.entries(value).filter(([, one]) => one !== undefined);
   return Object.fromEntries(
-    entries.sort(([a], [b]) => (a < b ? -1 : 1)).map(([name, one]) => [name, sorted(one)]),
+    entries.sort(([a], [b]) => (a < b ? -1 : 1)).map(([name, one]) => [name, sortKeysDeep(one)]),
   );
 }

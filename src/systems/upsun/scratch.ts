@@ -1,15 +1,15 @@
 import { randomBytes } from 'node:crypto';
 import type { HostedRef } from '../../core/model';
 import type { HostedRehearsal, RunContext } from '../../core/ports';
-import { carryOut } from './activities';
+import { runActivity } from './activities';
 import { newestRestorable } from './backupRows';
 import type { UpsunConnections } from './connection';
-import { environmentOf, isActive } from './environments';
+import { resolveEnvironment, isActive } from './environments';
 import { upsunErrors } from './errors';
-import { NEW } from './restoreAnswers';
+import { NEW_ENVIRONMENT } from './restoreAnswers';
 
 /** Matches the names of rehearsal environments. No other environment is ever removed. */
-const OWN = /^rehearsal-\d{8}-[0-9a-f]{6}$/;
+const REHEARSAL_NAME = /^rehearsal-\d{8}-[0-9a-f]{6}$/;
 
 /**
  * Prepares a rehearsal in a new environment. The API can restore to an environment that does not exist yet, and
@@ -18,26 +18,28 @@ const OWN = /^rehearsal-\d{8}-[0-9a-f]{6}$/;
  * @param ref default: the newest restorable backup of the default environment
  * @throws `upsun.unknownBackup`
  */
-export async function upsunRehearsal(
+export async function prepareUpsunRehearsal(
   upsun: UpsunConnections,
   ref: HostedRef | undefined,
   { signal, clock }: RunContext,
 ): Promise<HostedRehearsal> {
   const api = await upsun.api();
   const all = await api.environments(signal);
-  const own = ref?.group ?? environmentOf(all, undefined, upsun.connection.environments).id;
+  const sourceId =
+    ref?.group ?? resolveEnvironment(all, undefined, upsun.connection.environments).id;
   const date = clock.now().toISOString().slice(0, 10).replaceAll('-', '');
-  const place = `rehearsal-${date}-${randomBytes(3).toString('hex')}`;
-  const parent = all.find(({ id }) => id === own);
+  const environmentId = `rehearsal-${date}-${randomBytes(3).toString('hex')}`;
+  const parent = all.find(({ id }) => id === sourceId);
   const answers = {
-    ...{ target: NEW, name: place },
-    ...(parent !== undefined && isActive(parent) && { branchFrom: own }),
+    ...{ target: NEW_ENVIRONMENT, name: environmentId },
+    ...(parent !== undefined && isActive(parent) && { branchFrom: sourceId }),
   };
-  if (ref !== undefined) return { ref, place, answers };
-  const newest = newestRestorable(await api.backups(own, signal));
-  if (newest !== undefined) return { ref: { id: newest.id, group: own }, place, answers };
+  if (ref !== undefined) return { ref, place: environmentId, answers };
+  const newest = newestRestorable(await api.backups(sourceId, signal));
+  if (newest !== undefined)
+    return { ref: { id: newest.id, group: sourceId }, place: environmentId, answers };
   throw upsunErrors.unknownBackup({
-    message: `${api.where} has no backup of ${own} that can be restored.`,
+    message: `${api.where} has no backup of ${sourceId} that can be restored.`,
     next: 'Make a backup, or enter the ID of a backup of another environment.',
   });
 }
@@ -50,32 +52,32 @@ export async function upsunRehearsal(
  */
 export async function removeUpsunRehearsal(
   upsun: UpsunConnections,
-  place: string,
+  environmentId: string,
   context: RunContext,
 ): Promise<void> {
-  if (!OWN.test(place)) {
+  if (!REHEARSAL_NAME.test(environmentId)) {
     throw upsunErrors.refused({
-      message: `The environment "${place}" was not made by a rehearsal, so it is not removed.`,
+      message: `The environment "${environmentId}" was not made by a rehearsal, so it is not removed.`,
       next: 'Choose an environment whose name starts with "rehearsal-" and a date.',
     });
   }
   const api = await upsun.api();
-  const found = (await api.environments(context.signal)).find(({ id }) => id === place);
+  const found = (await api.environments(context.signal)).find(({ id }) => id === environmentId);
   if (found === undefined) return;
-  const path = api.environment(place);
+  const path = api.environment(environmentId);
   if (isActive(found)) {
-    await carryOut(api, context, {
-      what: `the deactivation of ${place}`,
+    await runActivity(api, context, {
+      subject: `the deactivation of ${environmentId}`,
       path: `${path}/deactivate`,
       type: 'environment.deactivate',
-      environment: place,
+      environment: environmentId,
     });
   }
-  await carryOut(api, context, {
-    what: `the deletion of ${place}`,
+  await runActivity(api, context, {
+    subject: `the deletion of ${environmentId}`,
     method: 'DELETE',
     path,
     type: 'environment.delete',
-    about: place,
+    affectedEnvironment: environmentId,
   });
 }

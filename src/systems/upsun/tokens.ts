@@ -3,26 +3,26 @@ import * as z from 'zod';
 import { redact } from '../../core/redact';
 import { HttpClient, HttpStatusError } from '../shared/http';
 import type { HttpSettings } from '../shared/http';
-import { repeatAt, parseJson } from '../shared/jsonApi';
+import { retryOnStatuses, parseJson } from '../shared/jsonApi';
 import { withRetries } from '../shared/retry';
-import { sharedTokens, TokenKeeper } from '../shared/tokens';
+import { sharedTokenCache, TokenCache } from '../shared/tokens';
 import type { Token } from '../shared/tokens';
 import { upsunErrors } from './errors';
 import { tokenSchema } from './wire';
 
 /** A token is valid for 900 seconds. It is not used in its last minute. */
-const MARGIN = 60_000;
+const RENEW_MARGIN_MS = 60_000;
 /** The vendor's own clients authenticate with this name and no password. */
-const CLIENT = `Basic ${Buffer.from('platform-api-user:').toString('base64')}`;
+const CLIENT_AUTHORIZATION = `Basic ${Buffer.from('platform-api-user:').toString('base64')}`;
 /** Requesting an access token twice is harmless. */
-const PASSING = [429, 502, 503, 504];
+const RETRY_STATUSES = [429, 502, 503, 504];
 
 /** Provides access tokens for an API token. All users of that token and address share one access token. */
-export function accessTokens(settings: HttpSettings, apiToken: string): TokenKeeper {
+export function upsunTokenKeeper(settings: HttpSettings, apiToken: string): TokenCache {
   const { origin, pathPrefix } = settings;
-  return sharedTokens(
+  return sharedTokenCache(
     ['upsun', origin, pathPrefix, apiToken],
-    () => new TokenKeeper(() => exchange(settings, apiToken), MARGIN),
+    () => new TokenCache(() => exchangeApiToken(settings, apiToken), RENEW_MARGIN_MS),
   );
 }
 
@@ -31,19 +31,19 @@ export function accessTokens(settings: HttpSettings, apiToken: string): TokenKee
  *
  * @throws `upsun.badToken`, `upsun.limited`, `upsun.apiFailed`, `upsun.notApi`, `http.*`
  */
-async function exchange(settings: HttpSettings, apiToken: string): Promise<Token> {
+async function exchangeApiToken(settings: HttpSettings, apiToken: string): Promise<Token> {
   const http = new HttpClient(settings);
   const form = Buffer.from(
     new URLSearchParams({ grant_type: 'api_token', api_token: apiToken }).toString(),
   );
   // Several callers share this request, so none can cancel it. The connection's timeouts limit it.
   const { signal } = new AbortController();
-  const asked = Date.now();
-  const ask = async () => {
+  const requestedAt = Date.now();
+  const requestToken = async () => {
     const { text } = await http.put({
       method: 'POST',
       path: '/oauth2/token',
-      headers: { authorization: CLIENT, accept: 'application/json' },
+      headers: { authorization: CLIENT_AUTHORIZATION, accept: 'application/json' },
       body: Readable.from([form]),
       size: form.length,
       contentType: 'application/x-www-form-urlencoded',
@@ -52,16 +52,16 @@ async function exchange(settings: HttpSettings, apiToken: string): Promise<Token
     return text;
   };
   try {
-    const answer = await withRetries(ask, repeatAt(PASSING), signal);
-    return read(answer, asked, settings.where);
+    const answer = await withRetries(requestToken, retryOnStatuses(RETRY_STATUSES), signal);
+    return parseTokenResponse(answer, requestedAt, settings.where);
   } catch (error) {
-    throw told(error, settings.where, apiToken);
+    throw toTokenError(error, settings.where, apiToken);
   } finally {
     await http.close();
   }
 }
 
-function read(answer: string, asked: number, where: string): Token {
+function parseTokenResponse(answer: string, requestedAt: number, where: string): Token {
   const parsed = parseJson(answer, tokenSchema);
   if (parsed === undefined) {
     // No cause is attached, because it could quote the token.
@@ -73,27 +73,29 @@ function read(answer: string, asked: number, where: string): Token {
   const { access_token: token, expires_in: seconds } = parsed;
   return {
     value: token,
-    ...(seconds !== undefined && { expires: asked + seconds * 1000 }),
+    ...(seconds !== undefined && { expires: requestedAt + seconds * 1000 }),
   };
 }
 
-function told(error: unknown, where: string, apiToken: string): unknown {
+function toTokenError(error: unknown, where: string, apiToken: string): unknown {
   if (!(error instanceof HttpStatusError)) return error;
   const { status } = error;
-  const words = redact(wordsOf(error.text) ?? 'no text', [apiToken]).slice(0, 200);
-  const said = `status ${status}: ${words}`;
+  const words = redact(upsunErrorText(error.text) ?? 'no text', [apiToken]).slice(0, 200);
+  const statusText = `status ${status}: ${words}`;
   if (status === 429) {
     const after = error.headers['retry-after'];
     const when = after === undefined ? '' : ` It asks to wait ${after} seconds.`;
     return upsunErrors.limited({
-      message: `${where} has reached its limit for access tokens (${said}).${when}`,
+      message: `${where} has reached its limit for access tokens (${statusText}).${when}`,
       cause: error,
     });
   }
   if (status === 400 || status === 401 || status === 403) {
-    return upsunErrors.badToken({ message: `${where} does not accept the API token (${said}).` });
+    return upsunErrors.badToken({
+      message: `${where} does not accept the API token (${statusText}).`,
+    });
   }
-  const message = `${where} failed to provide an access token (${said}).`;
+  const message = `${where} failed to provide an access token (${statusText}).`;
   return status === 404
     ? upsunErrors.notApi({
         message,
@@ -103,7 +105,7 @@ function told(error: unknown, where: string, apiToken: string): unknown {
 }
 
 /** Extracts the message of an error response, if it has the API's form. */
-export function wordsOf(text: string): string | undefined {
+export function upsunErrorText(text: string): string | undefined {
   const fields = parseJson(text, z.looseObject({})) ?? {};
   const { error, error_description: more, message, title, detail } = fields;
   const words = [error, more, message, title, detail].filter(

@@ -113,7 +113,7 @@ export const acceptedSchema = z.looseObject({
 });
 
 /** The project settings that we use: the limits for backups, and whether resources can be configured. */
-export const keptSchema = z.looseObject({
+export const projectSettingsSchema = z.looseObject({
   /** Resources can be set for each app and service, so the restore's question about them applies (upsun/cli). */
   sizing_api_enabled: z.boolean().optional().catch(undefined),
   data_retention: maybe(
@@ -126,7 +126,7 @@ export const keptSchema = z.looseObject({
     ),
   ),
 });
-export type Kept = z.infer<typeof keptSchema>;
+export type ProjectSettings = z.infer<typeof projectSettingsSchema>;
 
 /** A line of an activity's log: some text, or the seal that ends it. */
 export const logLineSchema = z.looseObject({

@@ -19,10 +19,10 @@ type Options = Extract<CopyAddress, { kind: 's3' }>['options'];
 type Section = Partial<Record<string, string>>;
 
 /** A thousand profiles take about 200 kB. */
-const MOST_FILE_BYTES = 4 << 20;
+const MAX_CONFIG_FILE_BYTES = 4 << 20;
 
 /** The SDK's warnings are for developers. */
-const SILENT = {
+const SILENT_LOGGER = {
   debug: () => undefined,
   info: () => undefined,
   warn: () => undefined,
@@ -44,9 +44,9 @@ export interface AwsSettings extends Connection {
  */
 export async function readAwsSettings(options: Options): Promise<AwsSettings> {
   const { env } = process;
-  tidy(env);
-  await mustBeWithinLimits('AWS_CONFIG_FILE', '~/.aws/config');
-  await mustBeWithinLimits('AWS_SHARED_CREDENTIALS_FILE', '~/.aws/credentials');
+  normalizeAwsVariables(env);
+  await assertConfigFileWithinLimits('AWS_CONFIG_FILE', '~/.aws/config');
+  await assertConfigFileWithinLimits('AWS_SHARED_CREDENTIALS_FILE', '~/.aws/credentials');
   // Read again each time: the agent runs for months, and the SDK would use what it read first.
   const { configFile, credentialsFile } = await loadSharedConfigFiles({ ignoreCache: true });
   const name = options.profile ?? env['AWS_PROFILE'] ?? 'default';
@@ -73,12 +73,12 @@ export async function readAwsSettings(options: Options): Promise<AwsSettings> {
     (endpoint === undefined ? 'when_supported' : 'when_required');
   const address = endpoint ?? `https://s3.${region ?? 'us-east-1'}.amazonaws.com`;
   return {
-    ...(await connectionTo(address, env, env['AWS_CA_BUNDLE'] ?? profile['ca_bundle'])),
+    ...(await createConnection(address, env, env['AWS_CA_BUNDLE'] ?? profile['ca_bundle'])),
     hasSha256: checksums.toLowerCase() === 'when_supported',
     client: {
       ...(endpoint === undefined ? { followRegionRedirects: true } : { endpoint }),
       ...defined({ region, profile: options.profile }),
-      credentials: credentials(options.profile, env),
+      credentials: resolveCredentials(options.profile, env),
       forcePathStyle: isPathStyle,
       // The configured endpoints were already read above.
       ignoreConfiguredEndpointUrls: true,
@@ -87,10 +87,10 @@ export async function readAwsSettings(options: Options): Promise<AwsSettings> {
 }
 
 /** The SDK reads its files without a size or time limit. It treats a file that can't be opened as empty. */
-async function mustBeWithinLimits(variable: string, usual: string): Promise<void> {
-  const named = process.env[variable] ?? usual;
+async function assertConfigFileWithinLimits(variable: string, defaultPath: string): Promise<void> {
+  const named = process.env[variable] ?? defaultPath;
   const path = named.startsWith('~/') ? join(getHomeDir(), named.slice(2)) : named;
-  await readSmallFile(path, MOST_FILE_BYTES).catch((cause: unknown) => {
+  await readSmallFile(path, MAX_CONFIG_FILE_BYTES).catch((cause: unknown) => {
     if (!(cause instanceof FileLimitError)) return;
     throw copyErrors.badAddress({
       message: `The AWS configuration file ${path} ${cause.message}.`,
@@ -104,7 +104,7 @@ async function mustBeWithinLimits(variable: string, usual: string): Promise<void
  * Treats an empty variable, as Compose sets it, as unset, and removes the line break that a secret's file leaves in a
  * key.
  */
-function tidy(env: NodeJS.ProcessEnv): void {
+function normalizeAwsVariables(env: NodeJS.ProcessEnv): void {
   for (const [name, value = ''] of Object.entries(env)) {
     if (!name.startsWith('AWS_')) continue;
     const text = value.trim();
@@ -122,9 +122,10 @@ function configuredEndpoint(
   const ignored =
     env['AWS_IGNORE_CONFIGURED_ENDPOINT_URLS'] ?? profile['ignore_configured_endpoint_urls'];
   if (ignored?.toLowerCase() === 'true') return undefined;
-  const set = env['AWS_ENDPOINT_URL_S3'] ?? env['AWS_ENDPOINT_URL'];
+  const configured = env['AWS_ENDPOINT_URL_S3'] ?? env['AWS_ENDPOINT_URL'];
   const { services } = profile;
-  if (set !== undefined || services === undefined) return set ?? profile['endpoint_url'];
+  if (configured !== undefined || services === undefined)
+    return configured ?? profile['endpoint_url'];
   const section = configFile[`services.${services}`];
   if (section !== undefined) return section['s3.endpoint_url'] ?? profile['endpoint_url'];
   throw copyErrors.badAddress({
@@ -134,16 +135,16 @@ function configuredEndpoint(
 }
 
 /** Keys in the environment take precedence over AWS_PROFILE, as in AWS's command line but unlike in the SDK. */
-function credentials(profile: string | undefined, env: NodeJS.ProcessEnv) {
+function resolveCredentials(profile: string | undefined, env: NodeJS.ProcessEnv) {
   const accessKeyId = env['AWS_ACCESS_KEY_ID'];
   const secretAccessKey = env['AWS_SECRET_ACCESS_KEY'];
   const sessionToken = env['AWS_SESSION_TOKEN'];
   if (profile === undefined && accessKeyId !== undefined && secretAccessKey !== undefined) {
     return { accessKeyId, secretAccessKey, ...defined({ sessionToken }) };
   }
-  const init = { ignoreCache: true, logger: SILENT, ...defined({ profile }) };
+  const init = { ignoreCache: true, logger: SILENT_LOGGER, ...defined({ profile }) };
   // A new provider for each call, so that the files are read again.
-  return (asked?: Record<string, unknown>) => defaultProvider(init)(asked);
+  return (properties?: Record<string, unknown>) => defaultProvider(init)(properties);
 }
 
 export interface Connection {
@@ -160,7 +161,7 @@ export interface Connection {
  * @param caFile in PEM format
  * @throws `copies.badAddress`
  */
-async function connectionTo(
+async function createConnection(
   endpoint: string,
   env: NodeJS.ProcessEnv,
   caFile: string | undefined,
@@ -174,7 +175,8 @@ async function connectionTo(
   const address = new URL(endpoint);
   const isSecure = address.protocol === 'https:';
   const proxy = proxyFor(address, env);
-  const context = isSecure && caFile !== undefined ? await trust(caFile, env) : undefined;
+  const context =
+    isSecure && caFile !== undefined ? await createTrustContext(caFile, env) : undefined;
   const keepAlive = true;
   if (proxy === undefined) {
     if (context === undefined) return { agents: {}, proxy };
@@ -192,18 +194,18 @@ async function connectionTo(
 /**
  * Trusts a file's certificates in addition to Node's defaults, because the same process connects to other locations.
  */
-async function trust(caFile: string, env: NodeJS.ProcessEnv): Promise<SecureContext> {
+async function createTrustContext(caFile: string, env: NodeJS.ProcessEnv): Promise<SecureContext> {
   const read = async (file: string) => (await readSmallFile(file)).toString();
   const extra = env['NODE_EXTRA_CA_CERTS'];
   try {
-    const own = await read(caFile);
+    const customCa = await read(caFile);
     const added = extra === undefined ? '' : await read(extra).catch(() => '');
-    const ca = [...rootCertificates, own, ...(added === '' ? [] : [added])];
+    const ca = [...rootCertificates, customCa, ...(added === '' ? [] : [added])];
     return createSecureContext({ ca });
   } catch (cause) {
-    const why = messageOf(cause);
+    const reason = messageOf(cause);
     throw copyErrors.badAddress({
-      message: `The certificates in ${caFile} can't be used: ${cause instanceof FileLimitError ? `the file ${why}` : why}.`,
+      message: `The certificates in ${caFile} can't be used: ${cause instanceof FileLimitError ? `the file ${reason}` : reason}.`,
       next: 'Correct AWS_CA_BUNDLE, or "ca_bundle" in the profile: the path of a readable PEM file.',
       cause,
     });
@@ -218,13 +220,13 @@ async function trust(caFile: string, env: NodeJS.ProcessEnv): Promise<SecureCont
  */
 export function proxyFor(address: URL, env: NodeJS.ProcessEnv): URL | undefined {
   const name = `${address.protocol.slice(0, -1)}_proxy`;
-  const set = (env[name] || env[name.toUpperCase()] || '').trim();
+  const configured = (env[name] || env[name.toUpperCase()] || '').trim();
   const host = address.hostname.replace(/^\[|\]$/g, '');
-  if (set === '' || /^(.+\.)?localhost$|^127\.|^::1$/.test(host)) return undefined;
+  if (configured === '' || /^(.+\.)?localhost$|^127\.|^::1$/.test(host)) return undefined;
   const port = address.port || (address.protocol === 'https:' ? '443' : '80');
   const direct = (env['no_proxy'] || env['NO_PROXY'] || '').toLowerCase().split(/[\s,]+/);
-  if (direct.some((entry) => covers(entry, host, port))) return undefined;
-  const proxy = set.includes('://') ? set : `http://${set}`;
+  if (direct.some((entry) => matchesNoProxyEntry(entry, host, port))) return undefined;
+  const proxy = configured.includes('://') ? configured : `http://${configured}`;
   if (/^https?:/i.test(proxy) && URL.canParse(proxy)) return new URL(proxy);
   throw copyErrors.badAddress({
     message: `The proxy in ${name.toUpperCase()} can't be used for copies.`,
@@ -236,7 +238,7 @@ export function proxyFor(address: URL, env: NodeJS.ProcessEnv): URL | undefined 
  * @param entry an entry of NO_PROXY: `*`, a domain with its subdomains, an IP address or a subnet, optionally with a
  *   port
  */
-function covers(entry: string, host: string, port: string): boolean {
+function matchesNoProxyEntry(entry: string, host: string, port: string): boolean {
   if (entry === '*') return true;
   const [, network = '', bits] = /^([\da-f.:]+)\/(\d{1,3})$/.exec(entry) ?? [];
   const version = isIP(network);

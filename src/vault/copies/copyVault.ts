@@ -1,5 +1,5 @@
 import { basename, dirname } from 'node:path/posix';
-import { joinAddress, placeText } from '../../core/copyAddress';
+import { joinAddress, locationText } from '../../core/copyAddress';
 import { unreadableTexts } from '../../core/copyText';
 import {
   coreErrors,
@@ -9,24 +9,24 @@ import {
   toErrorInfo,
 } from '../../core/errors';
 import type { Backup, Manifest } from '../../core/model';
-import type { Copied, CopyListing, UnreadableCopy } from '../../core/operations/copyLocation';
+import type { StoredCopy, CopyListing, UnreadableCopy } from '../../core/operations/copyLocation';
 import type { CopiedFile, CopyStore, Log, Vault, VaultProblem } from '../../core/ports';
 import { vaultError, vaultErrors } from '../errors';
 import { mapLimited } from '../files';
 import { parseManifest } from '../manifestFile';
-import { fileOf } from '../manifestReader';
-import { MANIFEST } from '../names';
+import { backupFileOf } from '../manifestReader';
+import { MANIFEST_SUFFIX } from '../names';
 import { copyErrors } from './errors';
-import { readContents, withLimits } from './limits';
+import { readCopyContents, withCopyTimeouts } from './limits';
 
-const AT_ONCE = 8;
+const PARALLEL_MANIFEST_READS = 8;
 /** The largest possible manifest, with some margin. */
-const MOST_BYTES = 4 << 20;
+const MAX_MANIFEST_BYTES = 4 << 20;
 /** The limit for all manifests of a listing: about 200,000 copies. */
-const MOST_IN_ALL = 256 << 20;
+const MAX_TOTAL_MANIFEST_BYTES = 256 << 20;
 /** These errors end the whole listing, because no other copy can be read either. */
-const WITHOUT_CONNECTION = ['copies.unreachable', 'core.cancelled'];
-const NEXT =
+const FATAL_CODES = ['copies.unreachable', 'core.cancelled'];
+const DAMAGED_MANIFEST_ADVICE =
   'If the backup is still in the vault, delete this manifest: the backup is then copied again.';
 
 /**
@@ -53,25 +53,28 @@ export async function listCopies(
   const files = Array.from(sizes, ([name, bytes]) => ({ name, bytes }));
   const stop = new AbortController();
   const either = AbortSignal.any([signal, stop.signal]);
-  const copies: Copied[] = [];
+  const copies: StoredCopy[] = [];
   const unreadable: UnreadableCopy[] = [];
-  const manifests = files.filter(({ name }) => name.endsWith(only + MANIFEST));
-  if (manifests.reduce((sum, { bytes }) => sum + Math.min(bytes, MOST_BYTES), 0) > MOST_IN_ALL) {
+  const manifests = files.filter(({ name }) => name.endsWith(only + MANIFEST_SUFFIX));
+  if (
+    manifests.reduce((sum, { bytes }) => sum + Math.min(bytes, MAX_MANIFEST_BYTES), 0) >
+    MAX_TOTAL_MANIFEST_BYTES
+  ) {
     throw vaultErrors.notReadable({
-      message: `The manifests at ${placeText(address)} have more than 256 MiB together.`,
+      message: `The manifests at ${locationText(address)} have more than 256 MiB together.`,
       next: 'Add the folder of one cluster to the address, or delete old copies.',
     });
   }
-  await mapLimited(manifests, AT_ONCE, async (file) => {
-    const name = file.name.slice(0, -MANIFEST.length);
+  await mapLimited(manifests, PARALLEL_MANIFEST_READS, async (file) => {
+    const name = file.name.slice(0, -MANIFEST_SUFFIX.length);
     const bytes = sizes.get(name);
     throwIfCancelled(either);
     try {
-      const manifest = await manifestOf(store, file, joinAddress(address, file.name), either);
+      const manifest = await readCopyManifest(store, file, joinAddress(address, file.name), either);
       copies.push({ name, backup: backupOf(manifest, joinAddress(address, name), bytes) });
     } catch (error) {
       const { detail: _, ...info } = toErrorInfo(error);
-      if (signal.aborted || WITHOUT_CONNECTION.includes(info.code)) {
+      if (signal.aborted || FATAL_CODES.includes(info.code)) {
         stop.abort();
         throw error;
       }
@@ -83,34 +86,37 @@ export async function listCopies(
   return { copies, unreadable };
 }
 
-async function manifestOf(
+async function readCopyManifest(
   store: CopyStore,
   { name, bytes }: CopiedFile,
   path: string,
   signal: AbortSignal,
 ): Promise<Manifest> {
-  const mustFit = (size: number): void => {
-    if (size <= MOST_BYTES) return;
-    const message = `The manifest ${path} has more than ${MOST_BYTES} bytes, which is too large.`;
-    throw vaultErrors.damagedManifest({ message, next: NEXT });
+  const assertManifestSize = (size: number): void => {
+    if (size <= MAX_MANIFEST_BYTES) return;
+    const message = `The manifest ${path} has more than ${MAX_MANIFEST_BYTES} bytes, which is too large.`;
+    throw vaultErrors.damagedManifest({ message, next: DAMAGED_MANIFEST_ADVICE });
   };
-  mustFit(bytes);
+  assertManifestSize(bytes);
   const chunks: Buffer[] = [];
   let size = 0;
   try {
     for await (const chunk of (await store.read(name, signal)) as AsyncIterable<Buffer>) {
       // A location may send more than it lists.
-      mustFit((size += chunk.length));
+      assertManifestSize((size += chunk.length));
       chunks.push(chunk);
     }
   } catch (error) {
     throw isCancellation(error) ? error : vaultError(error, 'Reading the manifest', path, 'read');
   }
   const text = Buffer.concat(chunks).toString('utf8');
-  const read = parseManifest(path, text, basename(dirname(name)), fileOf(basename(name)));
+  const read = parseManifest(path, text, basename(dirname(name)), backupFileOf(basename(name)));
   if ('error' in read) {
     const { code, next } = read.error;
-    throw fromErrorInfo({ ...read.error, next: code === 'vault.damagedManifest' ? NEXT : next });
+    throw fromErrorInfo({
+      ...read.error,
+      next: code === 'vault.damagedManifest' ? DAMAGED_MANIFEST_ADVICE : next,
+    });
   }
   // If the address is one cluster's folder, the file names don't contain the cluster's name.
   const { cluster } = read.raw;
@@ -122,24 +128,24 @@ async function manifestOf(
 function backupOf(manifest: Manifest, path: string, bytes: number | undefined): Backup {
   if (bytes === undefined) return { manifest, path, state: 'missing' };
   return {
-    manifest: bytes === manifest.bytes ? manifest : cut(manifest, bytes),
+    manifest: bytes === manifest.bytes ? manifest : markWrongSize(manifest, bytes),
     path,
     state: 'present',
   };
 }
 
-function cut(manifest: Manifest, bytes: number): Manifest {
+function markWrongSize(manifest: Manifest, bytes: number): Manifest {
   const message = `The copy has ${bytes} bytes, but should have ${manifest.bytes}.`;
   const found = { at: manifest.finished, by: '', code: 'verify.storedSize', message };
   return { ...manifest, verification: { ...found, result: 'damaged' } };
 }
 
 /** Presents a location of copies as a read-only vault, so that all code that reads backups can read copies. */
-export function copyVault(store: CopyStore, address: string, log: Log): Vault {
+export function openCopiesAsVault(store: CopyStore, address: string, log: Log): Vault {
   const { signal } = new AbortController();
-  const limited = withLimits(store, placeText(address));
+  const limited = withCopyTimeouts(store, locationText(address));
   const files = new Map<string, CopiedFile>();
-  const told = new Set<string>();
+  const loggedWarnings = new Set<string>();
   let problems: VaultProblem[] = [];
   const list = async (cluster = ''): Promise<Backup[]> => {
     const found = await listCopies(limited, { address, folders: [cluster], signal });
@@ -150,13 +156,13 @@ export function copyVault(store: CopyStore, address: string, log: Log): Vault {
       error,
     }));
     for (const text of unreadableTexts(address, found.unreadable)) {
-      if (!told.has(text)) log.warn(text);
-      told.add(text);
+      if (!loggedWarnings.has(text)) log.warn(text);
+      loggedWarnings.add(text);
     }
     return found.copies.map(({ backup }) => backup);
   };
   // eslint-disable-next-line @typescript-eslint/require-await -- what it throws has to reject
-  const refuse = async (): Promise<never> => {
+  const rejectReadOnly = async (): Promise<never> => {
     throw copyErrors.readOnly({
       message: `${address} contains copies, which can't be changed directly.`,
     });
@@ -169,21 +175,21 @@ export function copyVault(store: CopyStore, address: string, log: Log): Vault {
     async read({ manifest }) {
       if (!files.has(manifest.id)) await list(manifest.cluster);
       const file = files.get(manifest.id);
-      if (file !== undefined) return readContents(store, file, joinAddress(address, file.name));
+      if (file !== undefined) return readCopyContents(store, file, joinAddress(address, file.name));
       throw coreErrors.unknownBackup({
         message: `There is no backup ${manifest.id} at ${address}.`,
       });
     },
-    create: refuse,
-    update: refuse,
-    remove: refuse,
-    lock: refuse,
-    mustBeWritable: refuse,
-    lastServed: () => Promise.resolve(undefined),
-    noteServed: refuse,
-    strays: () => Promise.resolve([]),
-    adopt: refuse,
-    recover: () => Promise.resolve([]),
+    create: rejectReadOnly,
+    update: rejectReadOnly,
+    remove: rejectReadOnly,
+    lock: rejectReadOnly,
+    assertWritable: rejectReadOnly,
+    readLastScheduled: () => Promise.resolve(undefined),
+    writeLastScheduled: rejectReadOnly,
+    findUnmanagedFiles: () => Promise.resolve([]),
+    importFile: rejectReadOnly,
+    cleanUp: () => Promise.resolve([]),
     watch: () => ({ dispose: () => undefined }),
   };
 }

@@ -2,8 +2,8 @@ import type { CopiedFile } from '../../core/ports';
 import { copyErrors } from './errors';
 
 /** The limit for one listing: hourly backups of a cluster for fifty years. */
-const MOST_FILES = 1_000_000;
-const MOST_NAME_BYTES = 128 << 20;
+const MAX_FILES = 1_000_000;
+const MAX_NAME_BYTES = 128 << 20;
 
 /** Collects the files of a location while it is listed. */
 export class FileList {
@@ -18,15 +18,15 @@ export class FileList {
     // The name is copied, because a substring keeps the whole response in memory.
     const copied = Buffer.from(name);
     this.nameBytes += copied.length;
-    if (this.files.length === MOST_FILES) throw listTooLong(this.where, `${MOST_FILES} files`);
-    if (this.nameBytes > MOST_NAME_BYTES)
-      throw listTooLong(this.where, `${MOST_NAME_BYTES >> 20} MiB of file names`);
+    if (this.files.length === MAX_FILES) throw listTooLongError(this.where, `${MAX_FILES} files`);
+    if (this.nameBytes > MAX_NAME_BYTES)
+      throw listTooLongError(this.where, `${MAX_NAME_BYTES >> 20} MiB of file names`);
     this.files.push({ name: copied.toString(), bytes });
   }
 }
 
 /** @param limit with its unit: "10000 pages" */
-export function listTooLong(where: string, limit: string) {
+export function listTooLongError(where: string, limit: string) {
   return copyErrors.incompleteList({
     message: `${where} lists more than ${limit}.`,
     next: 'Use a folder or prefix that contains only copies, or move old copies to another one.',

@@ -3,51 +3,51 @@ import { dirname, join, relative, resolve, sep } from 'node:path';
 import { throwIfCancelled } from '../../core/errors';
 import type { CopyStore } from '../../core/ports';
 import { errnoOf, unlessMissing, vaultError, vaultErrors } from '../errors';
-import { FOLDER_MODE, openNew, renameSynced, syncFolder, writeNewFile } from '../files';
+import { FOLDER_MODE, openNewFile, renameSynced, syncFolder, writeNewFile } from '../files';
 import { STALE_MS } from '../heartbeat';
 import { lockCluster } from '../lock';
-import { VaultMark } from '../mark';
+import { VaultIdentity } from '../mark';
 import type { KnownVaults } from '../mark';
-import { PARTIAL, TEMP } from '../names';
+import { PARTIAL_SUFFIX, TEMP_SUFFIX } from '../names';
 import { open, rename, rm } from '../patient';
 import { newOwner } from '../process';
-import { recoverVault } from '../recover';
+import { cleanUpVault } from '../recover';
 import { copyErrors } from './errors';
 import { FileList } from './fileList';
-import { readBack, pieces } from './reading';
+import { verifyByReadingBack, readVerifiedChunks } from './reading';
 
-const PIECE_BYTES = 1 << 18;
+const CHUNK_BYTES = 1 << 18;
 
 /** Stores copies in a local folder or a mounted share. It has the layout of a vault, and can be used as one. */
-export function openFolder(folder: string, known?: KnownVaults): CopyStore {
+export function openFolderStore(folder: string, known?: KnownVaults): CopyStore {
   const root = resolve(folder);
-  const mark = new VaultMark(root, known);
+  const identity = new VaultIdentity(root, known);
   const pathOf = (name: string): string => {
     const path = resolve(root, name);
     if (path.startsWith(root + sep)) return path;
     throw vaultErrors.outside({ message: `${JSON.stringify(name)} is outside of ${root}.` });
   };
-  const make = async (path: string): Promise<void> => {
-    await mark.mustBeThere();
+  const createParentFolder = async (path: string): Promise<void> => {
+    await identity.assertMounted();
     await mkdir(dirname(path), { recursive: true, mode: FOLDER_MODE });
   };
   const store: CopyStore = {
     async lock(cluster) {
-      await mark.mustBeThere();
+      await identity.assertMounted();
       const clock = { now: () => new Date() };
-      const place = { folder: pathOf(cluster), cluster, purpose: 'copy', clock };
-      const lock = await lockCluster({ ...place, staleMs: STALE_MS, kind: 'copy' });
+      const lockRequest = { folder: pathOf(cluster), cluster, purpose: 'copy', clock };
+      const lock = await lockCluster({ ...lockRequest, staleMs: STALE_MS, kind: 'copy' });
       try {
-        await recoverVault(root, [cluster], STALE_MS);
+        await cleanUpVault(root, [cluster], STALE_MS);
       } catch (error) {
         await lock.release();
-        throw vaultError(error, 'Cleaning up after a copy', place.folder, 'write');
+        throw vaultError(error, 'Cleaning up after a copy', lockRequest.folder, 'write');
       }
       return lock;
     },
 
     async list(inner, signal) {
-      await mark.mustBeThere();
+      await identity.assertMounted();
       const found = new FileList(root);
       const walk = async (at: string): Promise<void> => {
         const listing = readdir(at, { withFileTypes: true });
@@ -69,26 +69,29 @@ export function openFolder(folder: string, known?: KnownVaults): CopyStore {
 
     async put(name, file, { signal, progress }) {
       const path = pathOf(name);
-      const partial = path + PARTIAL;
+      const partial = path + PARTIAL_SUFFIX;
       try {
-        await make(path);
+        await createParentFolder(path);
         await rm(partial, { force: true });
-        const target = await openNew(partial);
+        const target = await openNewFile(partial);
         try {
           let done = 0;
-          for await (const piece of pieces(file, PIECE_BYTES, { signal })) {
-            await target.appendFile(piece);
-            done += piece.length;
+          for await (const chunk of readVerifiedChunks(file, CHUNK_BYTES, { signal })) {
+            await target.appendFile(chunk);
+            done += chunk.length;
             progress({ phase: `Copying to ${root}`, done, total: file.bytes, unit: 'bytes' });
           }
           await target.sync();
         } finally {
           await target.close();
         }
-        const check = await readBack(store, name + PARTIAL, file, root, { signal, progress });
+        const check = await verifyByReadingBack(store, name + PARTIAL_SUFFIX, file, root, {
+          signal,
+          progress,
+        });
         await rename(partial, path);
         await syncFolder(dirname(path));
-        await mark.settle();
+        await identity.remember();
         return check;
       } catch (error) {
         await rm(partial, { force: true }).catch(() => undefined);
@@ -99,9 +102,9 @@ export function openFolder(folder: string, known?: KnownVaults): CopyStore {
     async write(name, text) {
       const path = pathOf(name);
       try {
-        await make(path);
+        await createParentFolder(path);
         // Named like a vault's temporary files, so that the same cleanup deletes it.
-        const temp = `${path}.${newOwner().token}${TEMP}`;
+        const temp = `${path}.${newOwner().token}${TEMP_SUFFIX}`;
         await writeNewFile(temp, text);
         await renameSynced(temp, path);
       } catch (error) {
@@ -112,7 +115,7 @@ export function openFolder(folder: string, known?: KnownVaults): CopyStore {
     async move(from, to) {
       const path = pathOf(to);
       try {
-        await make(path);
+        await createParentFolder(path);
         await renameSynced(pathOf(from), path);
       } catch (error) {
         throw vaultError(error, 'Moving the copy', path, 'write');
@@ -121,9 +124,9 @@ export function openFolder(folder: string, known?: KnownVaults): CopyStore {
 
     async read(name) {
       const path = pathOf(name);
-      await mark.mustBeThere();
+      await identity.assertMounted();
       try {
-        return (await open(path, 'r')).createReadStream({ highWaterMark: PIECE_BYTES });
+        return (await open(path, 'r')).createReadStream({ highWaterMark: CHUNK_BYTES });
       } catch (cause) {
         if (errnoOf(cause) !== 'ENOENT') throw vaultError(cause, 'Reading the copy', path, 'read');
         throw copyErrors.notThere({ message: `${path} does not exist.`, cause });
@@ -132,7 +135,7 @@ export function openFolder(folder: string, known?: KnownVaults): CopyStore {
 
     async remove(name) {
       const path = pathOf(name);
-      await mark.mustBeThere();
+      await identity.assertMounted();
       await rm(path, { force: true }).catch((error: unknown) => {
         throw vaultError(error, 'Deleting the copy', path, 'write');
       });

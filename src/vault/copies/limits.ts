@@ -1,44 +1,51 @@
 import { pipeline, Transform } from 'node:stream';
 import type { Readable } from 'node:stream';
 import { verifyErrors } from '../../core/operations/verifySource';
-import { withOwnSignal } from '../../core/ownSignal';
+import { withLinkedSignal } from '../../core/ownSignal';
 import type { CopiedFile, CopyStore, ProgressUpdate, VaultLock } from '../../core/ports';
 import { copyErrors } from './errors';
 
-const MINUTE = 60_000;
+const MINUTE_MS = 60_000;
 
 /** The timeouts of a location. */
-export interface CopyLimits {
+export interface CopyTimeouts {
   /** For each request, and for reading a manifest. */
   response: number;
   /** For a transfer that is slower than `MIN_BYTES_PER_SECOND`. A faster one may take any time. */
   progress: number;
 }
 
-const LIMITS: CopyLimits = { response: 5 * MINUTE, progress: 10 * MINUTE };
+const DEFAULT_TIMEOUTS: CopyTimeouts = { response: 5 * MINUTE_MS, progress: 10 * MINUTE_MS };
 /** How long to wait for a cancelled request to end, and for a lock to be released. */
-const END_MS = 5_000;
+const CANCEL_GRACE_MS = 5_000;
 /** A few bytes now and then don't count as progress. */
-const SLOWEST = 1024;
+const MIN_BYTES_PER_SECOND = 1024;
 
 /**
  * Adds timeouts to a store's requests. A call to a disconnected share can't even be cancelled, so it is abandoned.
  *
  * @param location for messages
  */
-export function withLimits(store: CopyStore, place: string, limits = LIMITS): CopyStore {
-  const silent = copyErrors.unreachable({
-    message: `${place} did not respond for ${limits.response / MINUTE} minutes.`,
+export function withCopyTimeouts(
+  store: CopyStore,
+  location: string,
+  timeouts = DEFAULT_TIMEOUTS,
+): CopyStore {
+  const noResponseError = copyErrors.unreachable({
+    message: `${location} did not respond for ${timeouts.response / MINUTE_MS} minutes.`,
   });
-  const stalled = copyErrors.unreachable({
-    message: `Copying to ${place} made no progress for ${limits.progress / MINUTE} minutes.`,
+  const stalledError = copyErrors.unreachable({
+    message: `Copying to ${location} made no progress for ${timeouts.progress / MINUTE_MS} minutes.`,
   });
   const request = <T>(outer: AbortSignal, run: (signal: AbortSignal) => Promise<T>) =>
-    limited(outer, limits.response, silent, run);
+    runWithTimeout(outer, timeouts.response, noResponseError, run);
   const never = new AbortController().signal;
-  const limitedLock = (lock: VaultLock): VaultLock => ({
+  const lockWithTimeout = (lock: VaultLock): VaultLock => ({
     signal: lock.signal,
-    release: () => limited(never, Math.min(END_MS, limits.response), silent, () => lock.release()),
+    release: () =>
+      runWithTimeout(never, Math.min(CANCEL_GRACE_MS, timeouts.response), noResponseError, () =>
+        lock.release(),
+      ),
   });
   const lock = store.lock?.bind(store);
   const rule = store.rule?.bind(store);
@@ -46,30 +53,33 @@ export function withLimits(store: CopyStore, place: string, limits = LIMITS): Co
   return {
     ...store,
     ...(lock && {
-      lock: async (cluster) => limitedLock(await request(never, () => lock(cluster))),
+      lock: async (cluster) => lockWithTimeout(await request(never, () => lock(cluster))),
     }),
-    ...(rule && { rule: (signal) => request(signal, (own) => rule(own)) }),
+    ...(rule && { rule: (signal) => request(signal, (requestSignal) => rule(requestSignal)) }),
     ...(move && {
       move: (from, to, signal) =>
-        limited(signal, limits.progress, stalled, (own) => move(from, to, own)),
+        runWithTimeout(signal, timeouts.progress, stalledError, (requestSignal) =>
+          move(from, to, requestSignal),
+        ),
     }),
     close: () => store.close(),
-    list: (folder, signal) => request(signal, (own) => store.list(folder, own)),
-    write: (name, text, signal) => request(signal, (own) => store.write(name, text, own)),
-    remove: (name, signal) => request(signal, (own) => store.remove(name, own)),
+    list: (folder, signal) => request(signal, (requestSignal) => store.list(folder, requestSignal)),
+    write: (name, text, signal) =>
+      request(signal, (requestSignal) => store.write(name, text, requestSignal)),
+    remove: (name, signal) => request(signal, (requestSignal) => store.remove(name, requestSignal)),
     put: (name, file, context) =>
-      limited(context.signal, limits.progress, stalled, (signal, goesOn) => {
-        const isFurther = furthest((SLOWEST * limits.progress) / 1000);
+      runWithTimeout(context.signal, timeouts.progress, stalledError, (signal, reportProgress) => {
+        const isFurther = createProgressDetector((MIN_BYTES_PER_SECOND * timeouts.progress) / 1000);
         const progress = (update: ProgressUpdate): void => {
-          if (isFurther(update)) goesOn();
+          if (isFurther(update)) reportProgress();
           context.progress(update);
         };
         return store.put(name, file, { ...context, signal, progress });
       }),
     async read(name, signal) {
       // The caller's signal is passed on, because it must also end the stream after this returns.
-      const stream = relayed(await request(signal, () => store.read(name, signal)));
-      const timer = setTimeout(() => stream.destroy(silent), limits.response);
+      const stream = relayStream(await request(signal, () => store.read(name, signal)));
+      const timer = setTimeout(() => stream.destroy(noResponseError), timeouts.response);
       return stream.once('close', () => clearTimeout(timer));
     },
   };
@@ -82,24 +92,24 @@ export function withLimits(store: CopyStore, place: string, limits = LIMITS): Co
  * @param path of the copy, for messages
  * @throws `copies.unreachable`; the stream also fails with `verify.storedSize` as soon as it is too long
  */
-export async function readContents(
+export async function readCopyContents(
   store: CopyStore,
   { name, bytes }: CopiedFile,
   path: string,
-  { progress } = LIMITS,
+  { progress } = DEFAULT_TIMEOUTS,
 ): Promise<Readable> {
-  const slow = copyErrors.unreachable({
-    message: `${path} did not respond, or sent less than 1 KiB per second, for ${progress / MINUTE} minutes.`,
+  const tooSlowError = copyErrors.unreachable({
+    message: `${path} did not respond, or sent less than 1 KiB per second, for ${progress / MINUTE_MS} minutes.`,
     next: 'Check the network and the storage, and try again, or use another copy.',
   });
   const stop = new AbortController();
-  const source = await limited(stop.signal, progress, slow, (own) => {
-    own.addEventListener('abort', () => stop.abort());
+  const source = await runWithTimeout(stop.signal, progress, tooSlowError, (requestSignal) => {
+    requestSignal.addEventListener('abort', () => stop.abort());
     return store.read(name, stop.signal);
   });
-  const isFurther = furthest((SLOWEST * progress) / 1000);
+  const isFurther = createProgressDetector((MIN_BYTES_PER_SECOND * progress) / 1000);
   let done = 0;
-  const stream = relayed(source, ({ length }) => {
+  const stream = relayStream(source, ({ length }) => {
     done += length;
     if (isFurther({ phase: path, done, unit: 'bytes' })) timer.refresh();
     if (done <= bytes) return undefined;
@@ -109,7 +119,7 @@ export async function readContents(
   });
   const timer = setTimeout(() => {
     // A slow reader is not the location's fault.
-    if (!source.isPaused()) stream.destroy(slow);
+    if (!source.isPaused()) stream.destroy(tooSlowError);
   }, progress).unref();
   source.on('resume', () => timer.refresh()).once('end', () => clearTimeout(timer));
   return stream.once('close', () => {
@@ -122,10 +132,10 @@ export async function readContents(
  * Relays a stream through one that fails at once when it is destroyed. A download or a file would first wait for its
  * next bytes.
  */
-function relayed(source: Readable, refusal?: (chunk: Buffer) => Error | undefined): Readable {
+function relayStream(source: Readable, validate?: (chunk: Buffer) => Error | undefined): Readable {
   const relay = new Transform({
     highWaterMark: 1 << 20,
-    transform: (chunk: Buffer, _, done) => done(refusal?.(chunk), chunk),
+    transform: (chunk: Buffer, _, done) => done(validate?.(chunk), chunk),
   });
   return pipeline(source, relay, () => undefined);
 }
@@ -136,41 +146,41 @@ function relayed(source: Readable, refusal?: (chunk: Buffer) => Error | undefine
  *
  * @param step the bytes that count as progress
  */
-function furthest(step: number): (update: ProgressUpdate) => boolean {
+function createProgressDetector(step: number): (update: ProgressUpdate) => boolean {
   let phase: string | undefined;
-  let most = 0;
+  let maxDone = 0;
   return (update) => {
     const { done = 0 } = update;
-    const enough = most + (update.unit === 'bytes' ? step : 1);
+    const enough = maxDone + (update.unit === 'bytes' ? step : 1);
     if (update.phase === phase && done < enough) return false;
     ({ phase } = update);
-    most = done;
+    maxDone = done;
     return true;
   };
 }
 
 /** @throws `error` if the work neither ends nor reports progress within the timeout */
-function limited<T>(
+function runWithTimeout<T>(
   outer: AbortSignal,
-  limit: number,
+  timeoutMs: number,
   error: Error,
-  run: (signal: AbortSignal, goesOn: () => void) => Promise<T>,
+  run: (signal: AbortSignal, reportProgress: () => void) => Promise<T>,
 ): Promise<T> {
-  return withOwnSignal(outer, async (signal, own) => {
+  return withLinkedSignal(outer, async (signal, controller) => {
     let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<never>((_, reject) => {
+    const timedOut = new Promise<never>((_, reject) => {
       const giveUp = () => {
         reject(error);
-        own.abort(error);
+        controller.abort(error);
       };
-      timer = setTimeout(giveUp, limit);
+      timer = setTimeout(giveUp, timeoutMs);
       signal.addEventListener('abort', () => {
         clearTimeout(timer);
-        timer = setTimeout(giveUp, Math.min(limit, END_MS));
+        timer = setTimeout(giveUp, Math.min(timeoutMs, CANCEL_GRACE_MS));
       });
     });
     try {
-      return await Promise.race([run(signal, () => timer?.refresh()), late]);
+      return await Promise.race([run(signal, () => timer?.refresh()), timedOut]);
     } finally {
       clearTimeout(timer);
     }

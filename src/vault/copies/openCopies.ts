@@ -1,4 +1,4 @@
-import { readCopyAddress, withoutLogin } from '../../core/copyAddress';
+import { parseCopyAddress, withoutLogin } from '../../core/copyAddress';
 import type { CopyStore } from '../../core/ports';
 import type { KnownVaults } from '../mark';
 import { copyErrors } from './errors';
@@ -10,17 +10,17 @@ import { copyErrors } from './errors';
  * @throws `copies.badAddress`
  */
 export async function openCopies(address: string, known?: KnownVaults): Promise<CopyStore> {
-  const read = readCopyAddress(address);
+  const read = parseCopyAddress(address);
   if (typeof read === 'string') {
     const message = `${JSON.stringify(withoutLogin(address))}: ${read}.`;
     throw copyErrors.badAddress({ message });
   }
   switch (read.kind) {
     case 's3':
-      return (await import('./s3')).openBucket(read);
+      return (await import('./s3')).openS3Store(read);
     case 'rclone':
-      return (await import('./rclone')).openRemote(read.remote);
+      return (await import('./rclone')).openRcloneStore(read.remote);
     case 'folder':
-      return (await import('./folder')).openFolder(read.path, known);
+      return (await import('./folder')).openFolderStore(read.path, known);
   }
 }

@@ -4,17 +4,17 @@ import { Transform } from 'node:stream';
 import * as z from 'zod';
 import { joinAddress } from '../../core/copyAddress';
 import type { CopyCheck, CopyStore, LocalFile, RunContext } from '../../core/ports';
-import { PARTIAL } from '../names';
+import { PARTIAL_SUFFIX } from '../names';
 import { copyErrors } from './errors';
 import { RcloneProgram, STATS_FLAGS } from './rcloneProgram';
-import { readBack, pieces } from './reading';
+import { verifyByReadingBack, readVerifiedChunks } from './reading';
 
-const PIECE_BYTES = 1 << 20;
+const CHUNK_BYTES = 1 << 20;
 /** Node's names of the checksums that it can calculate. Older versions of rclone call them "MD5" and "SHA-1". */
 const CHECKSUMS = ['sha256', 'md5', 'sha1'];
 
-const listed = z.array(z.object({ Path: z.string(), Size: z.number() }));
-const information = z.object({
+const listingSchema = z.array(z.object({ Path: z.string(), Size: z.number() }));
+const fsInfoSchema = z.object({
   Hashes: z.array(z.string()).nullish(),
   Features: z.object({
     Copy: z.boolean().optional(),
@@ -23,7 +23,7 @@ const information = z.object({
   }),
 });
 
-interface Abilities {
+interface RemoteCapabilities {
   /** The checksum to compare, with its names in Node and in rclone. */
   checksum?: { algorithm: string; name: string };
   /**
@@ -36,14 +36,14 @@ interface Abilities {
 }
 
 /** Stores copies through the user's rclone and its configuration, which supports about seventy types of storage. */
-export function openRemote(remote: string): CopyStore {
+export function openRcloneStore(remote: string): CopyStore {
   const where = `rclone:${remote}`;
   const rclone = new RcloneProgram(where);
   const pathOf = (name: string): string =>
     name === '' ? remote : joinAddress(where, name).slice('rclone:'.length);
-  let known: Abilities | undefined;
+  let cachedCapabilities: RemoteCapabilities | undefined;
 
-  const must = async (args: readonly string[], signal: AbortSignal): Promise<string> => {
+  const runOrThrow = async (args: readonly string[], signal: AbortSignal): Promise<string> => {
     const { out, error } = await rclone.run(args, signal);
     if (error !== undefined) throw error;
     return out;
@@ -61,39 +61,39 @@ export function openRemote(remote: string): CopyStore {
     }
   };
 
-  const abilities = async (signal: AbortSignal): Promise<Abilities> => {
-    if (known !== undefined) return known;
-    const out = await must(['rc', '--loopback', 'operations/fsinfo', `fs=${remote}`], signal);
-    const { Hashes, Features } = parse(information, out);
+  const getCapabilities = async (signal: AbortSignal): Promise<RemoteCapabilities> => {
+    if (cachedCapabilities !== undefined) return cachedCapabilities;
+    const out = await runOrThrow(['rc', '--loopback', 'operations/fsinfo', `fs=${remote}`], signal);
+    const { Hashes, Features } = parse(fsInfoSchema, out);
     const [checksum] = CHECKSUMS.flatMap((algorithm) => {
       const name = Hashes?.find((one) => one.toLowerCase().replace('-', '') === algorithm);
       return name === undefined ? [] : { algorithm, name };
     });
     const canRename = Features.Move === true && Features.BucketBased !== true;
     const canMove = Features.Move === true || Features.Copy === true;
-    known = { canRename, canMove, ...(checksum && { checksum }) };
-    return known;
+    cachedCapabilities = { canRename, canMove, ...(checksum && { checksum }) };
+    return cachedCapabilities;
   };
 
   /** @returns undefined if rclone finds no such folder */
-  const look = async (path: string, flags: readonly string[], signal: AbortSignal) => {
+  const listJson = async (path: string, flags: readonly string[], signal: AbortSignal) => {
     const args = ['lsjson', '--no-modtime', ...flags, path];
     const { out, error, isNotFound } = await rclone.run(args, signal);
     if (isNotFound) return undefined;
     if (error !== undefined) throw error;
-    return parse(listed, out);
+    return parse(listingSchema, out);
   };
 
   /**
    * rclone also reports "not found" for a folder that the user may not read. Listing the parent shows which case it is.
    */
-  const mustBeMissing = async (path: string, signal: AbortSignal): Promise<void> => {
+  const assertFolderMissing = async (path: string, signal: AbortSignal): Promise<void> => {
     const [, top = '', inner = ''] = /^([^:]*:\/*)([^]*?)\/*$/.exec(path) ?? [];
     if (inner === '') return;
     const at = inner.lastIndexOf('/');
     const above = top + inner.slice(0, Math.max(at, 0));
-    const siblings = await look(above, ['--dirs-only'], signal);
-    if (siblings === undefined) return mustBeMissing(above, signal);
+    const siblings = await listJson(above, ['--dirs-only'], signal);
+    if (siblings === undefined) return assertFolderMissing(above, signal);
     if (siblings.some(({ Path }) => Path === inner.slice(at + 1)))
       throw copyErrors.denied({ message: `rclone:${path} exists, but can't be read.` });
   };
@@ -108,43 +108,44 @@ export function openRemote(remote: string): CopyStore {
   const verify = async (
     name: string,
     file: LocalFile,
-    sum: string | undefined,
+    localChecksum: string | undefined,
     context: Pick<RunContext, 'signal' | 'progress'>,
   ): Promise<CopyCheck> => {
-    const { checksum } = await abilities(context.signal);
-    if (checksum !== undefined && sum !== undefined) {
+    const { checksum } = await getCapabilities(context.signal);
+    if (checksum !== undefined && localChecksum !== undefined) {
       const { out } = await rclone.run(['hashsum', checksum.name, pathOf(name)], context.signal);
-      if (out.startsWith(`${sum} `)) return 'checksum';
+      if (out.startsWith(`${localChecksum} `)) return 'checksum';
     }
-    return readBack(store, name, file, where, context);
+    return verifyByReadingBack(store, name, file, where, context);
   };
 
   const store: CopyStore = {
     async list(folder, signal) {
       const path = pathOf(folder);
-      const found = await look(path, ['--recursive', '--files-only'], signal);
-      if (found === undefined) await mustBeMissing(path, signal);
+      const found = await listJson(path, ['--recursive', '--files-only'], signal);
+      if (found === undefined) await assertFolderMissing(path, signal);
       const inner = folder === '' ? '' : `${folder}/`;
       return (found ?? [])
-        .filter(({ Path }) => !Path.endsWith(PARTIAL))
+        .filter(({ Path }) => !Path.endsWith(PARTIAL_SUFFIX))
         .map(({ Path, Size }) => ({ name: inner + Path, bytes: Size }));
     },
 
     async put(name, file, context) {
       const { signal, progress } = context;
-      const { checksum, canRename } = await abilities(signal);
-      const sum = await sumOf(file, checksum?.algorithm, signal);
-      const first = canRename ? name + PARTIAL : name;
-      const told = (done: number): void =>
+      const { checksum, canRename } = await getCapabilities(signal);
+      const localChecksum = await computeChecksum(file, checksum?.algorithm, signal);
+      const uploadName = canRename ? name + PARTIAL_SUFFIX : name;
+      const reportBytes = (done: number): void =>
         progress({ phase: `Copying to ${where}`, done, total: file.bytes, unit: 'bytes' });
       // A damaged copy may have the same size and time. Without the flag, rclone would skip the upload.
-      const args = ['copyto', '--ignore-times', ...STATS_FLAGS, file.path, pathOf(first)];
-      const percent = (done: number): void => told(Math.floor((file.bytes * done) / 100));
+      const args = ['copyto', '--ignore-times', ...STATS_FLAGS, file.path, pathOf(uploadName)];
+      const percent = (done: number): void => reportBytes(Math.floor((file.bytes * done) / 100));
       const { error } = await rclone.run(args, signal, { percent });
       if (error !== undefined) throw error;
-      told(file.bytes);
-      const check = await verify(first, file, sum, context);
-      if (canRename) await must(['moveto', '--ignore-times', pathOf(first), pathOf(name)], signal);
+      reportBytes(file.bytes);
+      const check = await verify(uploadName, file, localChecksum, context);
+      if (canRename)
+        await runOrThrow(['moveto', '--ignore-times', pathOf(uploadName), pathOf(name)], signal);
       return check;
     },
 
@@ -154,9 +155,9 @@ export function openRemote(remote: string): CopyStore {
     },
 
     async move(from, to, signal) {
-      if (!(await abilities(signal)).canMove)
+      if (!(await getCapabilities(signal)).canMove)
         throw copyErrors.failed({ message: `${where} can't move files.` });
-      await must(['moveto', '--ignore-times', pathOf(from), pathOf(to)], signal);
+      await runOrThrow(['moveto', '--ignore-times', pathOf(from), pathOf(to)], signal);
     },
 
     // eslint-disable-next-line @typescript-eslint/require-await -- others have to ask first
@@ -196,14 +197,14 @@ export function openRemote(remote: string): CopyStore {
  * @param algorithm Node's name of the checksum
  * @throws `verify.storedHash` if the file does not match its manifest
  */
-async function sumOf(
+async function computeChecksum(
   file: LocalFile,
   algorithm: string | undefined,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const hash = algorithm === undefined ? undefined : createHash(algorithm);
-  const buffer = Buffer.allocUnsafe(PIECE_BYTES);
-  for await (const piece of pieces(file, PIECE_BYTES, { signal }, () => buffer))
-    hash?.update(piece);
+  const buffer = Buffer.allocUnsafe(CHUNK_BYTES);
+  for await (const chunk of readVerifiedChunks(file, CHUNK_BYTES, { signal }, () => buffer))
+    hash?.update(chunk);
   return hash?.digest('hex');
 }

@@ -4,23 +4,23 @@ import type { Readable, Writable } from 'node:stream';
 import { coreErrors, throwIfCancelled } from '../../core/errors';
 import type { ClusterBackupError } from '../../core/errors';
 import { copyErrors } from './errors';
-import { listTooLong } from './fileList';
+import { listTooLongError } from './fileList';
 
 /** rclone's exit codes for a missing folder or file (rclone.org/docs, "Exit code"). */
-const NOT_FOUND = [3, 4];
+const NOT_FOUND_EXIT_CODES = [3, 4];
 /** Up to version 1.5x, `deletefile` exits with the general failure code instead. */
-const NOT_FOUND_WORDS = /(directory|object) not found|is a directory or doesn't exist/i;
+const NOT_FOUND_MESSAGE = /(directory|object) not found|is a directory or doesn't exist/i;
 /** Progress with `--stats-one-line`: "100M / 1 GBytes, 10%, 5 MBytes/s, ETA 3m". */
 const STATS = /, (\d+)%, /;
 /** The limit for output other than file contents. A listing has about 200 bytes for each file. */
-const MOST_BYTES = 64 << 20;
+const MAX_OUTPUT_BYTES = 64 << 20;
 /** Longer messages are truncated. */
-const LONGEST_LINE = 4096;
+const MAX_LINE_LENGTH = 4096;
 
 type Child = ChildProcessByStdio<Writable, Readable, Readable>;
 
 /** How a run of rclone ended. */
-export interface RcloneEnd {
+export interface RcloneResult {
   /** Why it failed; undefined if it did not. */
   error?: ClusterBackupError;
   /** rclone found no such file or folder. It does not exist, or the user may not see it. */
@@ -44,7 +44,7 @@ export class RcloneProgram {
     args: readonly string[],
     signal: AbortSignal,
     percent?: RcloneOptions['percent'],
-  ): { child: Child; ended: Promise<RcloneEnd> } {
+  ): { child: Child; ended: Promise<RcloneResult> } {
     throwIfCancelled(signal);
     // rclone must not prompt. An encrypted configuration needs RCLONE_CONFIG_PASS.
     const child: Child = spawn('rclone', ['--ask-password=false', ...args], {
@@ -55,17 +55,17 @@ export class RcloneProgram {
       windowsHide: true,
     });
     child.stdin.on('error', () => undefined);
-    let last = '';
+    let lastLine = '';
     readLines(child.stderr, (line) => {
       const [, done] = STATS.exec(line) ?? [];
       if (done !== undefined) percent?.(Number(done));
-      else if (line.trim() !== '') last = line;
+      else if (line.trim() !== '') lastLine = line;
     });
-    const ended = new Promise<RcloneEnd>((resolve) => {
+    const ended = new Promise<RcloneResult>((resolve) => {
       child.once('error', (cause: NodeJS.ErrnoException) => {
         const error = signal.aborted
           ? coreErrors.cancelled({ message: 'Cancelled.' })
-          : this.notStarted(cause);
+          : this.notStartedError(cause);
         resolve({ error, isNotFound: false });
       });
       child.once('close', (code) => {
@@ -73,8 +73,9 @@ export class RcloneProgram {
           resolve({ isNotFound: false });
           return;
         }
-        const isNotFound = NOT_FOUND.includes(code ?? -1) || NOT_FOUND_WORDS.test(last);
-        resolve({ error: failure(this.where, last), isNotFound });
+        const isNotFound =
+          NOT_FOUND_EXIT_CODES.includes(code ?? -1) || NOT_FOUND_MESSAGE.test(lastLine);
+        resolve({ error: rcloneError(this.where, lastLine), isNotFound });
       });
     });
     return { child, ended };
@@ -84,23 +85,23 @@ export class RcloneProgram {
     args: readonly string[],
     signal: AbortSignal,
     { input = '', percent }: RcloneOptions = {},
-  ): Promise<RcloneEnd & { out: string }> {
+  ): Promise<RcloneResult & { out: string }> {
     const { child, ended } = this.start(args, signal, percent);
     child.stdin.end(input);
     const chunks: Buffer[] = [];
     let bytes = 0;
     for await (const chunk of child.stdout as AsyncIterable<Buffer>) {
       bytes += chunk.length;
-      if (bytes > MOST_BYTES) {
+      if (bytes > MAX_OUTPUT_BYTES) {
         child.kill('SIGKILL');
-        throw listTooLong(this.where, `${MOST_BYTES >> 20} MiB`);
+        throw listTooLongError(this.where, `${MAX_OUTPUT_BYTES >> 20} MiB`);
       }
       chunks.push(chunk);
     }
     return { out: Buffer.concat(chunks).toString(), ...(await ended) };
   }
 
-  private notStarted(cause: NodeJS.ErrnoException): ClusterBackupError {
+  private notStartedError(cause: NodeJS.ErrnoException): ClusterBackupError {
     if (cause.code === 'ENOENT') {
       const message = `${this.where} needs the program rclone, but it is not in the PATH.`;
       return copyErrors.noRclone({ message, cause });
@@ -113,7 +114,7 @@ export class RcloneProgram {
 function readLines(stream: Readable, onLine: (line: string) => void): void {
   let rest = '';
   stream.setEncoding('utf8').on('data', (text: string) => {
-    const lines = (rest + text).split(/[\r\n]/).map((line) => line.slice(0, LONGEST_LINE));
+    const lines = (rest + text).split(/[\r\n]/).map((line) => line.slice(0, MAX_LINE_LENGTH));
     rest = lines.pop() ?? '';
     for (const line of lines) onLine(line);
   });
@@ -121,7 +122,7 @@ function readLines(stream: Readable, onLine: (line: string) => void): void {
 }
 
 /** Maps rclone's last line to an error. The first match wins. */
-const REASONS = [
+const ERROR_PATTERNS = [
   [
     /didn't find section in config file/i,
     'badAddress',
@@ -140,11 +141,12 @@ const REASONS = [
   ],
 ] as const satisfies readonly (readonly [RegExp, string, next?: string])[];
 
-function failure(where: string, last: string): ClusterBackupError {
-  const words = last
+function rcloneError(where: string, lastLine: string): ClusterBackupError {
+  const detail = lastLine
     .replace(/^\d{4}\/\d\d\/\d\d \d\d:\d\d:\d\d (?:[A-Z]+ *: )?/, '')
     .replace(/^Failed to rc: loopback:? call failed: /, '');
-  const message = `rclone failed for ${where}: ${words || 'it gave no reason'}`;
-  const [, reason = 'failed', next] = REASONS.find(([pattern]) => pattern.test(words)) ?? [];
+  const message = `rclone failed for ${where}: ${detail || 'it gave no reason'}`;
+  const [, reason = 'failed', next] =
+    ERROR_PATTERNS.find(([pattern]) => pattern.test(detail)) ?? [];
   return copyErrors[reason]({ message, ...(next && { next }) });
 }

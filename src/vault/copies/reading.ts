@@ -12,7 +12,7 @@ import { copyErrors } from './errors';
  * @param spare returns a reusable buffer of that size, if there is one
  * @throws `verify.storedHash` before the last chunk, if the file does not match its checksum
  */
-export async function* pieces(
+export async function* readVerifiedChunks(
   { path, bytes, sha256 }: LocalFile,
   size: number,
   { signal }: Pick<RunContext, 'signal'>,
@@ -25,18 +25,18 @@ export async function* pieces(
     for (let from = 0; from < bytes || from === 0;) {
       throwIfCancelled(signal);
       const length = Math.min(size, bytes - from);
-      const piece = (spare() ?? Buffer.allocUnsafe(length)).subarray(0, length);
+      const chunk = (spare() ?? Buffer.allocUnsafe(length)).subarray(0, length);
       let filled = 0;
-      while (filled < piece.length) {
-        const { bytesRead } = await file.read(piece, filled, piece.length - filled, from + filled);
-        if (bytesRead === 0) throw changed(path);
+      while (filled < chunk.length) {
+        const { bytesRead } = await file.read(chunk, filled, chunk.length - filled, from + filled);
+        if (bytesRead === 0) throw fileChangedError(path);
         filled += bytesRead;
       }
-      hash.update(piece);
-      from += piece.length;
-      if (from >= bytes && hash.digest('hex') !== sha256) throw changed(path);
-      yield piece;
-      if (piece.length === 0) return;
+      hash.update(chunk);
+      from += chunk.length;
+      if (from >= bytes && hash.digest('hex') !== sha256) throw fileChangedError(path);
+      yield chunk;
+      if (chunk.length === 0) return;
     }
   } catch (error) {
     throw vaultError(error, 'Reading the backup', path, 'read');
@@ -45,7 +45,7 @@ export async function* pieces(
   }
 }
 
-function changed(path: string) {
+function fileChangedError(path: string) {
   return verifyErrors.storedHash({
     message: `${path} does not match its manifest, so it was not copied.`,
   });
@@ -58,7 +58,7 @@ function changed(path: string) {
  * @param where the location, for messages
  * @throws `copies.mismatch`
  */
-export async function readBack(
+export async function verifyByReadingBack(
   store: Pick<CopyStore, 'read' | 'remove'>,
   name: string,
   { bytes, sha256 }: LocalFile,

@@ -16,22 +16,22 @@ import { throwIfCancelled } from '../../core/errors';
 import type { CopyStore } from '../../core/ports';
 import { readAwsSettings } from './awsSettings';
 import { copyErrors } from './errors';
-import { FileList, listTooLong } from './fileList';
-import { readBack } from './reading';
-import { collect, Requests, isRefusal } from './s3Requests';
-import { Checksums, Upload } from './s3Upload';
+import { FileList, listTooLongError } from './fileList';
+import { verifyByReadingBack } from './reading';
+import { collectResponse, S3Requests, isRefusedByService } from './s3Requests';
+import { S3Checksums, S3Upload } from './s3Upload';
 
 type Bucket = Extract<CopyAddress, { kind: 's3' }>;
 
 /** The limit for consecutive download attempts that make no progress. */
-const READS = 5;
-const MOST_PAGES = 10_000;
+const MAX_DOWNLOAD_ATTEMPTS = 5;
+const MAX_PAGES = 10_000;
 
 /** The timeouts for connecting and for an idle connection. A transfer may take any time while bytes arrive. */
-const REACHED_MS = 10_000;
-const SILENCE_MS = 120_000;
+const CONNECT_TIMEOUT_MS = 10_000;
+const IDLE_TIMEOUT_MS = 120_000;
 /** The timeout for a whole listing or other short response. */
-const LONGEST_MS = 5 * 60_000;
+const RESPONSE_TIMEOUT_MS = 5 * 60_000;
 
 /**
  * Stores copies in a bucket, through the AWS SDK. A large file is uploaded in parts, and an interrupted upload is
@@ -41,9 +41,9 @@ const LONGEST_MS = 5 * 60_000;
  *   for a whole response
  * @throws `copies.badAddress`
  */
-export async function openBucket(
+export async function openS3Store(
   { bucket, prefix, options }: Bucket,
-  { silence = SILENCE_MS, longest = LONGEST_MS } = {},
+  { silence = IDLE_TIMEOUT_MS, longest = RESPONSE_TIMEOUT_MS } = {},
 ): Promise<CopyStore> {
   // The SDK's warning about an old Node version is not useful to our users.
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
@@ -51,10 +51,10 @@ export async function openBucket(
   const client = new S3Client({
     ...settings,
     maxAttempts: 5,
-    requestHandler: { connectionTimeout: REACHED_MS, socketTimeout: silence, ...agents },
+    requestHandler: { connectionTimeout: CONNECT_TIMEOUT_MS, socketTimeout: silence, ...agents },
     // With a custom agent, the SDK sends this header but does not wait for the response.
     ...(Object.keys(agents).length > 0 && { expectContinueHeader: false }),
-    streamCollector: collect,
+    streamCollector: collectResponse,
     // Many services reject the newer checksums. One that they accept is sent with each file.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
@@ -73,26 +73,26 @@ export async function openBucket(
     ...(storageClass !== undefined && { StorageClass: storageClass as 'STANDARD_IA' }),
   };
   const renew = () => client.config.credentials({ forceRefresh: true });
-  const requests = new Requests(where, proxy, longest, renew);
-  const checksums = new Checksums(hasSha256);
-  const versions = new Versions(client, requests, bucket);
+  const requests = new S3Requests(where, proxy, longest, renew);
+  const checksums = new S3Checksums(hasSha256);
+  const versions = new VersionDeleter(client, requests, bucket);
 
   const store: CopyStore = {
     list: (folder, signal) =>
-      requests.ask('s3:ListBucket', signal, async (limited) => {
+      requests.send('s3:ListBucket', signal, async (sendOptions) => {
         const found = new FileList(where);
         const top = keyOf('');
         const seen = new Set<string>();
         let ContinuationToken: string | undefined;
         do {
           const Prefix = folder === '' ? top : `${keyOf(folder)}/`;
-          const asked = { Bucket: bucket, Prefix, ContinuationToken };
-          const page = await client.send(new ListObjectsV2Command(asked), limited);
+          const input = { Bucket: bucket, Prefix, ContinuationToken };
+          const page = await client.send(new ListObjectsV2Command(input), sendOptions);
           for (const { Key = '', Size = 0 } of page.Contents ?? []) {
             found.add(Key.slice(top.length), Size);
           }
-          ContinuationToken = nextPage(page.IsTruncated, page.NextContinuationToken, seen);
-          if (seen.size > MOST_PAGES) throw listTooLong(where, `${MOST_PAGES} pages`);
+          ContinuationToken = nextPageToken(page.IsTruncated, page.NextContinuationToken, seen);
+          if (seen.size > MAX_PAGES) throw listTooLongError(where, `${MAX_PAGES} pages`);
         } while (ContinuationToken !== undefined);
         return found.files;
       }),
@@ -100,9 +100,11 @@ export async function openBucket(
     async put(name, file, context) {
       const { signal } = context;
       const target = { Bucket: bucket, Key: keyOf(name) };
-      const upload = new Upload(client, requests, checksums, target, stored, where);
+      const upload = new S3Upload(client, requests, checksums, target, stored, where);
       const { isVerified, version } = await upload.run(file, context);
-      const check = isVerified ? 'checksum' : await readBack(store, name, file, where, context);
+      const check = isVerified
+        ? 'checksum'
+        : await verifyByReadingBack(store, name, file, where, context);
       await versions.removeOld(version, target.Key, signal);
       return check;
     },
@@ -112,9 +114,9 @@ export async function openBucket(
       const file = { Bucket: bucket, Key: keyOf(name), Body };
       // Manifests never use the storage class of the copies: archived files can't be read, and the list of copies needs
       // the manifests.
-      const put = { ...encrypted, ...file, ...checksums.sent(checksums.of(Body)) };
-      const { VersionId } = await requests.ask('s3:PutObject', signal, (limited) =>
-        client.send(new PutObjectCommand(put), limited),
+      const put = { ...encrypted, ...file, ...checksums.requestFields(checksums.compute(Body)) };
+      const { VersionId } = await requests.send('s3:PutObject', signal, (sendOptions) =>
+        client.send(new PutObjectCommand(put), sendOptions),
       );
       await versions.removeOld(VersionId, file.Key, signal);
     },
@@ -133,8 +135,8 @@ export async function openBucket(
       const get = (from: number, IfMatch?: string) =>
         requests.transfer('s3:GetObject', signal, async () => {
           const Range = from === 0 ? undefined : `bytes=${from}-`;
-          const asked = { Bucket: bucket, Key: keyOf(name), Range, IfMatch };
-          const { Body, ETag, ContentLength } = await client.send(new GetObjectCommand(asked), {
+          const input = { Bucket: bucket, Key: keyOf(name), Range, IfMatch };
+          const { Body, ETag, ContentLength } = await client.send(new GetObjectCommand(input), {
             abortSignal: signal,
           });
           return { body: Body as Readable, tag: ETag, bytes: ContentLength };
@@ -143,9 +145,9 @@ export async function openBucket(
       let { body } = first;
       async function* bytes(): AsyncGenerator<Buffer> {
         let done = 0;
-        for (let tries = 1; ; tries++) {
+        for (let attempts = 1; ; attempts++) {
           const before = done;
-          let broken: unknown = new Error('the download ended early');
+          let failure: unknown = new Error('the download ended early');
           try {
             for await (const chunk of body as AsyncIterable<Buffer>) {
               done += chunk.length;
@@ -154,14 +156,15 @@ export async function openBucket(
             // A truncated download may end without an error.
             if (done >= (first.bytes ?? 0)) return;
           } catch (error) {
-            broken = error;
+            failure = error;
           } finally {
             body.destroy();
           }
           throwIfCancelled(signal);
           if (reading.destroyed) return;
-          if (done > before) tries = 1;
-          if (tries === READS) throw requests.failure(broken, 's3:GetObject');
+          if (done > before) attempts = 1;
+          if (attempts === MAX_DOWNLOAD_ATTEMPTS)
+            throw requests.toCopyError(failure, 's3:GetObject');
           body = (await get(done, first.tag)).body;
         }
       }
@@ -173,8 +176,8 @@ export async function openBucket(
 
     async rule(signal) {
       const lock = await requests
-        .ask('s3:GetBucketObjectLockConfiguration', signal, (limited) =>
-          client.send(new GetObjectLockConfigurationCommand({ Bucket: bucket }), limited),
+        .send('s3:GetBucketObjectLockConfiguration', signal, (sendOptions) =>
+          client.send(new GetObjectLockConfigurationCommand({ Bucket: bucket }), sendOptions),
         )
         .catch(() => {
           // No object lock is set, the server does not support it, or the user may not read it.
@@ -189,7 +192,7 @@ export async function openBucket(
           : [
               `The bucket keeps each copy for ${time} (object lock, ${Mode.toLowerCase()}), even if the policy would delete it earlier.`,
             ]),
-        ...(versions.areKept
+        ...(versions.hasUndeletedVersions
           ? [
               'The bucket keeps old versions of deleted copies, which cost money: allow s3:ListBucketVersions and s3:DeleteObjectVersion, or set a lifecycle rule that deletes them.',
             ]
@@ -209,7 +212,7 @@ export async function openBucket(
  * @param seen checksums of the tokens so far
  * @throws `copies.incompleteList` if there are more pages but no way to get them
  */
-function nextPage(
+function nextPageToken(
   isTruncated: boolean | undefined,
   token: string | undefined,
   seen: Set<string>,
@@ -221,51 +224,51 @@ function nextPage(
     });
   }
   // The token itself would keep its whole page in memory.
-  const sum = createHash('sha256').update(token).digest('base64');
-  if (seen.has(sum)) {
+  const checksum = createHash('sha256').update(token).digest('base64');
+  if (seen.has(checksum)) {
     throw copyErrors.incompleteList({
       message: 'The storage service returns the same page of a list again and again.',
     });
   }
-  seen.add(sum);
+  seen.add(checksum);
   return token;
 }
 
 /** The version ID of an unversioned file. */
-const NONE = 'null';
+const NO_VERSION = 'null';
 
 /**
  * Deletes files with all their versions. A versioned bucket, such as every Backblaze bucket, only hides a deleted or
  * replaced file, and charges for it until its version is deleted.
  */
-class Versions {
+class VersionDeleter {
   /** Whether the bucket kept versions that these credentials may not delete. */
-  areKept = false;
+  hasUndeletedVersions = false;
 
   constructor(
     private readonly client: S3Client,
-    private readonly requests: Requests,
+    private readonly requests: S3Requests,
     private readonly Bucket: string,
   ) {}
 
   /** A missing file is not an error. */
   async remove(Key: string, signal: AbortSignal): Promise<void> {
     if (await this.deleteAllBut(undefined, Key, signal)) return;
-    const asked = new DeleteObjectCommand({ Bucket: this.Bucket, Key });
-    const { DeleteMarker, VersionId } = await this.requests.ask(
+    const input = new DeleteObjectCommand({ Bucket: this.Bucket, Key });
+    const { DeleteMarker, VersionId } = await this.requests.send(
       's3:DeleteObject',
       signal,
-      (options) => this.client.send(asked, options),
+      (options) => this.client.send(input, options),
     );
-    if (DeleteMarker !== true || VersionId === NONE) return;
+    if (DeleteMarker !== true || VersionId === NO_VERSION) return;
     // If there was no such file, the marker is all there is to delete.
-    if (!(await this.deleteAllBut(undefined, Key, signal))) this.areKept = true;
+    if (!(await this.deleteAllBut(undefined, Key, signal))) this.hasUndeletedVersions = true;
   }
 
   /** @param current version of a file that was just written; undefined if the bucket has no versions */
   async removeOld(current: string | undefined, Key: string, signal: AbortSignal): Promise<void> {
-    if (current === undefined || current === NONE) return;
-    if (!(await this.deleteAllBut(current, Key, signal))) this.areKept = true;
+    if (current === undefined || current === NO_VERSION) return;
+    if (!(await this.deleteAllBut(current, Key, signal))) this.hasUndeletedVersions = true;
   }
 
   /** @returns whether the bucket is versioned and the other versions were deleted */
@@ -277,24 +280,27 @@ class Versions {
     const { Bucket } = this;
     try {
       const list = new ListObjectVersionsCommand({ Bucket, Prefix: Key });
-      const { Versions = [], DeleteMarkers = [] } = await this.requests.ask(
+      const { Versions: VersionDeleter = [], DeleteMarkers = [] } = await this.requests.send(
         's3:ListBucketVersions',
         signal,
         (options) => this.client.send(list, options),
       );
-      const own = [...DeleteMarkers, ...Versions].filter((version) => version.Key === Key);
-      if (!own.some(({ VersionId = NONE }) => VersionId !== NONE)) return false;
+      const versionsOfKey = [...DeleteMarkers, ...VersionDeleter].filter(
+        (version) => version.Key === Key,
+      );
+      if (!versionsOfKey.some(({ VersionId = NO_VERSION }) => VersionId !== NO_VERSION))
+        return false;
       // The newest last: after an interruption, the file is still listed and will be deleted again.
-      own.sort((a, b) => Number(a.IsLatest ?? false) - Number(b.IsLatest ?? false));
-      for (const { VersionId } of own) {
+      versionsOfKey.sort((a, b) => Number(a.IsLatest ?? false) - Number(b.IsLatest ?? false));
+      for (const { VersionId } of versionsOfKey) {
         if (VersionId === current) continue;
-        await this.requests.ask('s3:DeleteObjectVersion', signal, (options) =>
+        await this.requests.send('s3:DeleteObjectVersion', signal, (options) =>
           this.client.send(new DeleteObjectCommand({ Bucket, Key, VersionId }), options),
         );
       }
       return true;
     } catch (error) {
-      if (isRefusal(error)) return false;
+      if (isRefusedByService(error)) return false;
       throw error;
     }
   }

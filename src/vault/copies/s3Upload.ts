@@ -12,21 +12,21 @@ import type { CompletedPart, MultipartUpload, Part, S3Client } from '@aws-sdk/cl
 import { defined } from '../../core/defined';
 import type { LocalFile, RunContext } from '../../core/ports';
 import { copyErrors } from './errors';
-import { pieces } from './reading';
-import { isRefusal } from './s3Requests';
-import type { Requests } from './s3Requests';
+import { readVerifiedChunks } from './reading';
+import { isRefusedByService } from './s3Requests';
+import type { S3Requests } from './s3Requests';
 
 /** The smallest part size. S3 accepts at most 10,000 parts, and only the last may be below 5 MB. */
-const PART_BYTES = 8 << 20;
-const MOST_PARTS = 9_000;
+const MIN_PART_BYTES = 8 << 20;
+const MAX_PARTS = 9_000;
 /** With the part that is being read, this needs about 40 MB of memory. */
-const AT_ONCE = 4;
+const PARALLEL_PARTS = 4;
 
 /**
  * The checksum that is sent with data, and expected in the response. It is SHA-256 if the service supports that.
  * Otherwise it is MD5, which equals the ETag unless the service encrypts with its own key (SSE-KMS).
  */
-export class Checksums {
+export class S3Checksums {
   constructor(private readonly hasSha256: boolean) {}
 
   /** For a new multipart upload. */
@@ -34,31 +34,31 @@ export class Checksums {
     return this.hasSha256 ? 'SHA256' : undefined;
   }
 
-  of(data: Buffer): Buffer {
+  compute(data: Buffer): Buffer {
     return createHash(this.hasSha256 ? 'sha256' : 'md5')
       .update(data)
       .digest();
   }
 
-  sent(checksum: Buffer): { ChecksumSHA256: string } | { ContentMD5: string } {
+  requestFields(checksum: Buffer): { ChecksumSHA256: string } | { ContentMD5: string } {
     const text = checksum.toString('base64');
     return this.hasSha256 ? { ChecksumSHA256: text } : { ContentMD5: text };
   }
 
   /** @param parts the part count of a completed multipart upload, whose checksum is that of the parts' checksums */
-  isIn(response: Stored, checksum: Buffer, parts?: number): boolean {
+  matches(response: StoredChecksums, checksum: Buffer, parts?: number): boolean {
     const end = parts === undefined ? '' : `-${parts}`;
     if (this.hasSha256) return response.ChecksumSHA256 === checksum.toString('base64') + end;
     return response.ETag?.replaceAll('"', '') === checksum.toString('hex') + end;
   }
 }
 
-interface Stored {
+interface StoredChecksums {
   ETag?: string | undefined;
   ChecksumSHA256?: string | undefined;
 }
 
-export interface Uploaded {
+export interface UploadResult {
   /** Whether the service reported the right checksum. */
   isVerified: boolean;
   /** In a versioned bucket. */
@@ -66,7 +66,7 @@ export interface Uploaded {
 }
 
 /** The upload of one file. */
-export class Upload {
+export class S3Upload {
   /**
    * The service's checksums are not those of the data. Existing parts are then matched by size, because the copy is
    * read back anyway.
@@ -75,8 +75,8 @@ export class Upload {
 
   constructor(
     private readonly client: S3Client,
-    private readonly requests: Requests,
-    private readonly checksums: Checksums,
+    private readonly requests: S3Requests,
+    private readonly checksums: S3Checksums,
     private readonly target: { Bucket: string; Key: string },
     private readonly stored: object,
     private readonly where: string,
@@ -85,92 +85,100 @@ export class Upload {
   async run(
     file: LocalFile,
     { signal, progress }: Pick<RunContext, 'signal' | 'progress'>,
-  ): Promise<Uploaded> {
-    const size = Math.max(PART_BYTES, Math.ceil(file.bytes / MOST_PARTS / 1e6) * 1e6);
-    const told = (done: number): void =>
+  ): Promise<UploadResult> {
+    const size = Math.max(MIN_PART_BYTES, Math.ceil(file.bytes / MAX_PARTS / 1e6) * 1e6);
+    const reportBytes = (done: number): void =>
       progress({ phase: `Copying to ${this.where}`, done, total: file.bytes, unit: 'bytes' });
     if (file.bytes <= size) {
-      let uploaded: Uploaded = { isVerified: false, version: undefined };
-      for await (const piece of pieces(file, size, { signal })) {
-        uploaded = await this.putWhole(piece, signal);
+      let uploaded: UploadResult = { isVerified: false, version: undefined };
+      for await (const chunk of readVerifiedChunks(file, size, { signal })) {
+        uploaded = await this.putWhole(chunk, signal);
       }
-      told(file.bytes);
+      reportBytes(file.bytes);
       return uploaded;
     }
-    const { UploadId, parts: known } = await this.begin(signal);
+    const { UploadId, listParts: existingParts } = await this.resumeOrStart(signal);
     const parts: CompletedPart[] = [];
-    const sums: Buffer[] = [];
-    const underWay = new Set<Promise<void>>();
+    const partChecksums: Buffer[] = [];
+    const inFlight = new Set<Promise<void>>();
     const spare: Buffer[] = [];
     let done = 0;
-    let broken: unknown;
+    let failure: unknown;
     const send = async (PartNumber: number, Body: Buffer): Promise<void> => {
-      const sum = this.checksums.of(Body);
-      sums[PartNumber - 1] = sum;
-      let part: Stored = known.get(PartNumber) ?? {};
-      const isThere = known.get(PartNumber)?.Size === Body.length;
-      if (!isThere || !(this.isOpaque || this.checksums.isIn(part, sum))) {
-        const sent = { ...this.target, UploadId, PartNumber, Body, ...this.checksums.sent(sum) };
+      const checksum = this.checksums.compute(Body);
+      partChecksums[PartNumber - 1] = checksum;
+      let part: StoredChecksums = existingParts.get(PartNumber) ?? {};
+      const hasSameSize = existingParts.get(PartNumber)?.Size === Body.length;
+      if (!hasSameSize || !(this.isOpaque || this.checksums.matches(part, checksum))) {
+        const sent = {
+          ...this.target,
+          UploadId,
+          PartNumber,
+          Body,
+          ...this.checksums.requestFields(checksum),
+        };
         part = await this.requests.transfer('s3:PutObject', signal, () =>
           this.client.send(new UploadPartCommand(sent), { abortSignal: signal }),
         );
-        this.isOpaque ||= !this.checksums.isIn(part, sum);
+        this.isOpaque ||= !this.checksums.matches(part, checksum);
       }
       const { ETag } = part;
-      const own = this.checksums.algorithm && { ChecksumSHA256: sum.toString('base64') };
-      parts.push({ PartNumber, ETag, ...own });
-      told((done += Body.length));
+      const checksumField = this.checksums.algorithm && {
+        ChecksumSHA256: checksum.toString('base64'),
+      };
+      parts.push({ PartNumber, ETag, ...checksumField });
+      reportBytes((done += Body.length));
       // Buffers are reused, because thousands of new ones would stay in memory long after they were sent.
       if (Body.length === size) spare.push(Body);
     };
     try {
       let number = 0;
-      for await (const piece of pieces(file, size, { signal }, () => spare.pop())) {
-        if (broken !== undefined) break;
-        const sent: Promise<void> = send(++number, piece)
-          .catch((error: unknown) => void (broken ??= error))
-          .finally(() => underWay.delete(sent));
-        underWay.add(sent);
+      for await (const chunk of readVerifiedChunks(file, size, { signal }, () => spare.pop())) {
+        if (failure !== undefined) break;
+        const sent: Promise<void> = send(++number, chunk)
+          .catch((error: unknown) => void (failure ??= error))
+          .finally(() => inFlight.delete(sent));
+        inFlight.add(sent);
         // The first part shows whether the existing parts can be recognized by their checksums.
-        const isFirst = number === 1 && known.size > 0;
-        if (isFirst || underWay.size >= AT_ONCE) await Promise.race(underWay);
+        const isFirst = number === 1 && existingParts.size > 0;
+        if (isFirst || inFlight.size >= PARALLEL_PARTS) await Promise.race(inFlight);
       }
     } finally {
-      await Promise.all(underWay);
+      await Promise.all(inFlight);
     }
     // The uploaded parts are kept, so that the next attempt can resume.
-    if (broken !== undefined) throw broken as Error;
+    if (failure !== undefined) throw failure as Error;
     parts.sort((a, b) => (a.PartNumber ?? 0) - (b.PartNumber ?? 0));
-    const whole = { ...this.target, UploadId, MultipartUpload: { Parts: parts } };
+    const completion = { ...this.target, UploadId, MultipartUpload: { Parts: parts } };
     // Amazon may need minutes to assemble a large file, and sends whitespace meanwhile.
     const response = await this.requests.transfer('s3:PutObject', signal, () =>
-      this.client.send(new CompleteMultipartUploadCommand(whole), { abortSignal: signal }),
+      this.client.send(new CompleteMultipartUploadCommand(completion), { abortSignal: signal }),
     );
-    const sum = this.checksums.of(Buffer.concat(sums));
-    const isVerified = !this.isOpaque && this.checksums.isIn(response, sum, parts.length);
+    const checksum = this.checksums.compute(Buffer.concat(partChecksums));
+    const isVerified = !this.isOpaque && this.checksums.matches(response, checksum, parts.length);
     return { isVerified, version: response.VersionId };
   }
 
-  private async putWhole(Body: Buffer, signal: AbortSignal): Promise<Uploaded> {
-    const sum = this.checksums.of(Body);
-    const put = { ...this.stored, ...this.target, Body, ...this.checksums.sent(sum) };
+  private async putWhole(Body: Buffer, signal: AbortSignal): Promise<UploadResult> {
+    const checksum = this.checksums.compute(Body);
+    const put = { ...this.stored, ...this.target, Body, ...this.checksums.requestFields(checksum) };
     const response = await this.requests.transfer('s3:PutObject', signal, () =>
       this.client.send(new PutObjectCommand(put), { abortSignal: signal }),
     );
-    return { isVerified: this.checksums.isIn(response, sum), version: response.VersionId };
+    return { isVerified: this.checksums.matches(response, checksum), version: response.VersionId };
   }
 
   /** Resumes an interrupted upload with its existing parts, or starts a new one. */
-  private async begin(
+  private async resumeOrStart(
     signal: AbortSignal,
-  ): Promise<{ UploadId: string; parts: Map<number, Part> }> {
+  ): Promise<{ UploadId: string; listParts: Map<number, Part> }> {
     try {
-      const before = await this.unfinished(signal);
+      const before = await this.findUnfinishedUpload(signal);
       if (before !== undefined)
-        return { UploadId: before, parts: await this.parts(before, signal) };
+        return { UploadId: before, listParts: await this.listParts(before, signal) };
     } catch (error) {
       // If the service or the user can't list uploads, the upload starts from the beginning.
-      if (!isRefusal(error)) throw error;
+      if (!isRefusedByService(error)) throw error;
     }
     const ChecksumAlgorithm = this.checksums.algorithm;
     const created = new CreateMultipartUploadCommand({
@@ -178,47 +186,47 @@ export class Upload {
       ...this.target,
       ...defined({ ChecksumAlgorithm }),
     });
-    const { UploadId } = await this.requests.ask('s3:PutObject', signal, (options) =>
+    const { UploadId } = await this.requests.send('s3:PutObject', signal, (options) =>
       this.client.send(created, options),
     );
-    if (UploadId !== undefined) return { UploadId, parts: new Map() };
+    if (UploadId !== undefined) return { UploadId, listParts: new Map() };
     throw copyErrors.failed({ message: `${this.where} did not start the upload.` });
   }
 
   /** Finds the newest unfinished upload of this file. Others are deleted, because their parts cost money. */
-  private async unfinished(signal: AbortSignal): Promise<string | undefined> {
+  private async findUnfinishedUpload(signal: AbortSignal): Promise<string | undefined> {
     const { Bucket, Key } = this.target;
-    const listed = await this.requests.ask('s3:ListBucketMultipartUploads', signal, (options) =>
+    const listed = await this.requests.send('s3:ListBucketMultipartUploads', signal, (options) =>
       this.client.send(new ListMultipartUploadsCommand({ Bucket, Prefix: Key }), options),
     );
     const time = ({ Initiated }: MultipartUpload) => Initiated?.getTime() ?? 0;
-    const own = (listed.Uploads ?? []).filter((upload) => upload.Key === Key);
-    own.sort((a, b) => time(b) - time(a));
+    const uploadsOfKey = (listed.Uploads ?? []).filter((upload) => upload.Key === Key);
+    uploadsOfKey.sort((a, b) => time(b) - time(a));
     // S3 refuses parts with another kind of checksum than the upload was started with.
     const { algorithm } = this.checksums;
     const isUsable = (upload: MultipartUpload) =>
       algorithm === undefined || upload.ChecksumAlgorithm === algorithm;
-    const newest = own.find(isUsable);
-    for (const { UploadId } of own.filter((upload) => upload !== newest)) {
+    const newest = uploadsOfKey.find(isUsable);
+    for (const { UploadId } of uploadsOfKey.filter((upload) => upload !== newest)) {
       await this.requests
-        .ask('s3:AbortMultipartUpload', signal, (options) =>
+        .send('s3:AbortMultipartUpload', signal, (options) =>
           this.client.send(new AbortMultipartUploadCommand({ ...this.target, UploadId }), options),
         )
         .catch((error: unknown) => {
-          if (!isRefusal(error)) throw error;
+          if (!isRefusedByService(error)) throw error;
         });
     }
     return newest?.UploadId;
   }
 
-  private async parts(UploadId: string, signal: AbortSignal): Promise<Map<number, Part>> {
+  private async listParts(UploadId: string, signal: AbortSignal): Promise<Map<number, Part>> {
     const parts = new Map<number, Part>();
     // A part that is not listed is sent again, so a list that is cut off does no harm.
-    for (let last = -1, next = 0; next > last && Math.max(next, parts.size) < MOST_PARTS;) {
+    for (let last = -1, next = 0; next > last && Math.max(next, parts.size) < MAX_PARTS;) {
       last = next;
-      const asked = { ...this.target, UploadId, PartNumberMarker: String(next) };
-      const page = await this.requests.ask('s3:ListMultipartUploadParts', signal, (options) =>
-        this.client.send(new ListPartsCommand(asked), options),
+      const input = { ...this.target, UploadId, PartNumberMarker: String(next) };
+      const page = await this.requests.send('s3:ListMultipartUploadParts', signal, (options) =>
+        this.client.send(new ListPartsCommand(input), options),
       );
       for (const part of page.Parts ?? []) parts.set(part.PartNumber ?? 0, part);
       next = page.IsTruncated === true ? Number(page.NextPartNumberMarker) : 0;

@@ -7,13 +7,13 @@ import type { ActivityNode } from '../tree/activityTree';
 
 /** Cancels an activity that runs in this window. */
 export async function cancelActivity(services: Services, node?: ActivityNode): Promise<void> {
-  const id = node?.activity.id ?? (await pickRunning(services))?.activity.id;
+  const id = node?.activity.id ?? (await pickRunningActivity(services))?.activity.id;
   if (id !== undefined) services.activities.cancel(id);
 }
 
 /** Opens the log of an activity. */
 export async function showActivityLog(services: Services, node?: ActivityNode): Promise<void> {
-  const chosen = node ?? (await pickAny(services));
+  const chosen = node ?? (await pickAnyActivity(services));
   if (chosen === undefined) return;
   const { activity } = chosen;
   const uri = vscode.Uri.from({
@@ -25,20 +25,35 @@ export async function showActivityLog(services: Services, node?: ActivityNode): 
   await vscode.window.showTextDocument(document, { preview: true });
 }
 
-async function pickRunning(services: Services): Promise<ActivityNode | undefined> {
+async function pickRunningActivity(services: Services): Promise<ActivityNode | undefined> {
   const nodes = await services.activities.getChildren();
-  const own = nodes.filter(({ activity }) => services.activities.isOwn(activity.id));
-  return pick(services, own, 'Select an activity to cancel', 'Nothing runs in this window.');
+  const cancellable = nodes.filter(({ activity }) => services.activities.isLocal(activity.id));
+  return pickActivity(
+    services,
+    cancellable,
+    'Select an activity to cancel',
+    'Nothing runs in this window.',
+  );
 }
 
-async function pickAny(services: Services): Promise<ActivityNode | undefined> {
+async function pickAnyActivity(services: Services): Promise<ActivityNode | undefined> {
   const nodes = await services.activities.getChildren();
-  return pick(services, nodes, 'Select an activity to show its log', 'Nothing has run yet.');
+  return pickActivity(
+    services,
+    nodes,
+    'Select an activity to show its log',
+    'Nothing has run yet.',
+  );
 }
 
-async function pick(services: Services, nodes: ActivityNode[], placeHolder: string, none: string) {
+async function pickActivity(
+  services: Services,
+  nodes: ActivityNode[],
+  placeHolder: string,
+  emptyMessage: string,
+) {
   if (nodes.length === 0) {
-    void services.ui.info(none);
+    void services.ui.info(emptyMessage);
     return undefined;
   }
   const items = nodes.map((node) => ({

@@ -1,6 +1,6 @@
 import * as vscode from 'vscode';
 import { dirname } from 'node:path';
-import { readKey, resolveCluster } from '../../app/resolvedCluster';
+import { readKeyFile, resolveCluster } from '../../app/resolvedCluster';
 import { addCluster as addToText } from '../../core/config/edit';
 import { parseConfig } from '../../core/config/parse';
 import { secretNeeds } from '../../core/config/secretNeeds';
@@ -13,38 +13,38 @@ import { commands } from '../../ids';
 import { readConfigText } from '../configText';
 import { withProgress } from '../progress';
 import type { Services } from '../services';
-import { ClusterQuestions, targetFiles } from './askCluster';
-import type { Asked, NewCluster } from './askCluster';
-import type { Reach } from './askReached';
-import type { AskOptions } from './askSetup';
-import { resolveDraft, writeEntry } from './draftCluster';
+import { ClusterWizard, targetFiles } from './askCluster';
+import type { WizardInputs, NewCluster } from './askCluster';
+import type { Probe } from './askReached';
+import type { OptionLoader } from './askSetup';
+import { resolveDraft, writeClusterEntry } from './draftCluster';
 
 const CHANGE = 'Change Settings';
-const AGAIN = 'Try Again';
-const ANYWAY = 'Add Anyway';
+const TRY_AGAIN = 'Try Again';
+const ADD_ANYWAY = 'Add Anyway';
 
 /** *Add Cluster…*: asks for the settings, tests the connection, writes the configuration and reveals the new row. */
 export async function addCluster(services: Services): Promise<void> {
   const { ui, store } = services;
-  const questions = new ClusterQuestions(ui, {
+  const questions = new ClusterWizard(ui, {
     files: targetFiles(store.configFiles()),
-    taken: store.entries.map((e) => e.config.name),
-    options: optionsOf(services),
-    reach: reachOf(services),
-    found: await findClusters(services),
+    takenNames: store.entries.map((e) => e.config.name),
+    loadOptions: createOptionLoader(services),
+    probe: createProbe(services),
+    discovered: await findClusters(services),
   });
   let cluster: NewCluster | undefined;
-  let found: string | undefined;
+  let summary: string | undefined;
   do {
     cluster = await questions.ask();
-    if (cluster === undefined || !(await settlePassphrase(services, cluster))) return;
-    found = await connected(services, cluster);
-    if (found === undefined) return;
-    if (found === CHANGE) questions.back();
-  } while (found === CHANGE);
-  if (!(await agreesToKeys(services, cluster))) return;
-  await writeEntry(cluster);
-  for (const { need, value } of storedSecrets(cluster)) {
+    if (cluster === undefined || !(await confirmPassphrase(services, cluster))) return;
+    summary = await testConnectionWithRetry(services, cluster);
+    if (summary === undefined) return;
+    if (summary === CHANGE) questions.back();
+  } while (summary === CHANGE);
+  if (!(await confirmPublicKeys(services, cluster))) return;
+  await writeClusterEntry(cluster);
+  for (const { need, value } of secretsToStore(cluster)) {
     if ('secret' in need.reference) {
       await services.secrets.store(need.reference.secret, need.binding, value);
     }
@@ -54,7 +54,7 @@ export async function addCluster(services: Services): Promise<void> {
   const entry = store.entries.find(({ config }) => config.name === name && config.file === file);
   const backUp = 'Back Up Now…';
   const open = 'Open Configuration';
-  void ui.info(`Added ${name}: ${found}`, backUp, open).then((answer) => {
+  void ui.info(`Added ${name}: ${summary}`, backUp, open).then((answer) => {
     if (answer === backUp) void vscode.commands.executeCommand(commands.createBackup, { entry });
     if (answer === open) void vscode.window.showTextDocument(vscode.Uri.file(file));
   });
@@ -62,10 +62,13 @@ export async function addCluster(services: Services): Promise<void> {
 }
 
 /** @returns a summary of the cluster's status, `CHANGE` to edit the settings, or undefined if the user cancels */
-async function connected(services: Services, cluster: NewCluster): Promise<string | undefined> {
+async function testConnectionWithRetry(
+  services: Services,
+  cluster: NewCluster,
+): Promise<string | undefined> {
   for (;;) {
     try {
-      return describe(await testConnection(services, cluster));
+      return describeStatus(await testConnection(services, cluster));
     } catch (error) {
       if (isCancellation(error)) throw error;
       const { message, next, code } = toErrorInfo(error);
@@ -73,16 +76,16 @@ async function connected(services: Services, cluster: NewCluster): Promise<strin
       const answer = await services.ui.decide({
         message: `The connection test for ${cluster.name} failed.`,
         detail: `${message} ${next} [${code}]`,
-        buttons: [CHANGE, AGAIN, ANYWAY],
+        buttons: [CHANGE, TRY_AGAIN, ADD_ANYWAY],
       });
-      if (answer === ANYWAY) return 'not reachable yet';
-      if (answer !== AGAIN) return answer;
+      if (answer === ADD_ANYWAY) return 'not reachable yet';
+      if (answer !== TRY_AGAIN) return answer;
     }
   }
 }
 
 /** Finds the clusters that are set up on this machine but not configured yet. */
-async function findClusters({ store, log }: Services): Promise<Asked['found']> {
+async function findClusters({ store, log }: Services): Promise<WizardInputs['discovered']> {
   const found = await Promise.all(
     systems.map(async (system) => {
       const clusters = await system.find?.(process.env).catch((error: unknown) => {
@@ -92,18 +95,18 @@ async function findClusters({ store, log }: Services): Promise<Asked['found']> {
       return (clusters ?? []).map((cluster) => ({ system, cluster }));
     }),
   );
-  const isKnown = ({ system, cluster }: Asked['found'][number]) =>
+  const isConfigured = ({ system, cluster }: WizardInputs['discovered'][number]) =>
     store.entries.some(
       ({ config: { connection }, definition }) =>
         definition.id === system.id &&
         Object.keys(cluster.fields).length > 0 &&
         Object.entries(cluster.fields).every(([field, value]) => connection[field] === value),
     );
-  return found.flat().filter((one) => !isKnown(one));
+  return found.flat().filter((one) => !isConfigured(one));
 }
 
 /** Returns a probe that uses only the address, to identify the cluster and see whether it needs a login. */
-function reachOf({ client }: Services): Reach {
+function createProbe({ client }: Services): Probe {
   return async (draft, signal) => {
     const cluster = await resolveDraft(draft, () => Promise.resolve(undefined));
     const status = await client.call('status', { cluster }, { signal });
@@ -114,7 +117,7 @@ function reachOf({ client }: Services): Reach {
 }
 
 /** Confirms the passphrase: it must open the vault's backups of that name, or be entered twice. */
-async function settlePassphrase(services: Services, cluster: NewCluster): Promise<boolean> {
+async function confirmPassphrase(services: Services, cluster: NewCluster): Promise<boolean> {
   const typed = cluster.secrets.find(({ field }) => field === 'encryption.passphrase');
   if (typed === undefined) return true;
   const text = addToText(await readConfigText(cluster.file), cluster.name, cluster.entry);
@@ -133,7 +136,7 @@ async function settlePassphrase(services: Services, cluster: NewCluster): Promis
 /**
  * Returns a loader that uses the answers so far, including secrets. Nothing is stored until all questions are answered.
  */
-function optionsOf({ client, secrets }: Services): AskOptions {
+function createOptionLoader({ client, secrets }: Services): OptionLoader {
   return async (draft, field, signal) => {
     const cluster = await resolveDraft(draft, (reference) =>
       'env' in reference
@@ -145,12 +148,12 @@ function optionsOf({ client, secrets }: Services): AskOptions {
 }
 
 /** Shows warnings about the public keys before anything is written. Returns false if the user cancels. */
-async function agreesToKeys(services: Services, cluster: NewCluster): Promise<boolean> {
+async function confirmPublicKeys(services: Services, cluster: NewCluster): Promise<boolean> {
   const { publicKeys } = (cluster.entry.encryption ?? {}) as { publicKeys?: string[] };
   if (publicKeys === undefined) return true;
   const encryption = {
     kind: 'openpgp' as const,
-    publicKeys: await Promise.all(publicKeys.map(readKey)),
+    publicKeys: await Promise.all(publicKeys.map(readKeyFile)),
   };
   const warnings = await services.client.call('encryptionWarnings', { encryption });
   if (warnings.length === 0) return true;
@@ -159,10 +162,10 @@ async function agreesToKeys(services: Services, cluster: NewCluster): Promise<bo
 }
 
 async function testConnection(services: Services, cluster: NewCluster): Promise<ClusterStatus> {
-  const secrets = storedSecrets(cluster);
+  const secrets = secretsToStore(cluster);
   const resolved = await resolveCluster(parseEntry(cluster), cluster.system, (need) => {
-    const given = secrets.find((s) => s.need.field === need.field)?.value;
-    return given === undefined ? services.secrets.stored(need) : Promise.resolve(given);
+    const typed = secrets.find((s) => s.need.field === need.field)?.value;
+    return typed === undefined ? services.secrets.stored(need) : Promise.resolve(typed);
   });
   return withProgress(`Connecting to ${cluster.name}`, ({ signal }) =>
     services.client.call('status', { cluster: resolved }, { signal }),
@@ -175,13 +178,13 @@ function parseEntry(cluster: NewCluster) {
   const parsed = parseConfig(text, cluster.file, { systems, defaultVault: dirname(cluster.file) });
   const config = parsed.clusters[0];
   if (config === undefined) {
-    const why = parsed.problems.map((p) => p.message).join(' ');
-    throw configErrors.invalid({ message: `These settings are not valid: ${why}` });
+    const problems = parsed.problems.map((p) => p.message).join(' ');
+    throw configErrors.invalid({ message: `These settings are not valid: ${problems}` });
   }
   return config;
 }
 
-function storedSecrets(cluster: NewCluster) {
+function secretsToStore(cluster: NewCluster) {
   const needs = secretNeeds(parseEntry(cluster), cluster.system);
   return cluster.secrets.flatMap(({ field, value }) => {
     const need = needs.find((n) => n.field === field);
@@ -189,7 +192,7 @@ function storedSecrets(cluster: NewCluster) {
   });
 }
 
-function describe(status: ClusterStatus): string {
+function describeStatus(status: ClusterStatus): string {
   // A managed platform lists no servers, so a missing leader is normal.
   const leaderless = status.servers.length === 0 ? undefined : 'no leader';
   const facts = [

@@ -1,8 +1,8 @@
 import type { ResolvedCluster } from '../../app/resolvedCluster';
 import {
-  announces,
+  needsBackupPlan,
   backupQuestions,
-  openQuestion,
+  firstOpenQuestion,
   withBackupAnswer,
 } from '../../core/backupQuestions';
 import type { OpenQuestion } from '../../core/backupQuestions';
@@ -12,7 +12,13 @@ import type { BackupChoices } from '../../core/model';
 import type { PlanLine, PlanQuestion } from '../../core/plan';
 import { isHostedMode } from '../../core/policy/hosted';
 import type { BackupModeInfo, BackupPlan } from '../../core/ports';
-import { BACK_UP, backupDecision, blockedText, lineText, warns } from '../backupPlanWords';
+import {
+  BACK_UP,
+  backupWarningDialog,
+  backupBlockedText,
+  planLineText,
+  hasWarnings,
+} from '../backupPlanWords';
 import { editorErrors } from '../editorErrors';
 import type { PickItem } from '../pickRows';
 import { withProgress } from '../progress';
@@ -21,10 +27,10 @@ import type { ClusterEntry } from '../store/clusterStore';
 import { answerText, askQuestion } from './askQuestion';
 
 /** A requested backup, before any question is asked. */
-export interface BackupStart {
+export interface BackupRequest {
   entry: ClusterEntry;
   /** What is backed up: "prod", "stack shop of prod". */
-  of: string;
+  subject: string;
   /** The allowed modes, the default first. */
   modes: readonly BackupModeInfo[];
   /** Choices that are already made: the object or server that the command was run on, or a label. */
@@ -32,7 +38,7 @@ export interface BackupStart {
 }
 
 /** A backup that was planned and confirmed. */
-export interface Agreed extends Required<BackupStart> {
+export interface ConfirmedBackup extends Required<BackupRequest> {
   cluster: ResolvedCluster;
   /** "Back Up prod". */
   title: string;
@@ -41,7 +47,7 @@ export interface Agreed extends Required<BackupStart> {
   withCompanion: boolean;
 }
 
-interface Row extends PickItem {
+interface SettingPick extends PickItem {
   question?: PlanQuestion;
 }
 
@@ -55,30 +61,30 @@ interface Row extends PickItem {
  */
 export async function askBackup(
   services: Services,
-  start: BackupStart,
+  request: BackupRequest,
   companion: string | undefined,
   { quick = false } = {},
-): Promise<Agreed | undefined> {
+): Promise<ConfirmedBackup | undefined> {
   const { ui, store, secrets, log, client } = services;
-  const { entry, modes } = start;
+  const { entry, modes } = request;
   const { capabilities } = entry.definition;
-  let chosen: BackupChoices = { mode: modes[0]?.id, ...start.choices };
+  let chosen: BackupChoices = { mode: modes[0]?.id, ...request.choices };
   const fixed = { parts: chosen.scope !== undefined, on: chosen.on !== undefined };
   let resolved: ResolvedCluster | undefined;
-  const cluster = async () => (resolved ??= await store.resolve(entry, secrets.asking));
-  const ask = async (): Promise<BackupPlan> => {
-    if (!announces(capabilities, chosen.mode)) return { items: [] };
+  const cluster = async () => (resolved ??= await store.resolve(entry, secrets.storedOrPrompt));
+  const loadPlan = async (): Promise<BackupPlan> => {
+    if (!needsBackupPlan(capabilities, chosen.mode)) return { items: [] };
     const params = { ...chosen, cluster: await cluster() };
-    return withProgress(titleOf(start, chosen.mode), ({ signal, report }) =>
+    return withProgress(backupTitleOf(request, chosen.mode), ({ signal, report }) =>
       client.call('planBackup', params, { signal, progress: ({ phase }) => report(phase) }),
     );
   };
 
-  let plan = await ask();
+  let plan = await loadPlan();
   while (!quick) {
-    const title = titleOf(start, chosen.mode);
+    const title = backupTitleOf(request, chosen.mode);
     const questions = backupQuestions(capabilities, chosen, plan, { modes, fixed });
-    const picked = await ui.pick(rowsOf(questions, isExport(entry, chosen.mode)), {
+    const picked = await ui.pick(settingPicks(questions, isExport(entry, chosen.mode)), {
       title,
       placeHolder: 'Press Enter to start, or select a setting to change',
     });
@@ -90,37 +96,37 @@ export async function askBackup(
     );
     if (answer === undefined || answer === question.value) continue;
     chosen = withBackupAnswer(capabilities, chosen, question.answer, answer);
-    if (question.answer !== 'label') plan = await ask();
+    if (question.answer !== 'label') plan = await loadPlan();
   }
 
-  const title = titleOf(start, chosen.mode);
+  const title = backupTitleOf(request, chosen.mode);
   for (;;) {
-    const open = openQuestion(plan.items, chosen.answers ?? {});
+    const open = firstOpenQuestion(plan.items, chosen.answers ?? {});
     if (open === undefined) break;
-    const answer = await askOpen(services, title, open);
+    const answer = await askOpenQuestion(services, title, open);
     if (answer === undefined) return undefined;
     chosen.answers = { ...chosen.answers, [open.question.answer]: answer };
-    plan = await ask();
+    plan = await loadPlan();
   }
   const { items } = plan;
-  const blocked = blockedText(entry.config.name, items);
+  const blocked = backupBlockedText(entry.config.name, items);
   if (blocked !== undefined) throw editorErrors.backupBlocked({ message: blocked });
-  for (const line of items) log.info(`${entry.config.name}: ${lineText(line)}`);
+  for (const line of items) log.info(`${entry.config.name}: ${planLineText(line)}`);
   // Use the server that the plan showed to the user.
-  const placed = backupQuestions(capabilities, chosen, plan, { modes, fixed });
-  const on = chosen.on ?? placed.find(({ answer }) => answer === 'on')?.value;
+  const finalQuestions = backupQuestions(capabilities, chosen, plan, { modes, fixed });
+  const on = chosen.on ?? finalQuestions.find(({ answer }) => answer === 'on')?.value;
   const choices = defined({ ...chosen, on });
-  const agreed = { ...start, choices, cluster: await cluster(), title, items };
-  if (!warns(items)) return { ...agreed, withCompanion: false };
-  const decision = await ui.decide(backupDecision(title, items, companion));
-  return decision === undefined ? undefined : { ...agreed, withCompanion: decision !== BACK_UP };
+  const confirmed = { ...request, choices, cluster: await cluster(), title, items };
+  if (!hasWarnings(items)) return { ...confirmed, withCompanion: false };
+  const decision = await ui.decide(backupWarningDialog(title, items, companion));
+  return decision === undefined ? undefined : { ...confirmed, withCompanion: decision !== BACK_UP };
 }
 
-function rowsOf(questions: readonly PlanQuestion[], isOnlyExport: boolean): Row[] {
+function settingPicks(questions: readonly PlanQuestion[], isOnlyExport: boolean): SettingPick[] {
   const start = isOnlyExport ? 'Export Now' : 'Back Up Now';
   return [
     { icon: 'play', label: start },
-    ...questions.map((question): Row => ({
+    ...questions.map((question): SettingPick => ({
       icon: 'edit',
       label: question.title,
       description: answerText(question),
@@ -129,8 +135,8 @@ function rowsOf(questions: readonly PlanQuestion[], isOnlyExport: boolean): Row[
   ];
 }
 
-function titleOf({ entry, of }: BackupStart, mode: string | undefined): string {
-  return `${isExport(entry, mode) ? 'Export' : 'Back Up'} ${of}`;
+function backupTitleOf({ entry, subject }: BackupRequest, mode: string | undefined): string {
+  return `${isExport(entry, mode) ? 'Export' : 'Back Up'} ${subject}`;
 }
 
 /** Whether this mode only stores an export in the vault, which is not called a backup. */
@@ -139,7 +145,7 @@ function isExport(entry: ClusterEntry, mode: string | undefined): boolean {
 }
 
 /** Asks an unanswered question of the plan. A blocker with an action becomes a dialog with one button. */
-async function askOpen(
+async function askOpenQuestion(
   { ui }: Services,
   title: string,
   { line, question }: OpenQuestion,

@@ -6,10 +6,17 @@ import { isInside } from '../../core/paths';
 import type { FoundCluster, SetupQuestion, SystemDefinition } from '../../core/ports';
 import { BACK } from '../ui';
 import type { Ui } from '../ui';
-import { askReached } from './askReached';
-import type { Reach } from './askReached';
-import { SECRET, askEncryption, askOffered, askSetup, choiceKey, fieldsOf } from './askSetup';
-import type { AskOptions, Outcome, Draft } from './askSetup';
+import { probeAddress } from './askReached';
+import type { Probe } from './askReached';
+import {
+  SECRET_PLACEHOLDER,
+  askEncryption,
+  askListQuestion,
+  askSetupQuestion,
+  choiceKey,
+  answeredFields,
+} from './askSetup';
+import type { OptionLoader, StepOutcome, WizardDraft } from './askSetup';
 
 /** The result of the wizard: a configuration entry and the secrets that it refers to. */
 export interface NewCluster {
@@ -23,31 +30,31 @@ export interface NewCluster {
   file: string;
 }
 
-export interface Asked {
+export interface WizardInputs {
   files: readonly TargetFile[];
   /** Cluster names that are already in use. */
-  taken: readonly string[];
-  options: AskOptions;
+  takenNames: readonly string[];
+  loadOptions: OptionLoader;
   /** Tests whether a cluster responds, as soon as its address is entered. */
-  reach: Reach;
+  probe: Probe;
   /** Clusters that were discovered on this machine. */
-  found: readonly { system: SystemDefinition; cluster: FoundCluster }[];
+  discovered: readonly { system: SystemDefinition; cluster: FoundCluster }[];
 }
 
-export const TITLE = 'Add Cluster';
+export const WIZARD_TITLE = 'Add Cluster';
 
 /**
  * Asks the questions about a new cluster one by one. Each step has a Back button, and earlier answers are filled in
  * again.
  */
-export class ClusterQuestions {
-  readonly #history: Draft[] = [{ answers: {}, secrets: [] }];
+export class ClusterWizard {
+  readonly #history: WizardDraft[] = [{ answers: {}, secrets: [] }];
   /** Everything that was typed or picked so far, by question. */
-  readonly #said = new Map<string, string>();
+  readonly #previousAnswers = new Map<string, string>();
 
   constructor(
     private readonly ui: Ui,
-    private readonly asked: Asked,
+    private readonly inputs: WizardInputs,
   ) {}
 
   /** Asks the remaining questions. Returns undefined if the user cancels. */
@@ -55,14 +62,14 @@ export class ClusterQuestions {
     for (;;) {
       const draft = this.#history.at(-1);
       if (draft === undefined) return undefined;
-      const isTried = await this.#try(draft);
-      if (isTried === undefined) return undefined;
-      if (isTried === BACK) {
+      const probed = await this.#probe(draft);
+      if (probed === undefined) return undefined;
+      if (probed === BACK) {
         this.back();
         continue;
       }
-      const outcome = await this.#next(isTried);
-      if (outcome === 'finished') return finish(isTried);
+      const outcome = await this.#askNext(probed);
+      if (outcome === 'finished') return toNewCluster(probed);
       if (outcome === undefined) return undefined;
       if (outcome === BACK) this.back();
       else this.#history.push(outcome);
@@ -75,17 +82,20 @@ export class ClusterQuestions {
   }
 
   /** Probes the cluster once its address is entered, and adds the result to the draft. */
-  async #try(draft: Draft): Promise<Draft | typeof BACK | undefined> {
+  async #probe(draft: WizardDraft): Promise<WizardDraft | typeof BACK | undefined> {
     const { system } = draft;
-    const isWhere = (system?.setup ?? []).find(({ kind }) => kind === 'choice' || kind === 'text');
-    if (system === undefined || isWhere === undefined || !reaches(isWhere)) return draft;
-    if (pending([isWhere], draft.answers) !== undefined) return draft;
+    const addressQuestion = (system?.setup ?? []).find(
+      ({ kind }) => kind === 'choice' || kind === 'text',
+    );
+    if (system === undefined || addressQuestion === undefined || !triggersProbe(addressQuestion))
+      return draft;
+    if (firstUnanswered([addressQuestion], draft.answers) !== undefined) return draft;
     // Probe only once. Certificates and the login come later, and are tested at the end.
     if (draft.reached !== undefined) return draft;
-    const fields = fieldsOf(draft);
-    const step = { title: TITLE, step: this.#history.length, canGoBack: true };
-    const reached = await askReached(this.ui, step, (signal) =>
-      this.asked.reach({ system, fields, secrets: {} }, signal),
+    const fields = answeredFields(draft);
+    const step = { title: WIZARD_TITLE, step: this.#history.length, canGoBack: true };
+    const reached = await probeAddress(this.ui, step, (signal) =>
+      this.inputs.probe({ system, fields, secrets: {} }, signal),
     );
     if (reached === undefined || reached === BACK) return reached;
     const next = { ...draft, reached };
@@ -94,35 +104,46 @@ export class ClusterQuestions {
     return next;
   }
 
-  async #next(draft: Draft): Promise<Outcome | 'finished'> {
-    const { ui, asked } = this;
-    const said = this.#said;
+  async #askNext(draft: WizardDraft): Promise<StepOutcome | 'finished'> {
+    const { ui, inputs } = this;
+    const previousAnswers = this.#previousAnswers;
     const { system, reached } = draft;
     const step = {
-      title: TITLE,
+      title: WIZARD_TITLE,
       step: this.#history.length,
       canGoBack: this.#history.length > 1,
       ...defined({ note: reached?.text }),
     };
     if (system === undefined) return this.#askSystem(draft);
-    const open = pending(system.setup ?? [], draft.answers);
-    if (open?.kind === 'list') return askOffered(ui, step, draft, open, asked.options);
-    if (open !== undefined) return askSetup(ui, step, draft, open, said);
+    const open = firstUnanswered(system.setup ?? [], draft.answers);
+    if (open?.kind === 'list') return askListQuestion(ui, step, draft, open, inputs.loadOptions);
+    if (open !== undefined) return askSetupQuestion(ui, step, draft, open, previousAnswers);
     // Only backups that are stored in a vault need encryption settings.
     const { exports } = system.capabilities;
     if (system.format !== undefined && draft.answers.encryption === undefined) {
-      return askEncryption(ui, step, draft, exports?.plural.toLowerCase() ?? 'backups', said);
+      return askEncryption(
+        ui,
+        step,
+        draft,
+        exports?.plural.toLowerCase() ?? 'backups',
+        previousAnswers,
+      );
     }
     if (draft.name === undefined) return this.#askName(draft);
     if (draft.file === undefined) return this.#askFile(draft);
     return 'finished';
   }
 
-  async #askSystem(draft: Draft): Promise<Outcome> {
-    const { found } = this.asked;
-    const step = { title: TITLE, step: 1, canGoBack: false, chosen: this.#said.get('system') };
+  async #askSystem(draft: WizardDraft): Promise<StepOutcome> {
+    const { discovered } = this.inputs;
+    const step = {
+      title: WIZARD_TITLE,
+      step: 1,
+      canGoBack: false,
+      chosen: this.#previousAnswers.get('system'),
+    };
     const items = [
-      ...found.map((one) => ({
+      ...discovered.map((one) => ({
         icon: 'search',
         label: one.cluster.label,
         description: one.cluster.from,
@@ -131,65 +152,66 @@ export class ClusterQuestions {
       ...systems.map((system) => ({ label: system.title, system, cluster: undefined })),
     ];
     const question =
-      found.length === 0
+      discovered.length === 0
         ? 'Select a cluster type'
         : 'Select a cluster that was found, or a cluster type';
     const picked = await this.ui.pickStep(step, items, question);
     if (picked === undefined || picked === BACK) return picked;
-    this.#said.set('system', picked.label);
+    this.#previousAnswers.set('system', picked.label);
     const { system, cluster } = picked;
     if (cluster === undefined) return { ...draft, system };
     const answers: Record<string, unknown> = { ...cluster.fields };
     for (const [title, label] of Object.entries(cluster.choices ?? {})) {
       answers[choiceKey({ title })] = label;
     }
-    for (const [key, value] of Object.entries(answers)) this.#said.set(key, String(value));
-    return { ...draft, system, answers, proposed: cluster.name };
+    for (const [key, value] of Object.entries(answers))
+      this.#previousAnswers.set(key, String(value));
+    return { ...draft, system, answers, suggestedName: cluster.name };
   }
 
-  async #askName(draft: Draft): Promise<Outcome> {
-    const { taken } = this.asked;
-    const proposed = [draft.proposed, draft.reached?.name].find(
-      (one) => one !== undefined && nameProblem(one, taken) === undefined,
+  async #askName(draft: WizardDraft): Promise<StepOutcome> {
+    const { takenNames } = this.inputs;
+    const proposed = [draft.suggestedName, draft.reached?.name].find(
+      (one) => one !== undefined && clusterNameProblem(one, takenNames) === undefined,
     );
     const name = await this.ui.inputStep(
-      { title: `${TITLE}: Name`, step: this.#history.length, canGoBack: true },
+      { title: `${WIZARD_TITLE}: Name`, step: this.#history.length, canGoBack: true },
       {
         prompt: 'Enter a name for the cluster. Its backups are stored under this name.',
         placeHolder: 'production',
-        value: this.#said.get('name') ?? proposed ?? '',
-        problem: (value) => nameProblem(value, taken),
+        value: this.#previousAnswers.get('name') ?? proposed ?? '',
+        problem: (value) => clusterNameProblem(value, takenNames),
       },
     );
     if (name === undefined || name === BACK) return name;
-    this.#said.set('name', name);
+    this.#previousAnswers.set('name', name);
     return { ...draft, name };
   }
 
-  async #askFile(draft: Draft): Promise<Outcome> {
-    const items = this.asked.files.map((one) => ({ ...one, detail: one.file }));
+  async #askFile(draft: WizardDraft): Promise<StepOutcome> {
+    const items = this.inputs.files.map((one) => ({ ...one, detail: one.file }));
     const picked = await this.ui.pickStep(
       {
-        title: `${TITLE}: Configuration File`,
+        title: `${WIZARD_TITLE}: Configuration File`,
         step: this.#history.length,
         canGoBack: true,
-        chosen: this.#said.get('file'),
+        chosen: this.#previousAnswers.get('file'),
       },
       items,
       'Select the configuration file to add it to',
     );
     if (picked === undefined || picked === BACK) return picked;
-    this.#said.set('file', picked.label);
+    this.#previousAnswers.set('file', picked.label);
     return { ...draft, file: picked.file };
   }
 }
 
-function reaches(question: SetupQuestion): boolean {
+function triggersProbe(question: SetupQuestion): boolean {
   return 'reaches' in question && question.reaches;
 }
 
 /** Returns the first unanswered question. Answers are stored under the question's key. */
-function pending(
+function firstUnanswered(
   questions: readonly SetupQuestion[],
   answers: Readonly<Record<string, unknown>>,
 ): SetupQuestion | undefined {
@@ -202,27 +224,30 @@ function pending(
     const chosen = answers[choiceKey(question)];
     if (chosen === undefined) return question;
     const option = question.options.find((o) => o.label === chosen);
-    const follow = pending(option?.ask ?? [], answers);
-    if (follow !== undefined) return follow;
+    const followUp = firstUnanswered(option?.ask ?? [], answers);
+    if (followUp !== undefined) return followUp;
   }
   return undefined;
 }
 
 /** Returns why a name can't be used for a new cluster, or undefined if it can. */
-export function nameProblem(name: string, taken: readonly string[]): string | undefined {
+export function clusterNameProblem(name: string, taken: readonly string[]): string | undefined {
   if (!CLUSTER_NAME_PATTERN.test(name)) {
     return 'Use up to 63 letters, digits, "_" and "-". Start with a letter or digit.';
   }
   return taken.includes(name) ? `A cluster named "${name}" already exists.` : undefined;
 }
 
-function finish(draft: Draft): NewCluster | undefined {
+function toNewCluster(draft: WizardDraft): NewCluster | undefined {
   const { name, system, file } = draft;
   if (name === undefined || system === undefined || file === undefined) return undefined;
   const secretName = (field: string) => `${name}.${field.replace('encryption.', '')}`;
   const fields: [string, unknown][] = Object.entries(draft.answers)
     .filter(([key, value]) => !key.startsWith('?') && value !== undefined)
-    .map(([key, value]) => [key, value === SECRET ? { secret: secretName(key) } : value]);
+    .map(([key, value]) => [
+      key,
+      value === SECRET_PLACEHOLDER ? { secret: secretName(key) } : value,
+    ]);
   const entry: Record<string, unknown> = { system: system.id, ...Object.fromEntries(fields) };
   const { encryption } = draft.answers;
   if (typeof encryption === 'object' && encryption !== null && 'passphrase' in encryption) {

@@ -1,6 +1,6 @@
 import { defined } from '../../core/defined';
 import type { PlanQuestion } from '../../core/plan';
-import { readSmallFile, whyUnreadable } from '../../vault/smallFile';
+import { readSmallFile, unreadableReasonText } from '../../vault/smallFile';
 import type { Services } from '../services';
 import type { Ui } from '../ui';
 
@@ -12,10 +12,10 @@ export async function askQuestion(
   ui: Ui,
   title: string,
   { title: prompt, options, value = '', many }: PlanQuestion,
-  problem: (text: string) => string | undefined,
+  validate: (text: string) => string | undefined,
 ): Promise<string | undefined> {
   if (options === undefined) {
-    return ui.input({ title, prompt, value, validateInput: problem });
+    return ui.input({ title, prompt, value, validateInput: validate });
   }
   const picks = options.map(({ label, detail, value: id }) => ({
     label,
@@ -23,16 +23,16 @@ export async function askQuestion(
     id,
   }));
   if (many) {
-    const held = value.split(',');
-    const ticks = picks.map((pick) => ({ ...pick, picked: held.includes(pick.id) }));
+    const selectedIds = value.split(',');
+    const ticks = picks.map((pick) => ({ ...pick, picked: selectedIds.includes(pick.id) }));
     const ticked = await ui.pickMany(ticks, { title, placeHolder: prompt });
     // An empty selection is not a valid answer.
     return ticked === undefined || ticked.length === 0
       ? undefined
       : ticked.map(({ id }) => id).join();
   }
-  const isHeld = ({ id }: { id: string }) => id === value;
-  const ordered = [...picks.filter(isHeld), ...picks.filter((pick) => !isHeld(pick))];
+  const isSelected = ({ id }: { id: string }) => id === value;
+  const ordered = [...picks.filter(isSelected), ...picks.filter((pick) => !isSelected(pick))];
   return (await ui.pick(ordered, { title, placeHolder: prompt, matchOnDetail: true }))?.id;
 }
 
@@ -44,14 +44,14 @@ export function answerText({ options = [], value = '', many }: PlanQuestion): st
 }
 
 /** Larger than any system allows for one secret. */
-const LIMIT = 1 << 20;
+const MAX_SECRET_BYTES = 1 << 20;
 
 /**
  * Asks for a value that a backup can't contain, such as the value of a secret. The value is kept in memory only.
  *
  * @returns base64, or undefined if the user cancels or the file can't be used (a warning is shown)
  */
-export async function askPayload(
+export async function askSecretValue(
   { ui }: Pick<Services, 'ui'>,
   { title }: { title: string },
   from: 'file' | 'text',
@@ -69,11 +69,11 @@ export async function askPayload(
   const uri = await ui.openFile({ title, openLabel: 'Choose' });
   if (uri === undefined) return undefined;
   try {
-    const bytes = await readSmallFile(uri.fsPath, LIMIT);
+    const bytes = await readSmallFile(uri.fsPath, MAX_SECRET_BYTES);
     if (bytes.length > 0) return bytes.toString('base64');
     void ui.warn(`${uri.fsPath} is empty.`);
   } catch (error) {
-    void ui.warn(`${uri.fsPath} ${whyUnreadable(error)}.`);
+    void ui.warn(`${uri.fsPath} ${unreadableReasonText(error)}.`);
   }
   return undefined;
 }

@@ -1,5 +1,5 @@
-import type { TriedBackup } from '../../app/passphraseOperations';
-import { formerVariable } from '../../core/config/secrets';
+import type { PassphraseTestResult } from '../../app/passphraseOperations';
+import { previousValuesVariable } from '../../core/config/secrets';
 import { secretNeeds } from '../../core/config/secretNeeds';
 import type { SecretNeed } from '../../core/config/secrets';
 import { askNewPassphrase } from '../askPassphrase';
@@ -11,7 +11,7 @@ import { chooseCluster } from './choose';
 import type { ClusterArgument } from './choose';
 import { counted } from '../../text/figures';
 
-const ENCRYPT_AGAIN = 'Re-encrypt Backups';
+const REENCRYPT = 'Re-encrypt Backups';
 
 /**
  * *Change Passphrase…*: sets the passphrase for new backups. The previous one is kept to open old backups, which can be
@@ -22,56 +22,63 @@ export async function changePassphrase(
   argument?: ClusterArgument,
 ): Promise<void> {
   const { secrets, store, ui } = services;
-  const can = (one: ClusterEntry) => needOf(one) !== undefined;
+  const hasPassphrase = (one: ClusterEntry) => passphraseNeedOf(one) !== undefined;
   const entry = await chooseCluster(
     services,
     argument,
     'Select a cluster to change its passphrase',
-    can,
+    hasPassphrase,
   );
   if (entry === undefined) return;
   const { name } = entry.config;
-  const need = needOf(entry);
+  const need = passphraseNeedOf(entry);
   if (need === undefined) {
     void ui.info(`Backups of "${name}" are not encrypted with a passphrase.`);
     return;
   }
   const { reference } = need;
   if ('secret' in reference) {
-    const of = sharing(store.entries, need).join(', ');
-    const value = await askNewPassphrase(ui, `Enter the new passphrase for backups of ${of}.`);
+    const clusterNames = clustersSharing(store.entries, need).join(', ');
+    const value = await askNewPassphrase(
+      ui,
+      `Enter the new passphrase for backups of ${clusterNames}.`,
+    );
     if (value === undefined) return;
     await secrets.store(reference.secret, need.binding, value);
-    void ui.info(`The new passphrase is stored. New backups of ${of} will be encrypted with it.`);
+    void ui.info(
+      `The new passphrase is stored. New backups of ${clusterNames} will be encrypted with it.`,
+    );
   } else {
     const { env } = reference;
     void ui.info(
-      `The passphrase of "${name}" comes from the environment variable ${env}. Set ${env} to the new passphrase and ${formerVariable(env)} to the previous one, then restart VS Code.`,
+      `The passphrase of "${name}" comes from the environment variable ${env}. Set ${env} to the new passphrase and ${previousValuesVariable(env)} to the previous one, then restart VS Code.`,
     );
   }
-  for (const one of store.entries.filter((other) => isShared(needOf(other), need))) {
-    await offerOld(services, one);
+  for (const one of store.entries.filter((other) => isSameSecret(passphraseNeedOf(other), need))) {
+    await offerReencryption(services, one);
   }
 }
 
-function needOf({ config, definition }: ClusterEntry): SecretNeed | undefined {
+function passphraseNeedOf({ config, definition }: ClusterEntry): SecretNeed | undefined {
   return secretNeeds(config, definition).find(({ opens }) => opens !== undefined);
 }
 
-function isShared(one: SecretNeed | undefined, other: SecretNeed): boolean {
+function isSameSecret(one: SecretNeed | undefined, other: SecretNeed): boolean {
   return JSON.stringify(one?.reference) === JSON.stringify(other.reference);
 }
 
-function sharing(entries: readonly ClusterEntry[], need: SecretNeed): string[] {
-  return entries.filter((one) => isShared(needOf(one), need)).map(({ config }) => config.name);
+function clustersSharing(entries: readonly ClusterEntry[], need: SecretNeed): string[] {
+  return entries
+    .filter((one) => isSameSecret(passphraseNeedOf(one), need))
+    .map(({ config }) => config.name);
 }
 
 /** Offers to re-encrypt the backups that still need a previous passphrase. */
-async function offerOld(services: Services, entry: ClusterEntry): Promise<void> {
+async function offerReencryption(services: Services, entry: ClusterEntry): Promise<void> {
   const { client, secrets, store, ui } = services;
   const { name, vault } = entry.config;
   const cluster = await store.resolve(entry, secrets.stored);
-  const tried = await progress(
+  const tried = await callWithProgress(
     `Checking which backups of ${name} the passphrase opens`,
     (options) =>
       client.call(
@@ -80,23 +87,24 @@ async function offerOld(services: Services, entry: ClusterEntry): Promise<void> 
         options,
       ),
   );
-  const count = (by: TriedBackup['opens']) => tried.filter(({ opens }) => opens === by).length;
-  const [old, closed] = [count('former'), count('neither')];
-  if (closed > 0) {
+  const count = (by: PassphraseTestResult['opens']) =>
+    tried.filter(({ opens }) => opens === by).length;
+  const [old, unopenable] = [count('former'), count('neither')];
+  if (unopenable > 0) {
     void ui.warn(
-      `None of the stored passphrases opens ${counted(closed, 'backup')} of ${name}. VS Code will ask for the passphrase when you open or restore such a backup.`,
+      `None of the stored passphrases opens ${counted(unopenable, 'backup')} of ${name}. VS Code will ask for the passphrase when you open or restore such a backup.`,
     );
   }
   if (old === 0) return;
   const answer = await ui.decide({
     message: `Re-encrypt the old backups of ${name} with the new passphrase?`,
     detail: `Backups that need a previous passphrase: ${old} of ${tried.length}. That passphrase is kept. After re-encryption, these backups open only with the new one. Each backup is rewritten and verified before it replaces the old file.`,
-    buttons: [ENCRYPT_AGAIN],
+    buttons: [REENCRYPT],
     leave: 'Not Now',
   });
-  if (answer !== ENCRYPT_AGAIN) return;
+  if (answer !== REENCRYPT) return;
   try {
-    const { done, left } = await progress(`Re-encrypting backups of ${name}`, (options) =>
+    const { done, left } = await callWithProgress(`Re-encrypting backups of ${name}`, (options) =>
       client.call('encryptAgain', { cluster }, { ...options, own: true }),
     );
     const failed = left.map(({ file, error }) => `${file}: ${error.message}`).join(' ');
@@ -115,7 +123,7 @@ async function offerOld(services: Services, entry: ClusterEntry): Promise<void> 
 
 type CallOptions = NonNullable<Parameters<Services['client']['call']>[2]>;
 
-function progress<T>(title: string, run: (options: CallOptions) => Promise<T>): Promise<T> {
+function callWithProgress<T>(title: string, run: (options: CallOptions) => Promise<T>): Promise<T> {
   return withProgress(title, ({ signal, report }) =>
     run({ signal, progress: (update) => report(progressText(update)) }),
   );

@@ -7,7 +7,7 @@ import type { PickItem } from '../pickRows';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { backupRow } from '../tree/backupItem';
-import { healthText } from '../../sheets/cluster';
+import { healthDisplay } from '../../sheets/cluster';
 import { hostedRow } from '../../sheets/hosted';
 import { rowFacts } from '../../sheets/row';
 import { kindText } from '../text';
@@ -15,7 +15,7 @@ import * as vscode from 'vscode';
 
 const MATCH_ALL = { matchOnDescription: true, matchOnDetail: true };
 
-function needSome(items: readonly unknown[], message: string): void {
+function assertNotEmpty(items: readonly unknown[], message: string): void {
   if (items.length === 0) throw editorErrors.noItems({ message });
 }
 
@@ -35,18 +35,18 @@ export async function chooseCluster(
   services: Services,
   argument: ClusterArgument | undefined,
   placeHolder: string,
-  can: (entry: ClusterEntry) => boolean = () => true,
+  clusterFilter: (entry: ClusterEntry) => boolean = () => true,
 ): Promise<ClusterEntry | undefined> {
   if (argument?.entry !== undefined) return argument.entry;
-  const entries = services.store.entries.filter(can);
+  const entries = services.store.entries.filter(clusterFilter);
   if (services.store.entries.length === 0) {
     const answer = await services.ui.warn('No cluster is configured yet.', 'Add Cluster…');
     if (answer !== undefined) await vscode.commands.executeCommand(commands.addCluster);
     return undefined;
   }
-  needSome(entries, 'No configured cluster supports this.');
+  assertNotEmpty(entries, 'No configured cluster supports this.');
   const items = entries.map((entry) => {
-    const health = healthText(entry);
+    const health = healthDisplay(entry);
     return {
       icon: health.icon.replace('~spin', ''),
       label: entry.config.name,
@@ -68,20 +68,25 @@ export async function chooseBackup(
   services: Services,
   argument: ClusterArgument | undefined,
   placeHolder: string,
-  fits: (backup: Backup) => boolean = () => true,
-  can?: (entry: ClusterEntry) => boolean,
+  backupFilter: (backup: Backup) => boolean = () => true,
+  clusterFilter?: (entry: ClusterEntry) => boolean,
 ): Promise<{ entry: ClusterEntry; backup: Backup } | undefined> {
   if (argument?.entry !== undefined && argument.backup !== undefined) {
     // The tree may be out of date, so look the backup up again.
     return services.store.entryOfBackup(argument.backup.manifest.id);
   }
-  const entry = await chooseCluster(services, argument, 'Select a cluster', can);
+  const entry = await chooseCluster(services, argument, 'Select a cluster', clusterFilter);
   if (entry === undefined) return undefined;
   if (entry.backups.length === 0) {
     throw editorErrors.noBackups({ message: `Cluster "${entry.config.name}" has no backups.` });
   }
-  const items = entry.backups.filter(fits).map((backup) => ({ ...backupPick(backup), backup }));
-  needSome(items, `None of the backups of cluster "${entry.config.name}" can be used for this.`);
+  const items = entry.backups
+    .filter(backupFilter)
+    .map((backup) => ({ ...backupPick(backup), backup }));
+  assertNotEmpty(
+    items,
+    `None of the backups of cluster "${entry.config.name}" can be used for this.`,
+  );
   const picked = await services.ui.pick(items, { placeHolder, ...MATCH_ALL });
   return picked && { entry, backup: picked.backup };
 }
@@ -102,8 +107,8 @@ export async function chooseItem(
     return { entry: argument.entry, item: argument.item };
   }
   const kindsIn = ({ definition }: ClusterEntry) => kindsOf(definition.capabilities);
-  const can = (entry: ClusterEntry) => kindsIn(entry).length > 0;
-  const entry = await chooseCluster(services, argument, 'Select a cluster', can);
+  const clusterFilter = (entry: ClusterEntry) => kindsIn(entry).length > 0;
+  const entry = await chooseCluster(services, argument, 'Select a cluster', clusterFilter);
   if (entry === undefined) return undefined;
   const kinds = kindsIn(entry);
   await services.contents.refresh(entry);
@@ -114,7 +119,7 @@ export async function chooseItem(
     .filter(({ kind, outOfReach }) => kinds.includes(kind) && outOfReach !== true)
     .filter(({ id }, at, usable) => usable.findIndex((i) => i.id === id) === at)
     .map((item) => ({ label: item.name, description: kindText(item.kind), item }));
-  needSome(items, `Cluster "${entry.config.name}" has nothing that this command applies to.`);
+  assertNotEmpty(items, `Cluster "${entry.config.name}" has nothing that this command applies to.`);
   const picked = await services.ui.pick(items, { placeHolder, matchOnDescription: true });
   return picked && { entry, item: picked.item };
 }
@@ -128,7 +133,7 @@ export type ChosenBackup =
   | { entry: ClusterEntry; hosted: HostedBackup; backup?: undefined };
 
 /** Selects the backups on a platform to offer; all by default. */
-export interface HostedFit {
+export interface HostedFilter {
   cluster?: (capabilities: Capabilities) => boolean;
   backup?: (backup: HostedBackup) => boolean;
 }
@@ -141,7 +146,7 @@ export async function chooseAnyBackup(
   services: Services,
   argument: BackupArgument | undefined,
   placeHolder: string,
-  fit: HostedFit = {},
+  filter: HostedFilter = {},
 ): Promise<ChosenBackup | undefined> {
   if (argument?.entry !== undefined && argument.hosted !== undefined) {
     return { entry: argument.entry, hosted: argument.hosted };
@@ -149,18 +154,18 @@ export async function chooseAnyBackup(
   if (argument?.backup !== undefined) return chooseBackup(services, argument, placeHolder);
   const entry = await chooseCluster(services, argument, 'Select a cluster');
   if (entry === undefined) return undefined;
-  if (!keepsFitting(entry, fit)) return chooseBackup(services, { entry }, placeHolder);
-  if (entry.backups.length === 0) return chooseHosted(services, { entry }, placeHolder, fit);
+  if (!hasHostedBackups(entry, filter)) return chooseBackup(services, { entry }, placeHolder);
+  if (entry.backups.length === 0) return chooseHosted(services, { entry }, placeHolder, filter);
   type Pick = PickItem & { chosen?: ChosenBackup };
   const stored = entry.backups.map((backup): Pick => ({
     ...backupPick(backup),
     chosen: { entry, backup },
   }));
-  const kept = hostedPicks(services, entry, fit).then(
+  const hostedItems = loadHostedPicks(services, entry, filter).then(
     (picks) => picks.map(({ hosted, ...pick }): Pick => ({ ...pick, chosen: { entry, hosted } })),
     (error: unknown): Pick[] => [{ icon: 'info', label: toErrorInfo(error).message }],
   );
-  return (await services.ui.pick(stored, { placeHolder, ...MATCH_ALL }, kept))?.chosen;
+  return (await services.ui.pick(stored, { placeHolder, ...MATCH_ALL }, hostedItems))?.chosen;
 }
 
 /** Returns the backup on a platform that a command was run on, or lets the user pick a cluster and then a backup. */
@@ -168,21 +173,24 @@ export async function chooseHosted(
   services: Services,
   argument: BackupArgument | undefined,
   placeHolder: string,
-  fit: HostedFit = {},
+  filter: HostedFilter = {},
 ): Promise<{ entry: ClusterEntry; hosted: HostedBackup } | undefined> {
   if (argument?.entry !== undefined && argument.hosted !== undefined) {
     return { entry: argument.entry, hosted: argument.hosted };
   }
-  const can = (entry: ClusterEntry) => keepsFitting(entry, fit);
-  const entry = await chooseCluster(services, argument, 'Select a cluster', can);
+  const clusterFilter = (entry: ClusterEntry) => hasHostedBackups(entry, filter);
+  const entry = await chooseCluster(services, argument, 'Select a cluster', clusterFilter);
   if (entry === undefined) return undefined;
-  const picks = hostedPicks(services, entry, fit);
+  const picks = loadHostedPicks(services, entry, filter);
   const picked = await services.ui.pick(picks, { placeHolder, matchOnDescription: true });
   return picked && { entry, hosted: picked.hosted };
 }
 
-function keepsFitting({ definition: { capabilities } }: ClusterEntry, fit: HostedFit): boolean {
-  return capabilities.hosted !== undefined && fit.cluster?.(capabilities) !== false;
+function hasHostedBackups(
+  { definition: { capabilities } }: ClusterEntry,
+  filter: HostedFilter,
+): boolean {
+  return capabilities.hosted !== undefined && filter.cluster?.(capabilities) !== false;
 }
 
 /**
@@ -190,7 +198,7 @@ function keepsFitting({ definition: { capabilities } }: ClusterEntry, fit: Hoste
  *
  * @throws if none matches, or the request fails
  */
-async function hostedPicks(services: Services, entry: ClusterEntry, fit: HostedFit) {
+async function loadHostedPicks(services: Services, entry: ClusterEntry, filter: HostedFilter) {
   await services.hosted.refresh(entry);
   const { backups = [], error } = services.hosted.of(entry);
   if (error !== undefined) throw fromErrorInfo(error);
@@ -198,13 +206,13 @@ async function hostedPicks(services: Services, entry: ClusterEntry, fit: HostedF
   if (backups.length === 0) {
     throw editorErrors.noBackups({ message: `There are no backups on the platform of "${name}".` });
   }
-  const fitting = backups.filter((backup) => fit.backup?.(backup) !== false);
-  needSome(
-    fitting,
+  const matching = backups.filter((backup) => filter.backup?.(backup) !== false);
+  assertNotEmpty(
+    matching,
     `None of the ${backups.length} backups on the platform of "${name}" can be used for this.`,
   );
   const now = new Date();
-  return fitting.map((hosted) => {
+  return matching.map((hosted) => {
     const { title, facts, icon = 'warning' } = hostedRow({ entry, hosted }, now);
     const description = rowFacts({ words: [hosted.group], facts }, now).join(' · ');
     return { icon, label: title, description, hosted };

@@ -1,15 +1,15 @@
 import * as vscode from 'vscode';
 import type { ContentsItem } from '../../core/model';
 import type { DecryptionSecrets } from '../../core/ports';
-import { openText, readArchived } from '../definitionTexts';
-import { backupTitle, nameOf } from '../definitionUris';
+import { openReadOnlyText, readBackupText } from '../definitionTexts';
+import { backupObjectTitle, objectNameOf } from '../definitionUris';
 import type { BackupDocument } from '../editors/backupDocument';
-import { ownerOf } from '../ownerOf';
+import { findClusterByPath } from '../ownerOf';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { momentText } from '../text';
+import { shortTimeText } from '../text';
 import { chooseBackup, chooseItem } from './choose';
-import { showBriefly, withStatus } from '../progress';
+import { flashStatusMessage, withStatusBarProgress } from '../progress';
 import type { ClusterArgument } from './choose';
 
 /** *Compare with Live*: compares an object in a selected backup with its current state on the cluster. */
@@ -25,16 +25,16 @@ export async function compareDefinition(
   );
   if (chosen === undefined) return;
   const { entry } = chosen;
-  const item = await comparable(services, entry, chosen.item);
+  const item = await chooseComparable(services, entry, chosen.item);
   if (item === undefined) return;
-  const word = wordOf(entry);
+  const noun = backupNounOf(entry);
   const backup = await chooseBackup(
     services,
     { entry },
-    `Select the ${word} to compare ${item.name} with`,
+    `Select the ${noun} to compare ${item.name} with`,
   );
   if (backup === undefined) return;
-  await compare(services, entry, item.id, backup.backup.path);
+  await openDiff(services, entry, item.id, backup.backup.path);
 }
 
 /** Compares an object of an open backup with the backup's cluster, or with a cluster that the user picks. */
@@ -43,15 +43,15 @@ export async function compareArchived(
   { file: path, decryption }: Pick<BackupDocument, 'file' | 'decryption'>,
   id: string,
 ): Promise<void> {
-  const able = services.store.entries.filter(
+  const candidates = services.store.entries.filter(
     ({ definition }) => definition.capabilities.contents !== undefined,
   );
-  const owner = ownerOf({ entries: able }, path);
-  const entry = owner ?? (await pickCluster(services, able));
-  if (entry !== undefined) await compare(services, entry, id, path, decryption);
+  const owner = findClusterByPath({ entries: candidates }, path);
+  const entry = owner ?? (await pickCluster(services, candidates));
+  if (entry !== undefined) await openDiff(services, entry, id, path, decryption);
 }
 
-async function compare(
+async function openDiff(
   services: Services,
   entry: ClusterEntry,
   id: string,
@@ -59,43 +59,47 @@ async function compare(
   decryption?: DecryptionSecrets,
 ): Promise<void> {
   const { name } = entry.config;
-  const word = wordOf(entry);
-  const archived = await readArchived(services, { path, id, as: 'portable' }, decryption);
-  const cluster = await services.store.resolve(entry, services.secrets.asking);
-  const live = await withStatus(`Loading ${nameOf(id)} from ${name}`, () =>
+  const noun = backupNounOf(entry);
+  const archived = await readBackupText(services, { path, id, as: 'portable' }, decryption);
+  const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
+  const live = await withStatusBarProgress(`Loading ${objectNameOf(id)} from ${name}`, () =>
     services.client.call('liveText', { cluster, id }),
   );
   const { text, created } = archived;
   const left =
     text === undefined
-      ? await openText(`${nameOf(id)} (not in the ${word})`, { of: 'nothing' }, '')
-      : await openText(
-          backupTitle(id, created, word),
+      ? await openReadOnlyText(`${objectNameOf(id)} (not in the ${noun})`, { of: 'nothing' }, '')
+      : await openReadOnlyText(
+          backupObjectTitle(id, created, noun),
           { of: 'backup', path, id, as: 'portable' },
           text,
         );
   const right =
     live === undefined
-      ? await openText(`${nameOf(id)} (not on ${name} now)`, { of: 'nothing' }, '')
-      : await openText(`${nameOf(id)} (${name} now)`, { of: 'live', cluster: entry.key, id }, live);
-  const when = created === undefined ? word : `${word} of ${momentText(created, new Date())}`;
+      ? await openReadOnlyText(`${objectNameOf(id)} (not on ${name} now)`, { of: 'nothing' }, '')
+      : await openReadOnlyText(
+          `${objectNameOf(id)} (${name} now)`,
+          { of: 'live', cluster: entry.key, id },
+          live,
+        );
+  const when = created === undefined ? noun : `${noun} of ${shortTimeText(created, new Date())}`;
   const title = [
     text === undefined ? `not in the ${when}` : when,
     live === undefined ? `not on ${name} now` : `${name} now`,
   ].join(' ↔ ');
-  await vscode.commands.executeCommand('vscode.diff', left, right, `${nameOf(id)}: ${title}`);
+  await vscode.commands.executeCommand('vscode.diff', left, right, `${objectNameOf(id)}: ${title}`);
   if (text !== undefined && text === live) {
-    showBriefly('check', `${nameOf(id)} matches the ${when}`, 6);
+    flashStatusMessage('check', `${objectNameOf(id)} matches the ${when}`, 6);
   }
 }
 
 /** Returns "backup", or the system's word for an export. */
-function wordOf({ definition }: ClusterEntry): string {
+function backupNounOf({ definition }: ClusterEntry): string {
   return definition.capabilities.exports?.title.toLowerCase() ?? 'backup';
 }
 
 /** Returns the object to compare: the object itself, or one of its children, such as a service of a stack. */
-async function comparable(
+async function chooseComparable(
   { ui }: Services,
   { definition }: ClusterEntry,
   item: ContentsItem,

@@ -1,21 +1,21 @@
 import { readFile } from 'node:fs/promises';
 import { parse } from 'jsonc-parser';
-import { canPlace } from '../../core/backupQuestions';
+import { canChooseServer } from '../../core/backupQuestions';
 import { isCancellation, toErrorInfo } from '../../core/errors';
 import type { ContentsItem } from '../../core/model';
 import type { BackupModeInfo, SystemDefinition } from '../../core/ports';
 import { commands } from '../../ids';
 import { systemById } from '../../systems/registry';
-import { runCommand, tellError } from '../run';
+import { runCommand, showCommandError } from '../run';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { keepOutsideContainer } from '../store/containerVault';
+import { ensureVaultSurvivesRebuild } from '../store/containerVault';
 import { askBackup } from './askBackup';
-import type { BackupStart } from './askBackup';
-import { nameProblem } from './askCluster';
+import type { BackupRequest } from './askBackup';
+import { clusterNameProblem } from './askCluster';
 import { chooseCluster, chooseItem } from './choose';
 import type { ClusterArgument, KindsOf } from './choose';
-import { writeEntry } from './draftCluster';
+import { writeClusterEntry } from './draftCluster';
 import { runBackup } from './runBackup';
 import type { BackupRun } from './runBackup';
 
@@ -26,8 +26,8 @@ export async function createBackup(
 ): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster to back up');
   if (entry === undefined) return;
-  const modes = entry.definition.capabilities.modes.filter(modesOf(argument));
-  await backUp(services, { entry, of: entry.config.name, modes });
+  const modes = entry.definition.capabilities.modes.filter(modeFilterFor(argument));
+  await askAndRunBackup(services, { entry, subject: entry.config.name, modes });
 }
 
 /** *Back Up…* of one object of a cluster: a stack, a service, a volume. */
@@ -41,7 +41,12 @@ export async function backUpItem(
   const { entry, item } = chosen;
   const of = `${item.kind} ${item.name} of ${entry.config.name}`;
   const { modes } = entry.definition.capabilities;
-  await backUp(services, { entry, of, modes, choices: { scope: { only: [selectorOf(item)] } } });
+  await askAndRunBackup(services, {
+    entry,
+    subject: of,
+    modes,
+    choices: { scope: { only: [selectorOf(item)] } },
+  });
 }
 
 /** *Back Up Here*: backs up from the selected server, if the system allows choosing one. */
@@ -60,10 +65,10 @@ export async function backUpHere(
   const { entry, item } = chosen;
   const { name } = entry.config;
   const { capabilities } = entry.definition;
-  const modes = capabilities.modes.filter(({ id }) => canPlace(capabilities, id));
+  const modes = capabilities.modes.filter(({ id }) => canChooseServer(capabilities, id));
   const on = selectorOf(item).name;
   const of = capabilities.takenOn?.equal === true ? name : `${on} of ${name}`;
-  await backUp(services, { entry, of, modes, choices: { on } });
+  await askAndRunBackup(services, { entry, subject: of, modes, choices: { on } });
 }
 
 /**
@@ -73,54 +78,60 @@ export function selectorOf({ id, kind }: Pick<ContentsItem, 'id' | 'kind'>) {
   return { kind, name: id.slice(id.indexOf('/') + 1) };
 }
 
-async function backUp(services: Services, asked: BackupStart): Promise<void> {
-  const isStored = asked.modes.some(({ hosted }) => hosted !== true);
-  const entry = isStored ? await keepOutsideContainer(services, asked.entry) : asked.entry;
-  const start = { ...asked, entry };
+async function askAndRunBackup(services: Services, request: BackupRequest): Promise<void> {
+  const isStored = request.modes.some(({ hosted }) => hosted !== true);
+  const entry = isStored
+    ? await ensureVaultSurvivesRebuild(services, request.entry)
+    : request.entry;
+  const start = { ...request, entry };
   const companion = companionOf(entry);
-  const agreed = await askBackup(services, start, companion?.title);
-  if (agreed === undefined) return;
-  if (companion === undefined) return runBackup(services, agreed);
-  const askCompanion = () => companionRun(services, start, companion, agreed.choices.label);
-  const first = agreed.withCompanion ? await askCompanion() : undefined;
-  if (agreed.withCompanion && first === undefined) return;
+  const confirmed = await askBackup(services, start, companion?.title);
+  if (confirmed === undefined) return;
+  if (companion === undefined) return runBackup(services, confirmed);
+  const askCompanion = () =>
+    askCompanionBackup(services, start, companion, confirmed.choices.label);
+  const first = confirmed.withCompanion ? await askCompanion() : undefined;
+  if (confirmed.withCompanion && first === undefined) return;
   // The companion is restored first, so it is backed up first.
-  if (first !== undefined) await runOrTell(services, first);
-  const later = () =>
+  if (first !== undefined) await runBackupAndShowError(services, first);
+  const backUpCompanion = () =>
     runCommand(services, commands.createBackup, async () => {
       const other = await askCompanion();
       if (other !== undefined) await runBackup(services, other);
     });
-  await runBackup(services, { ...agreed, companion: { title: companion.title, start: later } });
+  await runBackup(services, {
+    ...confirmed,
+    companion: { title: companion.title, start: backUpCompanion },
+  });
 }
 
 /** Asks about a full backup of the companion in its default mode. Returns undefined if the user cancels. */
-async function companionRun(
+async function askCompanionBackup(
   services: Services,
-  { entry: of }: BackupStart,
+  { entry: mainCluster }: BackupRequest,
   companion: Companion,
   label: string | undefined,
 ): Promise<BackupRun | undefined> {
-  const found = await companionEntry(services, of, companion);
+  const found = await findOrAddCompanion(services, mainCluster, companion);
   if (found === undefined) return undefined;
-  const entry = await keepOutsideContainer(services, found);
+  const entry = await ensureVaultSurvivesRebuild(services, found);
   const { modes } = entry.definition.capabilities;
-  const start = { entry, of: entry.config.name, modes, choices: { label } };
+  const start = { entry, subject: entry.config.name, modes, choices: { label } };
   return askBackup(services, start, undefined, { quick: true });
 }
 
 /** Runs the first of two backups. A failure is shown but does not stop the second backup; a cancellation does. */
-async function runOrTell(services: Services, run: BackupRun): Promise<void> {
+async function runBackupAndShowError(services: Services, run: BackupRun): Promise<void> {
   try {
     await runBackup(services, run);
   } catch (error) {
     if (isCancellation(error)) throw error;
-    void tellError(services, commands.createBackup, toErrorInfo(error));
+    void showCommandError(services, commands.createBackup, toErrorInfo(error));
   }
 }
 
 /** Limits the modes to those of the tree heading that the command was run on, if any. */
-function modesOf(argument: { kind?: string } | undefined): (mode: BackupModeInfo) => boolean {
+function modeFilterFor(argument: { kind?: string } | undefined): (mode: BackupModeInfo) => boolean {
   if (argument?.kind === 'hostedGroup') return ({ hosted }) => hosted === true;
   if (argument?.kind === 'backups') return ({ hosted }) => hosted !== true;
   return () => true;
@@ -146,24 +157,28 @@ function companionOf({ definition, config }: ClusterEntry): Companion | undefine
  *
  * @returns undefined if the user cancels
  */
-async function companionEntry(
+async function findOrAddCompanion(
   services: Services,
   entry: ClusterEntry,
   companion: Companion,
 ): Promise<ClusterEntry | undefined> {
   const { store, ui } = services;
-  const known = findCompanion(store.entries, entry, companion);
-  if (known !== undefined) return known;
-  const { file, name: of } = entry.config;
+  const existing = findCompanion(store.entries, entry, companion);
+  if (existing !== undefined) return existing;
+  const { file, name: mainName } = entry.config;
   const taken = store.entries.map(({ config }) => config.name);
   const name = await ui.input({
     title: companion.title,
-    prompt: `The ${companion.definition.title} cluster of ${of} is not configured yet. Enter a name to add it to ${file}.`,
-    value: `${of}-${companion.definition.id}`,
-    validateInput: (value) => nameProblem(value, taken),
+    prompt: `The ${companion.definition.title} cluster of ${mainName} is not configured yet. Enter a name to add it to ${file}.`,
+    value: `${mainName}-${companion.definition.id}`,
+    validateInput: (value) => clusterNameProblem(value, taken),
   });
   if (name === undefined) return undefined;
-  await writeEntry({ file, name, entry: await entryText(file, of, companion) });
+  await writeClusterEntry({
+    file,
+    name,
+    entry: await buildCompanionEntry(file, mainName, companion),
+  });
   await store.reload();
   return store.entries.find(({ config }) => config.file === file && config.name === name);
 }
@@ -186,23 +201,23 @@ function findCompanion(
  * Builds the companion's entry from the unresolved text of the main cluster, so that relative paths and secret
  * references are kept.
  */
-async function entryText(
+async function buildCompanionEntry(
   file: string,
-  of: string,
+  mainName: string,
   { definition, fields }: Companion,
 ): Promise<Record<string, unknown>> {
-  const whole = parse(await readFile(file, 'utf8')) as {
+  const document = parse(await readFile(file, 'utf8')) as {
     clusters?: Record<string, Record<string, unknown>>;
   };
-  const beside = whole.clusters?.[of] ?? {};
-  const kept = (field: string, value: unknown): [string, unknown] => [
+  const mainEntry = document.clusters?.[mainName] ?? {};
+  const inherit = (field: string, value: unknown): [string, unknown] => [
     field,
-    beside[field] ?? value,
+    mainEntry[field] ?? value,
   ];
-  const common = ['vault', 'encryption'].filter((field) => field in beside);
+  const common = ['vault', 'encryption'].filter((field) => field in mainEntry);
   return {
     system: definition.id,
-    ...Object.fromEntries(Object.entries(fields).map(([field, value]) => kept(field, value))),
-    ...Object.fromEntries(common.map((field) => kept(field, undefined))),
+    ...Object.fromEntries(Object.entries(fields).map(([field, value]) => inherit(field, value))),
+    ...Object.fromEntries(common.map((field) => inherit(field, undefined))),
   };
 }

@@ -1,14 +1,14 @@
 import * as vscode from 'vscode';
 import type { ResolvedCluster } from '../../app/resolvedCluster';
 import type { Backup, HostedBackup } from '../../core/model';
-import { isStored, planRemoval } from '../../core/operations/remove';
+import { isInVault, planRemoval } from '../../core/operations/remove';
 import type { RemovePlan } from '../../core/plan';
-import { listed } from '../../core/sheet';
+import { applicableEntries } from '../../core/sheet';
 import { hostedLabel } from '../../sheets/hosted';
 import { removalSheet } from '../../sheets/removal';
 import { counted } from '../../text/figures';
 import { rm } from '../../vault/patient';
-import { lineText } from '../backupPlanWords';
+import { planLineText } from '../backupPlanWords';
 import { editorErrors } from '../editorErrors';
 import { dialogText } from '../renderSheet';
 import { runOperation } from '../runOperation';
@@ -38,32 +38,35 @@ export async function deleteBackup(
 ): Promise<void> {
   const rows =
     selected.length > 1
-      ? selected.flatMap((row) => known(services, row))
-      : [(await chooseOne(services, argument)) ?? []].flat();
+      ? selected.flatMap((row) => resolveRow(services, row))
+      : [(await chooseBackupToDelete(services, argument)) ?? []].flat();
   const removals: Removal[] = [];
   for (const entry of new Set(rows.map((row) => row.entry))) {
-    const its = rows.filter((row) => row.entry === entry);
-    removals.push(await planned(services, entry, its));
+    const clusterRows = rows.filter((row) => row.entry === entry);
+    removals.push(await planDeletion(services, entry, clusterRows));
   }
   if (rows.length === 0) return;
   const sheet = removalSheet(
     removals.flatMap(({ entry, plans }) =>
       plans.map((plan) => ({
         ...plan,
-        name: nameOf(entry, plan.backup),
+        name: backupLabel(entry, plan.backup),
         cluster: entry.config.name,
       })),
     ),
   );
-  const one = rows[0]?.hosted ? 'Delete Permanently' : 'Delete Backup';
-  const accept = rows.length === 1 ? one : `Delete ${rows.length} Backups`;
-  const detail = dialogText({ ...sheet, notices: [...listed(sheet.notices), sheet.verdict] });
+  const singleLabel = rows[0]?.hosted ? 'Delete Permanently' : 'Delete Backup';
+  const accept = rows.length === 1 ? singleLabel : `Delete ${rows.length} Backups`;
+  const detail = dialogText({
+    ...sheet,
+    notices: [...applicableEntries(sheet.notices), sheet.verdict],
+  });
   if (await services.ui.confirm({ message: sheet.title, detail, accept })) {
-    for (const removal of removals) await remove(services, removal);
+    for (const removal of removals) await runDeletion(services, removal);
   }
 }
 
-function chooseOne(
+function chooseBackupToDelete(
   services: Services,
   argument: BackupArgument | undefined,
 ): Promise<ChosenBackup | undefined> {
@@ -74,48 +77,48 @@ function chooseOne(
 }
 
 /** Looks a selected row up again, because the tree may be out of date. */
-function known(services: Services, { entry, backup, hosted }: BackupArgument): ChosenBackup[] {
+function resolveRow(services: Services, { entry, backup, hosted }: BackupArgument): ChosenBackup[] {
   if (backup !== undefined) return [services.store.entryOfBackup(backup.manifest.id)];
   return entry === undefined || hosted === undefined ? [] : [{ entry, hosted }];
 }
 
 /** Plans the deletion. For backups on a platform, the plan comes from the platform. */
-async function planned(
+async function planDeletion(
   services: Services,
   entry: ClusterEntry,
   rows: readonly ChosenBackup[],
 ): Promise<Removal> {
   const stored = rows.flatMap(({ backup }) => backup ?? []);
-  const kept = rows.flatMap(({ hosted }) => hosted ?? []);
+  const hostedBackups = rows.flatMap(({ hosted }) => hosted ?? []);
   const plans: RemovePlan[] = planRemoval(stored, entry.backups, new Date());
-  if (kept.length === 0) return { entry, plans };
-  const cluster = await services.store.resolve(entry, services.secrets.asking);
-  for (const hosted of kept) {
+  if (hostedBackups.length === 0) return { entry, plans };
+  const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
+  for (const hosted of hostedBackups) {
     const { id, group } = hosted;
-    const name = nameOf(entry, hosted);
+    const name = backupLabel(entry, hosted);
     const params = { cluster, ref: { id, group } };
     const plan = await runOperation(services, `Delete ${name}`, 'planHostedRemove', params);
     const blockers = plan.items.filter(({ severity }) => severity === 'blocker');
     if (blockers.length > 0) {
-      const why = blockers.map(lineText).join(' ');
-      throw editorErrors.deleteBlocked({ message: `${name} can't be deleted now: ${why}` });
+      const reasons = blockers.map(planLineText).join(' ');
+      throw editorErrors.deleteBlocked({ message: `${name} can't be deleted now: ${reasons}` });
     }
     plans.push(plan);
   }
   return { entry, plans, cluster };
 }
 
-function nameOf(entry: ClusterEntry, backup: Backup | HostedBackup): string {
-  return isStored(backup) ? backupName(backup) : hostedLabel({ entry, hosted: backup });
+function backupLabel(entry: ClusterEntry, backup: Backup | HostedBackup): string {
+  return isInVault(backup) ? backupName(backup) : hostedLabel({ entry, hosted: backup });
 }
 
-async function remove(services: Services, { entry, plans, cluster }: Removal): Promise<void> {
-  const { name: of, vault } = entry.config;
-  const names = plans.map(({ backup }) => nameOf(entry, backup));
-  const what = names.length === 1 ? names.join() : counted(names.length, 'backup');
+async function runDeletion(services: Services, { entry, plans, cluster }: Removal): Promise<void> {
+  const { name: clusterName, vault } = entry.config;
+  const names = plans.map(({ backup }) => backupLabel(entry, backup));
+  const subject = names.length === 1 ? names.join() : counted(names.length, 'backup');
   try {
-    await runOperation(services, `Delete ${what}`, 'remove', { plans, cluster, vault, discard });
-    if (cluster !== undefined) void services.ui.info(`Deleted ${what} of ${of}.`);
+    await runOperation(services, `Delete ${subject}`, 'remove', { plans, cluster, vault, discard });
+    if (cluster !== undefined) void services.ui.info(`Deleted ${subject} of ${clusterName}.`);
   } finally {
     if (cluster !== undefined) {
       void services.hosted.refresh(entry);

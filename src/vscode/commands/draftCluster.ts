@@ -23,18 +23,18 @@ export async function resolveDraft(
   { system, fields, secrets }: DraftCluster,
   lookup: (reference: SecretReference) => Promise<string | undefined>,
 ): Promise<ResolvedCluster> {
-  const found: Record<string, string> = {};
+  const secretValues: Record<string, string> = {};
   for (const field of system.secretFields) {
     const reference = secretReferenceSchema.safeParse(fields[field]);
     const value = secrets[field] ?? (reference.success ? await lookup(reference.data) : undefined);
-    if (value !== undefined) found[field] = value;
+    if (value !== undefined) secretValues[field] = value;
   }
   return {
     connected: {
       name: 'new',
       system: system.id,
       connection: system.schema.partial().parse(fields),
-      secrets: found,
+      secrets: secretValues,
     },
     // Nothing is written, so the vault and the encryption are unused.
     vault: '',
@@ -55,6 +55,6 @@ export interface NewEntry {
  *
  * @throws `config.nameTaken`, `config.unreadable`, `config.notWritten`
  */
-export function writeEntry({ file, name, entry }: NewEntry): Promise<void> {
+export function writeClusterEntry({ file, name, entry }: NewEntry): Promise<void> {
   return changeConfigText(file, (text) => addCluster(text, name, entry));
 }

@@ -2,10 +2,10 @@ import { basename } from 'node:path';
 import * as vscode from 'vscode';
 import { defined } from '../../core/defined';
 import type { SourceRef } from '../../app/parts';
-import { layOut } from '../../core/contents/layOut';
-import { countByKind, total } from '../../core/contents/compare';
+import { formatValue } from '../../core/contents/layOut';
+import { countByKind, totalDifferences } from '../../core/contents/compare';
 import type { Difference } from '../../core/contents/compare';
-import type { Version } from '../../core/contents/history';
+import type { ObjectVersion } from '../../core/contents/history';
 import { coreErrors, isClusterBackupError } from '../../core/errors';
 import { parseSelector } from '../../core/model';
 import type { Backup } from '../../core/model';
@@ -13,15 +13,20 @@ import type { DecryptionSecrets } from '../../core/ports';
 import { changesText } from '../../sheets/backup';
 import { counted } from '../../text/figures';
 import { configuredDecryption, withDecryption } from '../decryption';
-import { decrypted, keepCompared, openText, reading } from '../definitionTexts';
+import {
+  readWithDecryption,
+  cacheComparisonTexts,
+  openReadOnlyText,
+  withReadProgress,
+} from '../definitionTexts';
 import { definitionUri } from '../definitionUris';
 import type { DefinitionQuery } from '../definitionUris';
 import { commands } from '../../ids';
-import { backupAt } from '../ownerOf';
+import { findBackupByPath } from '../ownerOf';
 import { runCommand } from '../run';
 import type { Services } from '../services';
-import { momentText } from '../text';
-import { sourceOf } from '../../app/clusterEntry';
+import { shortTimeText } from '../text';
+import { backupSourceOf } from '../../app/clusterEntry';
 import type { ClusterEntry } from '../store/clusterStore';
 import { backupName } from '../tree/backupItem';
 import { backupPick, chooseBackup } from './choose';
@@ -30,61 +35,66 @@ import { openBackup } from './manageBackup';
 import { restoreBackup } from './restoreBackup';
 
 /** The maximum number of differences in one comparison. */
-const COMPARED = 200;
+const MAX_DIFFERENCES = 200;
 /** The maximum number of objects in one exported document. */
-const SHARED = 5_000;
+const MAX_EXPORTED_OBJECTS = 5_000;
 const SHOW_SECRETS = 'Show Secrets';
 
 /** The browsable contents of a backup or a cluster. */
-export interface Inside {
+export interface BrowsableContents {
   /** The backup's file. Undefined for a live cluster. */
   readonly file?: string;
   readonly name: string;
   /** The secrets that decrypted the backup. */
   readonly decryption: DecryptionSecrets;
-  ask<T>(question: (session: number) => Promise<T>): Promise<T>;
+  withSession<T>(question: (session: number) => Promise<T>): Promise<T>;
 }
 
-interface Opened extends Inside {
+interface OpenContents extends BrowsableContents {
   session: number;
   close(): void;
 }
 
-const canLookInside = ({ definition }: ClusterEntry) =>
-  definition.capabilities.inside !== undefined;
+const canBrowse = ({ definition }: ClusterEntry) => definition.capabilities.inside !== undefined;
 
 /** Opens a backup at its contents, where objects can be found, opened, compared and restored. */
-export async function lookInside(services: Services, argument?: ClusterArgument): Promise<void> {
+export async function browseContents(
+  services: Services,
+  argument?: ClusterArgument,
+): Promise<void> {
   const question = 'Select a backup to browse';
-  const chosen = await chooseBackup(services, argument, question, isPresent, canLookInside);
+  const chosen = await chooseBackup(services, argument, question, isPresent, canBrowse);
   if (chosen === undefined) return;
   await openBackup(services, chosen);
-  (await import('../editors/backupPanel')).showContents(chosen.backup.path);
+  (await import('../editors/backupPanel')).revealContents(chosen.backup.path);
 }
 
 /** Shows the actions for an object or a folder of an open backup, and runs the selected one. */
-export async function chooseForThing(
+export async function showObjectActions(
   services: Services,
-  inside: Inside,
+  contents: BrowsableContents,
   { path, isFolder }: { path: string; isFolder: boolean },
 ): Promise<void> {
   // A file that belongs to no cluster can only be viewed.
-  const of = inside.file === undefined ? undefined : backupAt(services.store, inside.file);
-  const { live, restores } = of?.entry.definition.capabilities.inside ?? {};
+  const owner =
+    contents.file === undefined ? undefined : findBackupByPath(services.store, contents.file);
+  const { live, restores } = owner?.entry.definition.capabilities.inside ?? {};
   const selector = restores === true ? parseSelector(path) : undefined;
   const item = (icon: string, label: string, run: () => unknown) => ({ icon, label, run });
   const items = [];
-  if (of && !isFolder) {
-    const compare = () => compareThing(services, of.entry, inside, path);
-    const history = () => showHistory(services, of.entry, inside.decryption, path);
+  if (owner && !isFolder) {
+    const compare = () => compareObjectWithLive(services, owner.entry, contents, path);
+    const history = () => showHistory(services, owner.entry, contents.decryption, path);
     if (live !== undefined) items.push(item('diff', 'Compare with Current Cluster', compare));
     items.push(item('versions', 'Show History across Backups', history));
   }
-  if (of && selector) {
+  if (owner && selector) {
     const options = { dryRun: false, choices: { only: [selector] } };
-    items.push(item('history', 'Restore Only This…', () => restoreBackup(services, of, options)));
+    items.push(
+      item('history', 'Restore Only This…', () => restoreBackup(services, owner, options)),
+    );
   }
-  const share = () => shareFolder(services, inside, path);
+  const share = () => exportFolderAsJson(services, contents, path);
   if (isFolder) items.push(item('export', 'Export as JSON, without Secrets', share));
   items.push(item('copy', 'Copy Path', () => vscode.env.clipboard.writeText(path)));
   await (await services.ui.pick(items, { title: path, placeHolder: 'Select an action' }))?.run();
@@ -102,7 +112,7 @@ export async function compareBackup(
   second?: ClusterArgument,
 ): Promise<void> {
   const question = 'Select a backup to compare';
-  const chosen = await chooseBackup(services, argument, question, isPresent, canLookInside);
+  const chosen = await chooseBackup(services, argument, question, isPresent, canBrowse);
   if (chosen === undefined) return;
   const { entry, backup } = chosen;
   const { id } = backup.manifest;
@@ -117,14 +127,14 @@ export async function compareBackup(
       ? await services.ui.pick(items, { placeHolder: 'Select what to compare the backup with' })
       : { other: second.backup };
   if (picked === undefined) return;
-  const first = await openInside(services, entry, backup);
+  const first = await openBackupContents(services, entry, backup);
   if (first === undefined) return;
   const { other } = picked;
-  let opened: Opened | undefined;
+  let opened: OpenContents | undefined;
   try {
     opened = other
-      ? await openInside(services, second?.entry ?? entry, other)
-      : await openCluster(services, entry);
+      ? await openBackupContents(services, second?.entry ?? entry, other)
+      : await openLiveContents(services, entry);
     // The older one is on the left.
     const isOlder = other === undefined || other.manifest.created > backup.manifest.created;
     if (opened) await showDifferences(services, isOlder ? [first, opened] : [opened, first]);
@@ -135,96 +145,101 @@ export async function compareBackup(
 }
 
 /** Reads an object's text again for a document that VS Code reopens, for example after a window reload. */
-export async function readAgain(
+export async function reloadObjectText(
   services: Services,
   { file, path, secrets }: Extract<DefinitionQuery, { of: 'thing' }>,
 ): Promise<string> {
   if (file === undefined) {
     throw coreErrors.unknownBackup({ message: 'The source of this document no longer exists.' });
   }
-  const opened = await decrypted(services, file, (decryption) =>
+  const opened = await readWithDecryption(services, file, (decryption) =>
     openSource(services, { kind: 'file', path: file }, { file, name: basename(file), decryption }),
   );
   try {
-    return (await read(services, opened, path, secrets))?.text ?? '';
+    return (await readObject(services, opened, path, secrets))?.text ?? '';
   } finally {
     opened.close();
   }
 }
 
-async function showDifferences(services: Services, [before, after]: [Opened, Opened]) {
+async function showDifferences(services: Services, [before, after]: [OpenContents, OpenContents]) {
   const { client, ui } = services;
   const { differences, next } = await client.call('contentsCompare', {
     before: before.session,
     after: after.session,
-    limit: COMPARED,
+    limit: MAX_DIFFERENCES,
   });
   if (differences.length === 0) {
     void ui.info(`${before.name} and ${after.name} are identical.`);
     return;
   }
   const texts = new Map<string, string>();
-  const side = async ({ path }: Difference, of: Opened, isThere: boolean) => {
-    const thing = isThere ? await read(services, of, path) : undefined;
-    if (thing === undefined) return undefined;
-    texts.set(thing.uri.toString(), thing.text);
-    return thing.uri;
+  const loadSide = async ({ path }: Difference, of: OpenContents, exists: boolean) => {
+    const object = exists ? await readObject(services, of, path) : undefined;
+    if (object === undefined) return undefined;
+    texts.set(object.uri.toString(), object.text);
+    return object.uri;
   };
   const changes: [vscode.Uri, vscode.Uri | undefined, vscode.Uri | undefined][] = [];
   for (const one of differences) {
-    const left = await side(one, before, one.change !== 'added');
-    const right = await side(one, after, one.change !== 'removed');
+    const left = await loadSide(one, before, one.change !== 'added');
+    const right = await loadSide(one, after, one.change !== 'removed');
     const label = right ?? left;
     if (label !== undefined) changes.push([label, left, right]);
   }
-  keepCompared(texts);
-  const title = `${before.name} ↔ ${after.name}: ${changesText(total(countByKind(differences)))}`;
+  cacheComparisonTexts(texts);
+  const title = `${before.name} ↔ ${after.name}: ${changesText(totalDifferences(countByKind(differences)))}`;
   await vscode.commands.executeCommand('vscode.changes', title, changes);
   if (next !== undefined) {
     void ui.info(
-      `The first ${COMPARED} differences are shown. "cluster-backup diff" lists all of them.`,
+      `The first ${MAX_DIFFERENCES} differences are shown. "cluster-backup diff" lists all of them.`,
     );
   }
 }
 
 /** Opens an object as a read-only document. Its secrets are masked until the user asks for them. */
-export async function openThing(
+export async function openObject(
   services: Services,
-  inside: Inside,
+  contents: BrowsableContents,
   path: string,
   secrets?: true,
 ): Promise<void> {
-  const thing = await read(services, inside, path, secrets);
-  if (thing === undefined) return;
-  const uri = await openText(thing.title, thing.query, thing.text);
+  const object = await readObject(services, contents, path, secrets);
+  if (object === undefined) return;
+  const uri = await openReadOnlyText(object.title, object.query, object.text);
   await vscode.window.showTextDocument(uri, { preview: true });
-  if (!thing.isMasked) return;
+  if (!object.isMasked) return;
   // Not awaited, because the user may never answer.
   void services.ui
     .info(`Secrets in ${path} are masked.`, SHOW_SECRETS)
     .then((answer) =>
       answer === undefined
         ? undefined
-        : runCommand(services, commands.lookInside, () => openThing(services, inside, path, true)),
+        : runCommand(services, commands.lookInside, () =>
+            openObject(services, contents, path, true),
+          ),
     );
 }
 
-async function compareThing(
+async function compareObjectWithLive(
   services: Services,
   entry: ClusterEntry,
-  inside: Inside,
+  contents: BrowsableContents,
   path: string,
 ): Promise<void> {
-  const now = await openCluster(services, entry);
+  const now = await openLiveContents(services, entry);
   try {
-    const [before, after] = [await read(services, inside, path), await read(services, now, path)];
+    const [before, after] = [
+      await readObject(services, contents, path),
+      await readObject(services, now, path),
+    ];
     if (before === undefined) return;
-    const left = await openText(before.title, before.query, before.text);
+    const left = await openReadOnlyText(before.title, before.query, before.text);
     const right =
       after === undefined
-        ? await openText(`${path} (not in ${now.name})`, { of: 'nothing' }, '')
-        : await openText(after.title, after.query, after.text);
-    const title = `${path}: ${inside.name} ↔ ${now.name}`;
+        ? await openReadOnlyText(`${path} (not in ${now.name})`, { of: 'nothing' }, '')
+        : await openReadOnlyText(after.title, after.query, after.text);
+    const title = `${path}: ${contents.name} ↔ ${now.name}`;
     await vscode.commands.executeCommand('vscode.diff', left, right, title);
   } finally {
     now.close();
@@ -232,21 +247,21 @@ async function compareThing(
 }
 
 /** Exports everything in a folder, without secrets, as a new JSON document. */
-async function shareFolder(
+async function exportFolderAsJson(
   { client, ui }: Services,
-  inside: Inside,
+  contents: BrowsableContents,
   folder: string,
 ): Promise<void> {
-  const query = { folder, limit: SHARED, secrets: false };
-  const { things, next } = await reading(folder, (options) =>
-    inside.ask((session) => client.call('contentsShare', { session, ...query }, options)),
+  const query = { folder, limit: MAX_EXPORTED_OBJECTS, secrets: false };
+  const { things, next } = await withReadProgress(folder, (options) =>
+    contents.withSession((session) => client.call('contentsShare', { session, ...query }, options)),
   );
-  const content = `${JSON.stringify({ from: inside.name, things }, null, 2)}\n`;
+  const content = `${JSON.stringify({ from: contents.name, things }, null, 2)}\n`;
   const document = await vscode.workspace.openTextDocument({ content, language: 'json' });
   await vscode.window.showTextDocument(document);
   if (next !== undefined) {
     void ui.info(
-      `The document contains the first ${SHARED} objects. To export all of them, use "cluster-backup cat --all".`,
+      `The document contains the first ${MAX_EXPORTED_OBJECTS} objects. To export all of them, use "cluster-backup cat --all".`,
     );
   }
 }
@@ -258,14 +273,14 @@ async function showHistory(
   decryption: DecryptionSecrets,
   path: string,
 ): Promise<void> {
-  const { versions, unread } = await reading(path, (options) =>
+  const { versions, unread } = await withReadProgress(path, (options) =>
     client.call('contentsHistory', { vault, cluster, path, texts: true, decryption }, options),
   );
   const items = versions
     .map((version, at) => ({
       icon: VERSION_ICONS[version.change],
-      label: versionWords(version),
-      description: `in the backup of ${momentText(version.created, new Date())}`,
+      label: versionText(version),
+      description: `in the backup of ${shortTimeText(version.created, new Date())}`,
       version,
       before: versions[at - 1],
     }))
@@ -278,45 +293,53 @@ async function showHistory(
   });
   if (picked === undefined) return;
   const { version, before } = picked;
-  const side = async (one: Version | undefined) => {
+  const loadSide = async (one: ObjectVersion | undefined) => {
     if (one?.content === undefined)
-      return openText(`${path} (does not exist)`, { of: 'nothing' }, '');
-    const { text, form } = layOut(Buffer.from(one.content.bytes));
+      return openReadOnlyText(`${path} (does not exist)`, { of: 'nothing' }, '');
+    const { text, form } = formatValue(Buffer.from(one.content.bytes));
     const file = backups.find(({ manifest }) => manifest.id === one.id)?.path;
     const query = { of: 'thing', path, form, ...defined({ file }) } as const;
-    return openText(`${path} (${momentText(one.created, new Date())})`, query, text);
+    return openReadOnlyText(`${path} (${shortTimeText(one.created, new Date())})`, query, text);
   };
   await vscode.commands.executeCommand(
     'vscode.diff',
-    await side(before),
-    await side(version),
-    `${path}: ${versionWords(version)}, ${momentText(version.created, new Date())}`,
+    await loadSide(before),
+    await loadSide(version),
+    `${path}: ${versionText(version)}, ${shortTimeText(version.created, new Date())}`,
   );
 }
 
 const VERSION_ICONS = { added: 'diff-added', changed: 'diff-modified', removed: 'diff-removed' };
 
 /** `deleted after 3 December, 03:00`. */
-function versionWords({ change, after }: Version): string {
+function versionText({ change, after }: ObjectVersion): string {
   if (after === undefined) return 'already in the oldest backup';
   const words = { added: 'added', changed: 'changed', removed: 'deleted' } as const;
-  return `${words[change]} after ${momentText(after.created, new Date())}`;
+  return `${words[change]} after ${shortTimeText(after.created, new Date())}`;
 }
 
 /** Reads an object as text. Returns undefined if it does not exist. */
-async function read({ client }: Services, inside: Inside, path: string, secrets?: true) {
+async function readObject(
+  { client }: Services,
+  contents: BrowsableContents,
+  path: string,
+  secrets?: true,
+) {
   try {
     const query = { path, secrets: secrets === true };
-    const { file, name } = inside;
-    const { bytes, masked } = await inside.ask((session) =>
+    const { file, name } = contents;
+    const { bytes, masked } = await contents.withSession((session) =>
       client.call('contentsRead', { session, ...query }),
     );
-    const { form, text } = layOut(Buffer.from(bytes));
-    const of = { ...({ of: 'thing', path, form } as const), ...defined({ file, secrets }) };
+    const { form, text } = formatValue(Buffer.from(bytes));
+    const documentQuery = {
+      ...({ of: 'thing', path, form } as const),
+      ...defined({ file, secrets }),
+    };
     const title = `${path} (${name}${secrets === true ? ', with secrets' : ''})`;
     const isMasked = masked === true;
     // The URI has the same name on both sides, or the diff would show a renamed file.
-    return { text, title, isMasked, query: of, uri: definitionUri(path, of) };
+    return { text, title, isMasked, query: documentQuery, uri: definitionUri(path, documentQuery) };
   } catch (error) {
     if (isClusterBackupError(error) && error.code === 'contents.notThere') return undefined;
     throw error;
@@ -324,44 +347,51 @@ async function read({ client }: Services, inside: Inside, path: string, secrets?
 }
 
 /** Returns undefined if the backup is encrypted and the user cancels. */
-async function openInside(
+async function openBackupContents(
   services: Services,
   entry: ClusterEntry,
   backup: Backup,
-): Promise<Opened | undefined> {
+): Promise<OpenContents | undefined> {
   const { path, manifest } = backup;
-  const source = sourceOf(entry, manifest.id);
+  const source = backupSourceOf(entry, manifest.id);
   const configured = await configuredDecryption(services, entry);
   return withDecryption(services, path, configured, (decryption) =>
     openSource(services, source, { file: path, name: backupName(backup), decryption }),
   );
 }
 
-async function openSource(services: Services, source: SourceRef, of: Omit<Inside, 'ask'>) {
-  const session = await reading(of.file ?? of.name, (options) =>
-    services.client.call('contentsOpen', { source, decryption: of.decryption }, options),
+async function openSource(
+  services: Services,
+  source: SourceRef,
+  details: Omit<BrowsableContents, 'withSession'>,
+) {
+  const session = await withReadProgress(details.file ?? details.name, (options) =>
+    services.client.call('contentsOpen', { source, decryption: details.decryption }, options),
   );
-  return opened(services, { ...of, session });
+  return opened(services, { ...details, session });
 }
 
-async function openCluster(services: Services, entry: ClusterEntry): Promise<Opened> {
+async function openLiveContents(services: Services, entry: ClusterEntry): Promise<OpenContents> {
   const { name } = entry.config;
-  const cluster = await services.store.resolve(entry, services.secrets.asking);
-  const session = await reading(name, (options) =>
+  const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
+  const session = await withReadProgress(name, (options) =>
     services.client.call('contentsOpenLive', { cluster }, options),
   );
   return opened(services, { session, name: `${name} now`, decryption: {} });
 }
 
-function opened({ client, log }: Services, of: Omit<Opened, 'ask' | 'close'>): Opened {
-  const { session } = of;
+function opened(
+  { client, log }: Services,
+  details: Omit<OpenContents, 'withSession' | 'close'>,
+): OpenContents {
+  const { session } = details;
   return {
-    ...of,
-    ask: (question) => question(session),
+    ...details,
+    withSession: (question) => question(session),
     close() {
       client
         .call('contentsClose', { session })
-        .catch((error: unknown) => log.debug(`${of.name}: ${String(error)}`));
+        .catch((error: unknown) => log.debug(`${details.name}: ${String(error)}`));
     },
   };
 }

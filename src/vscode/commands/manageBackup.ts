@@ -4,20 +4,20 @@ import * as vscode from 'vscode';
 import { labelProblem } from '../../core/model';
 import type { Backup } from '../../core/model';
 import { commands } from '../../ids';
-import { editorOf, isTextFormat, usualFormat } from '../../systems/formats';
+import { editorOf, isTextFormat, defaultFormatId } from '../../systems/formats';
 import { newBackupSheet } from '../../sheets/result';
 import { spanText } from '../../text/figures';
 import { withDecryption } from '../decryption';
-import { openText, readArchived } from '../definitionTexts';
+import { openReadOnlyText, readBackupText } from '../definitionTexts';
 import { editorErrors } from '../editorErrors';
-import { showHosted } from '../panels/hostedPanel';
+import { showHostedBackup } from '../panels/hostedPanel';
 import { runOperation } from '../runOperation';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { momentText, timeText } from '../text';
+import { shortTimeText, timeText } from '../text';
 import { chooseAnyBackup, chooseBackup, chooseHosted } from './choose';
 import type { BackupArgument, ClusterArgument } from './choose';
-import { showBriefly } from '../progress';
+import { flashStatusMessage } from '../progress';
 import { notifyResult } from '../notifyResult';
 
 /** Opens a backup in the editor for its format. A backup on a platform opens as a page of details. */
@@ -25,7 +25,7 @@ export async function openBackup(services: Services, argument?: BackupArgument):
   const chosen = await chooseAnyBackup(services, argument, 'Select a backup to open');
   if (chosen === undefined) return;
   if (chosen.hosted !== undefined) {
-    showHosted(services, chosen.entry, chosen.hosted);
+    showHostedBackup(services, chosen.entry, chosen.hosted);
     return;
   }
   const { path, manifest } = chosen.backup;
@@ -34,7 +34,7 @@ export async function openBackup(services: Services, argument?: BackupArgument):
     return;
   }
   const uri = vscode.Uri.file(path);
-  const editor = editorOf(manifest.format) ?? editorOf(usualFormat);
+  const editor = editorOf(manifest.format) ?? editorOf(defaultFormatId);
   await vscode.commands.executeCommand('vscode.openWith', uri, editor);
 }
 
@@ -44,11 +44,11 @@ async function openExport(
   { config, definition }: ClusterEntry,
   { path, manifest }: Backup,
 ): Promise<void> {
-  const { text = '' } = await readArchived(services, { path });
-  const what = definition.capabilities.exports?.title ?? 'Export';
-  const when = momentText(manifest.created, new Date());
-  const title = `${what} of ${config.name} (${when}), not a backup`;
-  const uri = await openText(title, { of: 'export', path }, text);
+  const { text = '' } = await readBackupText(services, { path });
+  const noun = definition.capabilities.exports?.title ?? 'Export';
+  const when = shortTimeText(manifest.created, new Date());
+  const title = `${noun} of ${config.name} (${when}), not a backup`;
+  const uri = await openReadOnlyText(title, { of: 'export', path }, text);
   await vscode.window.showTextDocument(uri, { preview: true });
 }
 
@@ -92,7 +92,7 @@ export async function copyBackupPath(
   const chosen = await chooseBackup(services, argument, 'Select a backup to copy its path');
   if (chosen === undefined) return;
   await vscode.env.clipboard.writeText(chosen.backup.path);
-  showBriefly('check', 'Path copied', 3);
+  flashStatusMessage('check', 'Path copied', 3);
 }
 
 /** Copies a backup's file to a path that the user chooses, and verifies it while copying. */
@@ -112,8 +112,9 @@ export async function exportBackup(services: Services, argument?: ClusterArgumen
     id: backup.manifest.id,
     to: target.fsPath,
   });
-  const secret = backup.manifest.encryption.kind === 'none' ? ' The file is not encrypted.' : '';
-  void services.ui.info(`Exported to ${target.fsPath}.${secret}`);
+  const encryptionNote =
+    backup.manifest.encryption.kind === 'none' ? ' The file is not encrypted.' : '';
+  void services.ui.info(`Exported to ${target.fsPath}.${encryptionNote}`);
 }
 
 /** *Pin* and *Unpin*: no policy deletes a pinned backup. */
@@ -140,14 +141,16 @@ export async function pinBackup(
   }
   const { entries } = services.store;
   const entry = entries.find(({ key }) => key === chosen.entry.key) ?? chosen.entry;
-  const why = services.standings.decisionOf(entry, id);
-  const goes =
-    why?.keep === false ? ` The policy will delete it at the next prune: ${why.why}.` : '';
-  void services.ui.info(`Backup "${name}" of ${config.name} is no longer pinned.${goes}`);
+  const decision = services.policyStatus.decisionOf(entry, id);
+  const pruneNote =
+    decision?.keep === false
+      ? ` The policy will delete it at the next prune: ${decision.why}.`
+      : '';
+  void services.ui.info(`Backup "${name}" of ${config.name} is no longer pinned.${pruneNote}`);
 }
 
 /** Downloads a backup from the platform into the vault, where it is verified and encrypted like any other. */
-export async function fetchHosted(services: Services, argument?: BackupArgument): Promise<void> {
+export async function downloadHosted(services: Services, argument?: BackupArgument): Promise<void> {
   const chosen = await chooseHosted(
     services,
     argument,
@@ -161,8 +164,8 @@ export async function fetchHosted(services: Services, argument?: BackupArgument)
   const { ui, store } = services;
   const { name } = hosted;
   if (hosted.fetch !== true) {
-    const why = hosted.fetch ?? `${entry.definition.title} does not allow it to be downloaded.`;
-    throw editorErrors.notFetchable({ message: `${name} can't be downloaded: ${why}` });
+    const reason = hosted.fetch ?? `${entry.definition.title} does not allow it to be downloaded.`;
+    throw editorErrors.notFetchable({ message: `${name} can't be downloaded: ${reason}` });
   }
   const title = `Download ${name}`;
   const label = await ui.input({
@@ -171,7 +174,7 @@ export async function fetchHosted(services: Services, argument?: BackupArgument)
     validateInput: (value) => labelProblem(value),
   });
   if (label === undefined) return;
-  const cluster = await store.resolve(entry, services.secrets.asking);
+  const cluster = await store.resolve(entry, services.secrets.storedOrPrompt);
   const start = performance.now();
   const common = { cluster, id: hosted.id, label: label === '' ? undefined : label };
   const backup = await withDecryption(services, name, {}, (decryption) =>
@@ -195,5 +198,5 @@ export async function copyHostedId(services: Services, argument?: BackupArgument
   const chosen = await chooseHosted(services, argument, 'Select a backup to copy its ID');
   if (chosen === undefined) return;
   await vscode.env.clipboard.writeText(chosen.hosted.id);
-  showBriefly('check', 'ID copied', 3);
+  flashStatusMessage('check', 'ID copied', 3);
 }

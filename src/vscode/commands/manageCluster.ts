@@ -6,7 +6,7 @@ import { secretNeeds } from '../../core/config/secretNeeds';
 import { settings } from '../../ids';
 import { changeConfigText } from '../configText';
 import type { Services } from '../services';
-import { runSchedulesHere } from '../settings';
+import { enableSchedules } from '../settings';
 import type { ProblemNode } from '../tree/nodes';
 import { chooseCluster } from './choose';
 import type { ClusterArgument } from './choose';
@@ -18,9 +18,9 @@ export async function openConfig(
 ): Promise<void> {
   if (argument !== undefined && 'problem' in argument) {
     const { file, line } = argument.problem;
-    return show(file, line);
+    return showConfigFile(file, line);
   }
-  if (argument?.entry !== undefined) return show(argument.entry.config.file);
+  if (argument?.entry !== undefined) return showConfigFile(argument.entry.config.file);
   const files = services.store.configFiles();
   const items = files.map((file) => ({ label: file, file }));
   const picked =
@@ -32,7 +32,7 @@ export async function openConfig(
     await mkdir(dirname(picked.file), { recursive: true });
     await writeFile(picked.file, editConfig('', ['clusters'], {}), { flag: 'wx' });
   });
-  await show(picked.file);
+  await showConfigFile(picked.file);
 }
 
 /** *Remove Cluster…*: removes the entry from the configuration. Backups and secrets are kept. */
@@ -41,16 +41,16 @@ export async function removeCluster(services: Services, argument?: ClusterArgume
   if (entry === undefined) return;
   const { name, file, vault } = entry.config;
   const { length } = entry.backups;
-  const stays =
+  const keptNote =
     length === 0
       ? 'Its stored secrets are kept.'
       : `${length === 1 ? 'Its backup is kept' : `Its ${length} backups are kept`} in ${vault}. Its stored secrets are kept too. Add the cluster again under this name to use them.`;
-  const sure = await services.ui.confirm({
+  const isConfirmed = await services.ui.confirm({
     message: `Remove cluster "${name}" from the configuration?`,
-    detail: `Its entry in ${file} will be removed. ${stays} The cluster itself is not changed.`,
+    detail: `Its entry in ${file} will be removed. ${keptNote} The cluster itself is not changed.`,
     accept: 'Remove Cluster',
   });
-  if (!sure) return;
+  if (!isConfirmed) return;
   let [before, after] = ['', ''];
   await changeConfigText(file, (text) => {
     [before, after] = [text, editConfig(text, ['clusters', name], undefined)];
@@ -67,7 +67,7 @@ export async function removeCluster(services: Services, argument?: ClusterArgume
 
 /** *Run Schedules in This Editor*: schedules run for as long as the editor is open. */
 export async function startSchedules({ ui }: Services): Promise<void> {
-  await runSchedulesHere();
+  await enableSchedules();
   void ui
     .info(
       'Schedules run while this editor is open. To run them all the time, start an agent: cluster-backup agent',
@@ -109,7 +109,7 @@ export async function enterSecrets(services: Services, argument?: ClusterArgumen
   await services.store.refreshHealth(entry);
 }
 
-async function show(file: string, line?: number): Promise<void> {
+async function showConfigFile(file: string, line?: number): Promise<void> {
   const options =
     line === undefined ? {} : { selection: new vscode.Range(line - 1, 0, line - 1, 0) };
   await vscode.window.showTextDocument(vscode.Uri.file(file), options);

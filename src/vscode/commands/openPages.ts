@@ -1,7 +1,7 @@
 import * as vscode from 'vscode';
 import { coreErrors } from '../../core/errors';
 import { commands, views } from '../../ids';
-import { NOT_RUNNING, worstFirst } from '../../sheets/clusterState';
+import { SCHEDULES_NOT_RUNNING, sortWorstFirst } from '../../sheets/clusterState';
 import { policyPanels } from '../panels/policyPanel';
 import { showRecovery } from '../panels/recoveryPanel';
 import { retentionPanels } from '../panels/retentionPanel';
@@ -14,23 +14,23 @@ import type { ClusterArgument } from './choose';
  * Reveals the most urgent problem in the *Clusters* view: a cluster or one of its backups. Without an argument, it
  * selects the cluster with the worst status or, if all are fine, one without a policy.
  */
-export async function showState(services: Services, argument?: ClusterArgument): Promise<void> {
-  const { store, standings, reveal, ui } = services;
+export async function revealProblem(services: Services, argument?: ClusterArgument): Promise<void> {
+  const { store, policyStatus, reveal, ui } = services;
   await vscode.commands.executeCommand(`${views.clusters}.focus`);
-  const all = store.entries.map((entry) => ({ entry, state: standings.of(entry) }));
-  const [worst] = worstFirst(all);
-  const isWrong = worst !== undefined && worst.state.lines.length > 0;
+  const all = store.entries.map((entry) => ({ entry, state: policyStatus.of(entry) }));
+  const [worst] = sortWorstFirst(all);
+  const hasProblem = worst !== undefined && worst.state.lines.length > 0;
   const [problem] = store.problems;
-  if (argument?.entry === undefined && !isWrong && problem !== undefined) {
+  if (argument?.entry === undefined && !hasProblem && problem !== undefined) {
     await vscode.commands.executeCommand(commands.openConfig, { kind: 'problem', problem });
     return;
   }
-  const policyless = all.find(({ state }) => state.severity === 'none');
-  const entry = argument?.entry ?? (isWrong ? worst : (policyless ?? worst))?.entry;
+  const withoutPolicy = all.find(({ state }) => state.severity === 'none');
+  const entry = argument?.entry ?? (hasProblem ? worst : (withoutPolicy ?? worst))?.entry;
   if (entry === undefined) return;
-  const [line] = standings.of(entry).lines;
+  const [line] = policyStatus.of(entry).lines;
   await reveal(entry, line?.id);
-  if (line?.code !== NOT_RUNNING) return;
+  if (line?.code !== SCHEDULES_NOT_RUNNING) return;
   void ui.warn(`${entry.config.name}: ${line.text} ${line.next}`, RUN_HERE).then((answer) => {
     if (answer !== undefined) void vscode.commands.executeCommand(commands.startSchedules);
   });
@@ -66,10 +66,12 @@ export async function recoverCluster(
   services: Services,
   argument?: ClusterArgument,
 ): Promise<void> {
-  const able = services.store.entries.filter((e) => e.definition.capabilities.recovery === true);
-  const [only] = able;
+  const recoverable = services.store.entries.filter(
+    (e) => e.definition.capabilities.recovery === true,
+  );
+  const [only] = recoverable;
   const entry =
-    argument?.entry === undefined && able.length === 1 && only !== undefined
+    argument?.entry === undefined && recoverable.length === 1 && only !== undefined
       ? only
       : await chooseCluster(services, argument, 'Select a cluster to recover');
   if (entry === undefined) return;

@@ -2,29 +2,29 @@ import * as vscode from 'vscode';
 import { writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { placeText } from '../../core/copyAddress';
-import { copyRemotes } from '../../app/copyRemotes';
+import { locationText } from '../../core/copyAddress';
+import { describeCopyRemotes } from '../../app/copyRemotes';
 import { rememberSheet } from '../../app/state/printedSheets';
 import { userFolders } from '../../app/userFolders';
-import { isGood, recoverySheet, sheetCluster } from '../../core/recoverySheet';
+import { isPresentAndIntact, recoverySheet, recoverySheetCluster } from '../../core/recoverySheet';
 import { toErrorInfo } from '../../core/errors';
 import type { HostedBackup } from '../../core/model';
 import type { PlanLine } from '../../core/plan';
 import { spanText } from '../../text/figures';
-import { lineText } from '../backupPlanWords';
+import { planLineText } from '../backupPlanWords';
 import { copiedText, copyTargets } from '../copyWords';
 import { configuredDecryption, withDecryption } from '../decryption';
 import { runOperation } from '../runOperation';
 import type { Services } from '../services';
-import { sourceOf } from '../../app/clusterEntry';
+import { backupSourceOf } from '../../app/clusterEntry';
 import type { ClusterEntry } from '../store/clusterStore';
 import { chooseBackup, chooseCluster } from './choose';
 import type { BackupArgument, ClusterArgument } from './choose';
 
-const isHosted = ({ definition }: ClusterEntry): boolean =>
+const rehearsesOnPlatform = ({ definition }: ClusterEntry): boolean =>
   definition.capabilities.hosted?.rehearse === true;
 const canRehearse = (entry: ClusterEntry): boolean =>
-  entry.definition.scratch !== undefined || isHosted(entry);
+  entry.definition.loadRehearsal !== undefined || rehearsesOnPlatform(entry);
 const hasCopies = (entry: ClusterEntry): boolean => copyTargets(entry).length > 0;
 
 /** *Rehearse Restore…*: rehearses the selected backup, or a cluster's newest one. */
@@ -32,24 +32,25 @@ export async function rehearseRestore(
   services: Services,
   argument?: BackupArgument,
 ): Promise<void> {
-  const of = await chooseCluster(
+  const cluster = await chooseCluster(
     services,
     argument,
     'Select a cluster to rehearse a restore for',
     canRehearse,
   );
-  if (of === undefined) return;
-  if (isHosted(of)) {
-    await rehearseHosted(services, of, argument?.hosted);
+  if (cluster === undefined) return;
+  if (rehearsesOnPlatform(cluster)) {
+    await rehearseHosted(services, cluster, argument?.hosted);
     return;
   }
   // On a cluster's row, use its newest good backup. From the palette, ask.
-  const meant = argument?.backup ?? (argument?.entry && of.backups.find(isGood));
+  const preselected =
+    argument?.backup ?? (argument?.entry && cluster.backups.find(isPresentAndIntact));
   const chosen = await chooseBackup(
     services,
-    { entry: of, ...(meant && { backup: meant }) },
+    { entry: cluster, ...(preselected && { backup: preselected }) },
     'Select a backup to rehearse with',
-    isGood,
+    isPresentAndIntact,
     canRehearse,
   );
   if (chosen === undefined) return;
@@ -57,19 +58,19 @@ export async function rehearseRestore(
   const { manifest, path } = backup;
   const name = manifest.label ?? manifest.file;
   const configured = await configuredDecryption(services, entry);
-  const found = await withDecryption(services, path, configured, (decryption) =>
+  const rehearsal = await withDecryption(services, path, configured, (decryption) =>
     runOperation(services, `Rehearse the restore of ${name}`, 'rehearse', {
-      source: sourceOf(entry, manifest.id),
+      source: backupSourceOf(entry, manifest.id),
       cluster: entry.config,
       decryption,
     }),
   );
-  if (found === undefined) return;
-  const { result, seconds = 0, message = '' } = found;
+  if (rehearsal === undefined) return;
+  const { result, seconds = 0, message = '' } = rehearsal;
   if (result === 'ok') {
-    const left = message === '' ? '' : ` ${message}`;
+    const note = message === '' ? '' : ` ${message}`;
     void services.ui.info(
-      `${name} can be restored: the rehearsal took ${spanText(seconds)}, and the result matches the backup.${left}`,
+      `${name} can be restored: the rehearsal took ${spanText(seconds)}, and the result matches the backup.${note}`,
     );
     return;
   }
@@ -86,22 +87,22 @@ async function rehearseHosted(
 ): Promise<void> {
   const { name } = entry.config;
   const title = `Rehearse a restore of ${name}`;
-  const cluster = await services.store.resolve(entry, services.secrets.asking);
+  const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
   const ref = hosted && { id: hosted.id, group: hosted.group };
   const plan = await runOperation(services, title, 'planHostedRehearsal', { cluster, ref });
   const { rehearsedIn: place, source: backup } = plan;
-  const told = (severity: PlanLine['severity']) =>
-    plan.items.filter((line) => line.severity === severity).map(lineText);
+  const linesOf = (severity: PlanLine['severity']) =>
+    plan.items.filter((line) => line.severity === severity).map(planLineText);
   if (!plan.possible) {
-    void services.ui.error(`The restore can't be rehearsed now. ${told('blocker').join(' ')}`);
+    void services.ui.error(`The restore can't be rehearsed now. ${linesOf('blocker').join(' ')}`);
     return;
   }
-  const isWanted = await services.ui.confirm({
+  const isConfirmed = await services.ui.confirm({
     message: `Restore ${backup} into the new environment ${place}?`,
-    detail: told('warning').join('\n\n'),
+    detail: linesOf('warning').join('\n\n'),
     accept: 'Rehearse Restore',
   });
-  if (!isWanted) return;
+  if (!isConfirmed) return;
   const source = { kind: 'hosted' as const, id: plan.backup.id };
   const start = performance.now();
   let outcome: string;
@@ -112,12 +113,12 @@ async function rehearseHosted(
   } catch (error) {
     outcome = `The restore of ${backup} failed in the rehearsal. ${toErrorInfo(error).message}`;
   }
-  const isOver = await services.ui.confirm({
+  const shouldRemove = await services.ui.confirm({
     message: outcome,
     detail: `The environment ${place} uses resources until you remove it. To inspect it first, select Cancel and remove it later with: cluster-backup rehearse ${name} --remove ${place}`,
     accept: 'Remove Environment',
   });
-  if (!isOver) return;
+  if (!shouldRemove) return;
   await runOperation(services, `Remove ${place}`, 'removeRehearsal', { cluster, place });
   void services.ui.info(`${place} was removed.`);
 }
@@ -145,7 +146,7 @@ export async function copyBackupsNow(
     onReport: ({ to, error }) => {
       if (error === undefined || error.code === 'vault.locked') return;
       void services.ui.error(
-        `Backups of ${name} could not be copied to ${placeText(to)}. ${error.message} ${error.next}`,
+        `Backups of ${name} could not be copied to ${locationText(to)}. ${error.message} ${error.next}`,
       );
     },
   });
@@ -180,9 +181,13 @@ export async function saveRecoverySheet(
   if (file === undefined) return;
   const { env } = process;
   const copies = entries.flatMap(({ config }) => config.policy?.copies?.map(({ to }) => to) ?? []);
-  const remotes = await copyRemotes(copies, env);
+  const remotes = await describeCopyRemotes(copies, env);
   const clusters = entries.map(({ config, definition, backups, vaultError }) =>
-    sheetCluster(config, definition, { backups: vaultError?.message ?? backups, remotes, env }),
+    recoverySheetCluster(config, definition, {
+      backups: vaultError?.message ?? backups,
+      remotes,
+      env,
+    }),
   );
   const missing =
     argument?.entry === undefined

@@ -1,11 +1,11 @@
 import * as vscode from 'vscode';
 import { isCancellation, toErrorInfo } from '../../core/errors';
 import type { PrunePlan } from '../../core/operations/prune';
-import { whyNothingGoesThere } from '../../core/policy/hosted';
-import { listed } from '../../core/sheet';
+import { whyNotPrunable } from '../../core/policy/hosted';
+import { applicableEntries } from '../../core/sheet';
 import { commands } from '../../ids';
-import { openText } from '../definitionTexts';
-import { prunePlace, prunes, prunesOnPlatform } from '../prunes';
+import { openReadOnlyText } from '../definitionTexts';
+import { resolvePruneTarget, canPrune, prunesOnPlatform } from '../prunes';
 import { runOperation } from '../runOperation';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
@@ -13,18 +13,18 @@ import { timeText } from '../text';
 import { chooseCluster } from './choose';
 import type { ClusterArgument } from './choose';
 import {
-  named,
-  narrowed,
-  pruneAmount,
+  withNamesAsLabels,
+  narrowPrunePlan,
+  pruneAmountText,
   pruneDocument,
-  prunedText,
+  pruneResultText,
   pruneSummary,
-  toDelete,
+  itemsToDelete,
 } from '../../sheets/prune';
 import { bytesText, counted } from '../../text/figures';
 
 /** Above this many backups, no quick pick is shown; the plan can be read as a document. */
-const PICKED_AT_MOST = 500;
+const MAX_PICK_ITEMS = 500;
 const SHOW_PLAN = 'Show Plan';
 
 /**
@@ -37,46 +37,58 @@ export async function pruneCluster(services: Services, argument?: ClusterArgumen
     services,
     argument,
     'Select a cluster to prune its backups',
-    prunes,
+    canPrune,
   );
   if (entry === undefined) return;
   const { name, policy } = entry.config;
-  if (policy === undefined || !prunes(entry)) {
+  if (policy === undefined || !canPrune(entry)) {
     void explainNoPrune(services, entry);
     return;
   }
   const onPlatform = prunesOnPlatform(entry);
-  const place = { ...(await prunePlace(services.store, entry, services.secrets.asking)), policy };
-  const found = await runOperation(services, `Plan the prune of ${name}`, 'planPrune', place);
-  const plan = onPlatform ? named(found) : found;
+  const target = {
+    ...(await resolvePruneTarget(services.store, entry, services.secrets.storedOrPrompt)),
+    policy,
+  };
+  const rawPlan = await runOperation(services, `Plan the prune of ${name}`, 'planPrune', target);
+  const plan = onPlatform ? withNamesAsLabels(rawPlan) : rawPlan;
   const showIfAsked = async (answer: string | undefined, shown = plan) => {
     if (answer !== SHOW_PLAN) return;
     const query = { of: 'prune', cluster: entry.key } as const;
-    const uri = await openText(`Prune plan of ${name}`, query, pruneDocument(shown, timeText));
+    const uri = await openReadOnlyText(
+      `Prune plan of ${name}`,
+      query,
+      pruneDocument(shown, timeText),
+    );
     await vscode.window.showTextDocument(uri, { preview: true });
   };
-  const going = toDelete(plan);
-  if (going.length === 0 || plan.stopped) {
+  const deletable = itemsToDelete(plan);
+  if (deletable.length === 0 || plan.stopped) {
     const actions = plan.items.length === 0 ? [] : [SHOW_PLAN];
     void ui[plan.stopped ? 'warn' : 'info'](pruneSummary(plan, timeText), ...actions).then(
       showIfAsked,
     );
     return;
   }
-  const chosen = going.length > PICKED_AT_MOST ? going : await choose(services, plan, onPlatform);
+  const chosen =
+    deletable.length > MAX_PICK_ITEMS
+      ? deletable
+      : await pickBackupsToDelete(services, plan, onPlatform);
   if (chosen === undefined || chosen.length === 0) return;
-  const wanted = narrowed(plan, new Set(chosen.map(({ id }) => id)));
+  const chosenPlan = narrowPrunePlan(plan, new Set(chosen.map(({ id }) => id)));
   const accept = `Delete ${counted(chosen.length, 'Backup')}`;
   const answer = await ui.decide({
     message: `Delete ${counted(chosen.length, 'backup')} ${onPlatform ? 'on the platform of' : 'of'} cluster "${name}"?`,
-    detail: `${pruneSummary(wanted, timeText)} ${onPlatform ? 'The platform deletes them permanently.' : 'The backups are deleted permanently, not moved to the trash.'}`,
+    detail: `${pruneSummary(chosenPlan, timeText)} ${onPlatform ? 'The platform deletes them permanently.' : 'The backups are deleted permanently, not moved to the trash.'}`,
     buttons: [accept, SHOW_PLAN],
   });
-  await showIfAsked(answer, wanted);
+  await showIfAsked(answer, chosenPlan);
   if (answer !== accept) return;
   try {
-    const params = { ...place, plan: wanted };
-    void ui.info(prunedText(name, await runOperation(services, `Prune ${name}`, 'prune', params)));
+    const params = { ...target, plan: chosenPlan };
+    void ui.info(
+      pruneResultText(name, await runOperation(services, `Prune ${name}`, 'prune', params)),
+    );
   } catch (error) {
     if (!isCancellation(error)) throw error;
     // Some backups may already be deleted.
@@ -103,14 +115,14 @@ async function explainNoPrune({ ui }: Services, entry: ClusterEntry): Promise<vo
     await offer(text, 'Edit Retention on the Platform…', commands.editRetention);
   } else {
     await ui.warn(
-      `The policy does not delete backups on the platform of cluster "${config.name}": ${whyNothingGoesThere(definition) ?? ''}.`,
+      `The policy does not delete backups on the platform of cluster "${config.name}": ${whyNotPrunable(definition) ?? ''}.`,
     );
   }
 }
 
-function choose({ ui }: Services, plan: PrunePlan, onPlatform: boolean) {
-  const items = toDelete(plan).map(({ id, label, created, bytes, why }) => {
-    const [name = id, ...facts] = listed([
+function pickBackupsToDelete({ ui }: Services, plan: PrunePlan, onPlatform: boolean) {
+  const items = itemsToDelete(plan).map(({ id, label, created, bytes, why }) => {
+    const [name = id, ...facts] = applicableEntries([
       label,
       !!created && timeText(created),
       bytes > 0 && bytesText(bytes),
@@ -118,7 +130,7 @@ function choose({ ui }: Services, plan: PrunePlan, onPlatform: boolean) {
     return { id, label: name, description: facts.join(' · '), detail: why, picked: true };
   });
   return ui.pickMany(items, {
-    title: `Prune ${plan.cluster}: ${pruneAmount(plan)}`,
+    title: `Prune ${plan.cluster}: ${pruneAmountText(plan)}`,
     placeHolder: onPlatform
       ? 'Uncheck backups to keep them for now'
       : 'Uncheck to keep for now, pin to keep permanently',

@@ -3,7 +3,7 @@ import { aliases, commands } from '../../ids';
 import { toErrorInfo } from '../../core/errors';
 import type { CommandId } from '../../ids';
 import { runCommand } from '../run';
-import { forgetfulness } from '../secretStorage';
+import { checkSecretPersistence } from '../secretStorage';
 import type { Services } from '../services';
 import type { ActivityNode } from '../tree/activityTree';
 import type { ProblemNode } from '../tree/nodes';
@@ -17,19 +17,19 @@ type Handler = (
   selected: readonly unknown[],
 ) => Promise<void>;
 
-const cluster =
+const clusterCommand =
   (run: (services: Services, argument?: ClusterArgument) => Promise<unknown>): Handler =>
   async (services, argument) => {
     await run(services, argument as ClusterArgument | undefined);
   };
 
-const activity =
+const activityCommand =
   (run: (services: Services, node?: ActivityNode) => Promise<void>): Handler =>
   (services, argument) =>
     run(services, argument as ActivityNode | undefined);
 
 /** Wraps a command that takes a backup file: from the Explorer's menu, the editor's title bar, or a file dialog. */
-const file =
+const fileCommand =
   (run: (services: Services, path: string) => Promise<unknown>): Handler =>
   async (services, argument) => {
     const uri =
@@ -39,76 +39,107 @@ const file =
     if (uri !== undefined) await run(services, uri.fsPath);
   };
 
-const restore = () => import('./restoreBackup');
-const verify = () => import('./verifyBackup');
-const manage = () => import('./manageBackup');
-const configure = () => import('./manageCluster');
-const hosted = () => import('./manageBackup');
-const inside = () => import('./lookInside');
-const protect = () => import('./protect');
-const activities = () => import('./activities');
+const loadRestore = () => import('./restoreBackup');
+const loadVerify = () => import('./verifyBackup');
+const loadManageBackup = () => import('./manageBackup');
+const loadManageCluster = () => import('./manageCluster');
+const loadHosted = () => import('./manageBackup');
+const loadBrowse = () => import('./lookInside');
+const loadReadiness = () => import('./protect');
+const loadActivities = () => import('./activities');
 
 /**
  * The handler of each command. Its code is loaded on first use, and the type makes a missing command a compile error.
  */
-const table: Record<CommandId, Handler> = {
+const HANDLERS: Record<CommandId, Handler> = {
   [commands.addCluster]: async (s) => (await import('./addCluster')).addCluster(s),
-  [commands.removeCluster]: cluster(async (s, a) => (await configure()).removeCluster(s, a)),
-  [commands.startSchedules]: async (s) => (await configure()).startSchedules(s),
+  [commands.removeCluster]: clusterCommand(async (s, a) =>
+    (await loadManageCluster()).removeCluster(s, a),
+  ),
+  [commands.startSchedules]: async (s) => (await loadManageCluster()).startSchedules(s),
   [commands.openConfig]: async (s, argument) =>
-    (await configure()).openConfig(s, argument as ClusterArgument | ProblemNode | undefined),
-  [commands.refreshClusters]: cluster(async (s, a) => (await configure()).refreshClusters(s, a)),
-  [commands.enterSecrets]: cluster(async (s, a) => (await configure()).enterSecrets(s, a)),
-  [commands.changePassphrase]: cluster(async (s, a) =>
+    (await loadManageCluster()).openConfig(
+      s,
+      argument as ClusterArgument | ProblemNode | undefined,
+    ),
+  [commands.refreshClusters]: clusterCommand(async (s, a) =>
+    (await loadManageCluster()).refreshClusters(s, a),
+  ),
+  [commands.enterSecrets]: clusterCommand(async (s, a) =>
+    (await loadManageCluster()).enterSecrets(s, a),
+  ),
+  [commands.changePassphrase]: clusterCommand(async (s, a) =>
     (await import('./changePassphrase')).changePassphrase(s, a),
   ),
-  [commands.recoverCluster]: cluster(async (s, a) =>
+  [commands.recoverCluster]: clusterCommand(async (s, a) =>
     (await import('./openPages')).recoverCluster(s, a),
   ),
-  [commands.editRetention]: cluster(async (s, a) =>
+  [commands.editRetention]: clusterCommand(async (s, a) =>
     (await import('./openPages')).editRetention(s, a),
   ),
-  [commands.pruneCluster]: cluster(async (s, a) =>
+  [commands.pruneCluster]: clusterCommand(async (s, a) =>
     (await import('./pruneCluster')).pruneCluster(s, a),
   ),
-  [commands.showState]: cluster(async (s, a) => (await import('./openPages')).showState(s, a)),
-  [commands.editPolicy]: cluster(async (s, a) => (await import('./openPages')).editPolicy(s, a)),
-  [commands.createBackup]: cluster(async (s, a) =>
+  [commands.showState]: clusterCommand(async (s, a) =>
+    (await import('./openPages')).revealProblem(s, a),
+  ),
+  [commands.editPolicy]: clusterCommand(async (s, a) =>
+    (await import('./openPages')).editPolicy(s, a),
+  ),
+  [commands.createBackup]: clusterCommand(async (s, a) =>
     (await import('./createBackup')).createBackup(s, a),
   ),
-  [commands.backUpItem]: cluster(async (s, a) => (await import('./createBackup')).backUpItem(s, a)),
-  [commands.backUpHere]: cluster(async (s, a) => (await import('./createBackup')).backUpHere(s, a)),
-  [commands.compareDefinition]: cluster(async (s, a) =>
+  [commands.backUpItem]: clusterCommand(async (s, a) =>
+    (await import('./createBackup')).backUpItem(s, a),
+  ),
+  [commands.backUpHere]: clusterCommand(async (s, a) =>
+    (await import('./createBackup')).backUpHere(s, a),
+  ),
+  [commands.compareDefinition]: clusterCommand(async (s, a) =>
     (await import('./compareDefinition')).compareDefinition(s, a),
   ),
-  [commands.openBackup]: cluster(async (s, a) => (await manage()).openBackup(s, a)),
-  [commands.lookInside]: cluster(async (s, a) => (await inside()).lookInside(s, a)),
+  [commands.openBackup]: clusterCommand(async (s, a) =>
+    (await loadManageBackup()).openBackup(s, a),
+  ),
+  [commands.lookInside]: clusterCommand(async (s, a) => (await loadBrowse()).browseContents(s, a)),
   [commands.compareBackup]: async (s, a, selected) => {
     const [first = a, second] = selected as ClusterArgument[];
-    await (await inside()).compareBackup(s, first as ClusterArgument | undefined, second);
+    await (await loadBrowse()).compareBackup(s, first as ClusterArgument | undefined, second);
   },
   [commands.verifyBackup]: async (s, a, selected) => {
-    const { verifyBackup, verifyBackups } = await verify();
+    const { verifyBackup, verifyBackups } = await loadVerify();
     if (selected.length > 1) await verifyBackups(s, selected as ClusterArgument[]);
     else await verifyBackup(s, a as ClusterArgument | undefined);
   },
-  [commands.verifyFile]: file(async (s, path) => (await verify()).verifyFile(s, path)),
-  [commands.restoreBackup]: cluster(async (s, a) =>
-    (await restore()).restoreBackup(s, a, { dryRun: false }),
+  [commands.verifyFile]: fileCommand(async (s, path) => (await loadVerify()).verifyFile(s, path)),
+  [commands.restoreBackup]: clusterCommand(async (s, a) =>
+    (await loadRestore()).restoreBackup(s, a, { dryRun: false }),
   ),
-  [commands.planRestore]: cluster(async (s, a) =>
-    (await restore()).restoreBackup(s, a, { dryRun: true }),
+  [commands.planRestore]: clusterCommand(async (s, a) =>
+    (await loadRestore()).restoreBackup(s, a, { dryRun: true }),
   ),
-  [commands.restoreFile]: file(async (s, path) => (await restore()).restoreFile(s, path)),
-  [commands.takeFile]: file(async (s, path) => (await import('./dropFile')).takeFile(s, path)),
-  [commands.rehearseRestore]: cluster(async (s, a) => (await protect()).rehearseRestore(s, a)),
-  [commands.copyBackups]: cluster(async (s, a) => (await protect()).copyBackupsNow(s, a)),
-  [commands.saveRecoverySheet]: cluster(async (s, a) => (await protect()).saveRecoverySheet(s, a)),
-  [commands.labelBackup]: cluster(async (s, a) => (await manage()).labelBackup(s, a)),
-  [commands.pinBackup]: cluster(async (s, a) =>
+  [commands.restoreFile]: fileCommand(async (s, path) =>
+    (await loadRestore()).restoreFile(s, path),
+  ),
+  [commands.importFile]: fileCommand(async (s, path) =>
+    (await import('./dropFile')).importFile(s, path),
+  ),
+  [commands.rehearseRestore]: clusterCommand(async (s, a) =>
+    (await loadReadiness()).rehearseRestore(s, a),
+  ),
+  [commands.copyBackups]: clusterCommand(async (s, a) =>
+    (await loadReadiness()).copyBackupsNow(s, a),
+  ),
+  [commands.saveRecoverySheet]: clusterCommand(async (s, a) =>
+    (await loadReadiness()).saveRecoverySheet(s, a),
+  ),
+  [commands.labelBackup]: clusterCommand(async (s, a) =>
+    (await loadManageBackup()).labelBackup(s, a),
+  ),
+  [commands.pinBackup]: clusterCommand(async (s, a) =>
     (await import('./manageBackup')).pinBackup(s, a, true),
   ),
-  [commands.unpinBackup]: cluster(async (s, a) =>
+  [commands.unpinBackup]: clusterCommand(async (s, a) =>
     (await import('./manageBackup')).pinBackup(s, a, false),
   ),
   [commands.deleteBackup]: async (s, argument, selected) => {
@@ -116,19 +147,29 @@ const table: Record<CommandId, Handler> = {
     const row = argument === FOCUSED ? rows[0] : (argument as BackupArgument | undefined);
     const { deleteBackup } = await import('./deleteBackup');
     if (argument !== FOCUSED) return deleteBackup(s, row, rows);
-    const backups = rows.filter(({ backup, hosted }) => backup ?? hosted);
+    const backups = rows.filter(({ backup, hosted: loadHosted }) => backup ?? loadHosted);
     if (backups.length > 0) await deleteBackup(s, backups[0], backups);
     else if (row !== undefined && 'kind' in row && row.kind === 'cluster') {
-      await (await configure()).removeCluster(s, row);
+      await (await loadManageCluster()).removeCluster(s, row);
     }
   },
-  [commands.revealBackup]: cluster(async (s, a) => (await manage()).revealBackup(s, a)),
-  [commands.copyBackupPath]: cluster(async (s, a) => (await manage()).copyBackupPath(s, a)),
-  [commands.exportBackup]: cluster(async (s, a) => (await manage()).exportBackup(s, a)),
-  [commands.fetchHosted]: cluster(async (s, a) => (await hosted()).fetchHosted(s, a)),
-  [commands.copyHostedId]: cluster(async (s, a) => (await hosted()).copyHostedId(s, a)),
-  [commands.cancelActivity]: activity(async (s, n) => (await activities()).cancelActivity(s, n)),
-  [commands.showActivityLog]: activity(async (s, n) => (await activities()).showActivityLog(s, n)),
+  [commands.revealBackup]: clusterCommand(async (s, a) =>
+    (await loadManageBackup()).revealBackup(s, a),
+  ),
+  [commands.copyBackupPath]: clusterCommand(async (s, a) =>
+    (await loadManageBackup()).copyBackupPath(s, a),
+  ),
+  [commands.exportBackup]: clusterCommand(async (s, a) =>
+    (await loadManageBackup()).exportBackup(s, a),
+  ),
+  [commands.fetchHosted]: clusterCommand(async (s, a) => (await loadHosted()).downloadHosted(s, a)),
+  [commands.copyHostedId]: clusterCommand(async (s, a) => (await loadHosted()).copyHostedId(s, a)),
+  [commands.cancelActivity]: activityCommand(async (s, n) =>
+    (await loadActivities()).cancelActivity(s, n),
+  ),
+  [commands.showActivityLog]: activityCommand(async (s, n) =>
+    (await loadActivities()).showActivityLog(s, n),
+  ),
   [commands.showLog]: (services) => {
     services.log.show();
     return Promise.resolve();
@@ -136,15 +177,15 @@ const table: Record<CommandId, Handler> = {
 };
 
 /** Read-only commands, which may run in an untrusted workspace. */
-const untrusted = new Set<CommandId>([commands.showLog, commands.showActivityLog]);
+const ALLOWED_UNTRUSTED = new Set<CommandId>([commands.showLog, commands.showActivityLog]);
 
 export function registerCommands(services: Services): vscode.Disposable {
   prepareSecrets(services);
-  const named = Object.entries(aliases).map(([old, id]) => [old, table[id]] as const);
-  const registrations = [...Object.entries(table), ...named].map(([id, handler]) =>
+  const aliasHandlers = Object.entries(aliases).map(([old, id]) => [old, HANDLERS[id]] as const);
+  const registrations = [...Object.entries(HANDLERS), ...aliasHandlers].map(([id, handler]) =>
     vscode.commands.registerCommand(id, (argument: unknown, selected: unknown) =>
-      runCommand(services, id, () => handler(services, argument, rowsOf(selected)), {
-        untrusted: untrusted.has(id as CommandId),
+      runCommand(services, id, () => handler(services, argument, multiSelectionOf(selected)), {
+        untrusted: ALLOWED_UNTRUSTED.has(id as CommandId),
       }),
     ),
   );
@@ -155,7 +196,7 @@ export function registerCommands(services: Services): vscode.Disposable {
  * Returns the rows of a multiple selection. VS Code also passes a single row here, and other menus pass unrelated
  * values.
  */
-function rowsOf(selected: unknown): readonly unknown[] {
+function multiSelectionOf(selected: unknown): readonly unknown[] {
   return Array.isArray(selected) && selected.length > 1 ? selected : [];
 }
 
@@ -165,8 +206,8 @@ function prepareSecrets({ client, context, log, secrets }: Services): void {
     const tried = await client.call('tryPassphrases', { ...of, decryption, newest: true });
     return tried[0];
   };
-  forgetfulness(context).then(
-    (why) => (secrets.forgetful = why),
+  checkSecretPersistence(context).then(
+    (reason) => (secrets.persistenceWarning = reason),
     (error: unknown) => log.warn(`Secret storage is not available: ${toErrorInfo(error).message}`),
   );
 }

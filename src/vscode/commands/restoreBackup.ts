@@ -2,26 +2,26 @@ import type { SourceRef } from '../../app/parts';
 import type { ResolvedCluster } from '../../app/resolvedCluster';
 import { toErrorInfo } from '../../core/errors';
 import type { RestoreChoices } from '../../core/model';
-import { isHosted } from '../../core/plan';
+import { isHostedPlan } from '../../core/plan';
 import type { AnyPlan } from '../../core/plan';
 import type { DecryptionSecrets } from '../../core/ports';
 import { commands } from '../../ids';
-import { checksText, restoreConfirmation, restoredNotice } from '../../sheets/restore';
+import { restoreChecksText, restoreConfirmation, restoredNotice } from '../../sheets/restore';
 import { restoresFromVault } from '../../sheets/vault';
 import { spanText } from '../../text/figures';
 import { configuredDecryption, withDecryption } from '../decryption';
-import { backupAt } from '../ownerOf';
+import { findBackupByPath } from '../ownerOf';
 import type { ConfirmedPlan, PlanSession } from '../panels/planSession';
 import { showRestorePlan } from '../panels/restorePlanPanel';
 import { dialogText } from '../renderSheet';
-import { runCommand, tellError } from '../run';
+import { runCommand, showCommandError } from '../run';
 import { runOperation } from '../runOperation';
 import type { PickItem } from '../pickRows';
 import type { Services } from '../services';
-import { safetyBackup } from '../settings';
-import { sourceOf } from '../../app/clusterEntry';
+import { isSafetyBackupEnabled } from '../settings';
+import { backupSourceOf } from '../../app/clusterEntry';
 import type { ClusterEntry } from '../store/clusterStore';
-import { askPayload } from './askQuestion';
+import { askSecretValue } from './askQuestion';
 import { backupPick, chooseCluster, chooseHosted } from './choose';
 import type { BackupArgument } from './choose';
 
@@ -65,11 +65,11 @@ export async function restoreBackup(
 export async function restoreFile(
   services: Services,
   path: string,
-  given?: DecryptionSecrets,
+  decryptionSecrets?: DecryptionSecrets,
   into?: ClusterEntry,
 ): Promise<void> {
-  const known = backupAt(services.store, path);
-  const only = services.store.entries.length === 1 ? known?.entry : undefined;
+  const vaultBackup = findBackupByPath(services.store, path);
+  const only = services.store.entries.length === 1 ? vaultBackup?.entry : undefined;
   const target = into ?? only;
   const entry = await chooseCluster(
     services,
@@ -79,8 +79,11 @@ export async function restoreFile(
   );
   if (entry === undefined) return;
   const ref: SourceRef =
-    known === undefined ? { kind: 'file', path } : sourceOf(known.entry, known.backup.manifest.id);
-  const configured = given ?? (await configuredDecryption(services, known?.entry ?? entry));
+    vaultBackup === undefined
+      ? { kind: 'file', path }
+      : backupSourceOf(vaultBackup.entry, vaultBackup.backup.manifest.id);
+  const configured =
+    decryptionSecrets ?? (await configuredDecryption(services, vaultBackup?.entry ?? entry));
   await restoreFrom(services, entry, { ref, name: path, configured }, { dryRun: false });
 }
 
@@ -95,21 +98,21 @@ async function restoreFrom(
   { dryRun, choices }: RestoreOptions,
 ): Promise<void> {
   const { name } = entry.config;
-  const cluster = await services.store.resolve(entry, services.secrets.asking);
+  const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
   const target = { source: source.ref, cluster, decryption: source.configured };
-  const wanted = safetyBackup();
+  const wantsSafetyBackup = isSafetyBackupEnabled();
   const plan = await withDecryption(services, source.name, source.configured, (decryption) => {
     target.decryption = decryption;
-    const params = { ...target, choices, safetyBackup: wanted };
+    const params = { ...target, choices, safetyBackup: wantsSafetyBackup };
     return runOperation(services, `Plan the restore of ${name}`, 'planRestore', params);
   });
   if (plan === undefined) return;
   const page = showRestorePlan(services, plan, {
     dryRun,
-    safetyBackup: wanted,
-    replan: (wish, signal) =>
-      services.client.call('planRestore', { ...target, ...wish }, { signal }),
-    askPayload: (asked, from) => askPayload(services, asked, from),
+    safetyBackup: wantsSafetyBackup,
+    replan: (planOptions, signal) =>
+      services.client.call('planRestore', { ...target, ...planOptions }, { signal }),
+    askSecretValue: (asked, from) => askSecretValue(services, asked, from),
     planOther: (only) => {
       const opened = { ...source, configured: target.decryption };
       void runCommand(services, commands.restoreBackup, () =>
@@ -118,15 +121,15 @@ async function restoreFrom(
     },
   });
   for (;;) {
-    const confirmed = await page.decision();
+    const confirmed = await page.waitForConfirmation();
     if (confirmed === undefined) return;
     // After a failed, declined or incomplete restore, the user can change the choices and run it again.
-    if ((await carryOut(services, entry, target, confirmed, page)) === 'over') return;
+    if ((await confirmAndRestore(services, entry, target, confirmed, page)) === 'over') return;
   }
 }
 
 /** Asks for confirmation, restores exactly the plan that was shown, and reports the result. */
-async function carryOut(
+async function confirmAndRestore(
   services: Services,
   entry: ClusterEntry,
   target: { source: SourceRef; cluster: ResolvedCluster; decryption: DecryptionSecrets },
@@ -150,7 +153,7 @@ async function carryOut(
     const result = await runOperation(services, `Restore ${plan.cluster}`, 'restore', params);
     const took = spanText((performance.now() - start) / 1000);
     const { title, text } = restoredNotice(plan, result, took);
-    const message = [title, checksText(plan, result), text].join(' ').trim();
+    const message = [title, restoreChecksText(plan, result), text].join(' ').trim();
     page.setOutcome({ kind: 'done', message, changes: result.changes });
     void services.ui.info(message);
     return 'over';
@@ -160,13 +163,13 @@ async function carryOut(
     const kind = info.category === 'cancelled' ? 'cancelled' : 'failed';
     page.setOutcome({ kind, message, changes: info.changes });
     // The page does not offer to repeat a restore of a whole cluster.
-    if (!isHosted(plan) && plan.changes === undefined) throw error;
-    if (kind === 'failed') void tellError(services, commands.restoreBackup, info);
+    if (!isHostedPlan(plan) && plan.changes === undefined) throw error;
+    if (kind === 'failed') void showCommandError(services, commands.restoreBackup, info);
     // The platform may continue after a cancellation, so warn even if the page was closed.
-    else if (isHosted(plan)) void services.ui.warn(message);
+    else if (isHostedPlan(plan)) void services.ui.warn(message);
     return 'again';
   } finally {
-    if (isHosted(plan)) void services.hosted.refresh(entry);
+    if (isHostedPlan(plan)) void services.hosted.refresh(entry);
     void services.store.refreshHealth(entry);
   }
 }
@@ -190,7 +193,7 @@ async function chooseSource(
   argument: BackupArgument | undefined,
 ): Promise<ChosenSource | undefined> {
   const configured = await configuredDecryption(services, entry);
-  const ref = (id: string) => sourceOf(entry, id);
+  const ref = (id: string) => backupSourceOf(entry, id);
   if (argument?.backup !== undefined) {
     const { backup } = services.store.entryOfBackup(argument.backup.manifest.id);
     return { ref: ref(backup.manifest.id), name: backup.path, configured };

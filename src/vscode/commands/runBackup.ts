@@ -2,25 +2,25 @@ import * as vscode from 'vscode';
 import type { Backup, HostedBackup, MadeBackup } from '../../core/model';
 import { isHostedMode } from '../../core/policy/hosted';
 import { commands } from '../../ids';
-import { listed } from '../../core/sheet';
-import { backedUp, newBackupSheet, newHostedSheet } from '../../sheets/result';
-import { approve } from '../approvals';
-import { openingText, warns } from '../backupPlanWords';
+import { applicableEntries } from '../../core/sheet';
+import { backedUpTitle, newBackupSheet, newHostedSheet } from '../../sheets/result';
+import { askApproval } from '../approvals';
+import { initialProgressText, hasWarnings } from '../backupPlanWords';
 import { notifyResult } from '../notifyResult';
 import { runCommand } from '../run';
 import { runOperation } from '../runOperation';
 import type { Services } from '../services';
-import type { Agreed } from './askBackup';
+import type { ConfirmedBackup } from './askBackup';
 import { spanText } from '../../text/figures';
 import { toErrorInfo, coreErrors } from '../../core/errors';
 import type { Ui } from '../ui';
 import type { ClusterEntry } from '../../app/clusterEntry';
 
 const OPEN = 'Open';
-const IS_NEW = 'Use as New Passphrase';
+const USE_AS_NEW = 'Use as New Passphrase';
 
 /** A backup that is ready to run. */
-export interface BackupRun extends Agreed {
+export interface BackupRun extends ConfirmedBackup {
   /** The user has confirmed a passphrase that does not open the newest backup. */
   isNewPassphrase?: boolean;
   /** Offered when the backup is done. */
@@ -32,16 +32,16 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
   const { entry, cluster, choices, items } = run;
   const { mode, scope, on } = choices;
   const title = on === undefined ? run.title : `${run.title} on ${on}`;
-  if (!(await approve(services, cluster, scope))) return;
+  if (!(await askApproval(services, cluster, scope))) return;
   const start = performance.now();
   const took = () => spanText((performance.now() - start) / 1000);
   const isHosted = isHostedMode(entry, mode);
-  const newVault = isHosted ? undefined : await newVaultFor(services, entry);
+  const newVault = isHosted ? undefined : await confirmNewVault(services, entry);
   const params = { ...choices, cluster, newVault, knownPassphrase: run.isNewPassphrase === true };
   const abort = new AbortController();
   let made: MadeBackup;
   try {
-    made = await runOperation(services, title, 'backup', params, abort, openingText(items));
+    made = await runOperation(services, title, 'backup', params, abort, initialProgressText(items));
   } catch (error) {
     const { code, message } = toErrorInfo(error);
     if (code !== 'config.otherPassphrase') throw error;
@@ -49,9 +49,9 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
       message,
       detail:
         'If the passphrase is mistyped, select Cancel and correct it. A new passphrase applies only to new backups: existing backups still need the previous one.',
-      buttons: [IS_NEW],
+      buttons: [USE_AS_NEW],
     });
-    if (answer !== IS_NEW) throw error;
+    if (answer !== USE_AS_NEW) throw error;
     await runBackup(services, { ...run, isNewPassphrase: true });
     return;
   } finally {
@@ -60,21 +60,21 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
     void services.store.refreshHealth(entry);
   }
   if (made.backup === undefined) {
-    tellHosted(services, run, made.hosted, took());
+    notifyHostedBackupDone(services, run, made.hosted, took());
     return;
   }
-  tellBackup(services, run, made.backup, took());
+  notifyBackupDone(services, run, made.backup, took());
   // Copying gets its own notification, because the backup is already done.
   void runCommand(services, commands.copyBackups, async () =>
     (await import('./protect')).copyNewBackup(services, entry),
   );
 }
 
-function tellBackup(services: Services, run: BackupRun, backup: Backup, took: string): void {
-  const { entry, of, companion, items } = run;
+function notifyBackupDone(services: Services, run: BackupRun, backup: Backup, took: string): void {
+  const { entry, subject, companion, items } = run;
   // If there was a warning, its dialog already offered the companion.
-  const offered = companion !== undefined && !warns(items) ? [companion.title] : [];
-  const sheet = newBackupSheet(backedUp(of, entry.definition.capabilities), backup, took);
+  const offered = companion !== undefined && !hasWarnings(items) ? [companion.title] : [];
+  const sheet = newBackupSheet(backedUpTitle(subject, entry.definition.capabilities), backup, took);
   void notifyResult(services.ui, sheet, OPEN, ...offered).then(async (answer) => {
     if (answer === OPEN) {
       await vscode.commands.executeCommand(commands.openBackup, { entry, backup });
@@ -82,16 +82,16 @@ function tellBackup(services: Services, run: BackupRun, backup: Backup, took: st
   });
 }
 
-function tellHosted(
+function notifyHostedBackupDone(
   services: Services,
-  { entry, of }: BackupRun,
+  { entry, subject }: BackupRun,
   hosted: HostedBackup,
   took: string,
 ): void {
   const downloads = entry.definition.capabilities.hosted?.fetch;
   const context = { cluster: entry.config.name, downloads, took };
-  const sheet = newHostedSheet(backedUp(`${of} as ${hosted.name}`), hosted, context);
-  const buttons = listed(sheet.actions).map(({ title }) => title);
+  const sheet = newHostedSheet(backedUpTitle(`${subject} as ${hosted.name}`), hosted, context);
+  const buttons = applicableEntries(sheet.actions).map(({ title }) => title);
   void notifyResult(services.ui, sheet, ...buttons).then(async (answer) => {
     if (answer === undefined) return;
     await vscode.commands.executeCommand(commands.fetchHosted, { entry, hosted });
@@ -104,17 +104,17 @@ function tellHosted(
  * @returns true to create a new vault, or undefined if the vault is not missing
  * @throws `core.cancelled` if the user declines
  */
-export async function newVaultFor(
+export async function confirmNewVault(
   { ui }: { ui: Pick<Ui, 'confirm'> },
   { vaultError }: ClusterEntry,
 ): Promise<true | undefined> {
   if (vaultError?.code !== 'vault.notMounted') return undefined;
-  const begin = await ui.confirm({
+  const isConfirmed = await ui.confirm({
     message: vaultError.message,
     detail:
       'Cancel, mount the disk or share, and back up again. If you create a new vault here now, it will be hidden as soon as the disk or share is mounted.',
     accept: 'Create New Vault',
   });
-  if (begin) return true;
+  if (isConfirmed) return true;
   throw coreErrors.cancelled({ message: 'No vault was created.' });
 }

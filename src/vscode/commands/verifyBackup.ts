@@ -1,13 +1,13 @@
 import type { Backup } from '../../core/model';
 import type { DecryptionSecrets } from '../../core/ports';
 import type { VerifyResult } from '../../core/operations/verifySource';
-import { verifiedSheet } from '../../sheets/result';
+import { verifyResultSheet } from '../../sheets/result';
 import { configuredDecryption, withDecryption } from '../decryption';
 import { notifyResult } from '../notifyResult';
-import { backupAt } from '../ownerOf';
+import { findBackupByPath } from '../ownerOf';
 import { runOperation } from '../runOperation';
 import type { Services } from '../services';
-import { sourceOf } from '../../app/clusterEntry';
+import { backupSourceOf } from '../../app/clusterEntry';
 import type { ClusterEntry } from '../store/clusterStore';
 import { chooseBackup } from './choose';
 import type { ClusterArgument } from './choose';
@@ -16,14 +16,14 @@ import type { ClusterArgument } from './choose';
 export async function verifyBackup(
   services: Services,
   argument?: ClusterArgument,
-  given?: DecryptionSecrets,
+  knownSecrets?: DecryptionSecrets,
 ): Promise<VerifyResult | undefined> {
   const chosen = await chooseBackup(services, argument, 'Verify which backup?');
   if (chosen === undefined) return undefined;
-  const result = await verifyStored(services, chosen, given);
+  const result = await verifyStored(services, chosen, knownSecrets);
   const { manifest } = chosen.backup;
   const name = manifest.label ?? manifest.file;
-  if (result !== undefined) tellResult(services, name, result, manifest.incomplete);
+  if (result !== undefined) notifyVerifyResult(services, name, result, manifest.incomplete);
   return result;
 }
 
@@ -32,31 +32,32 @@ export async function verifyBackups(
   services: Services,
   selected: readonly ClusterArgument[],
 ): Promise<void> {
-  let whole = 0;
+  let intactCount = 0;
   for (const { backup: row } of selected) {
     if (row === undefined) continue;
     const chosen = services.store.entryOfBackup(row.manifest.id);
     const result = await verifyStored(services, chosen);
     if (result === undefined) return;
     const { label, file, incomplete } = chosen.backup.manifest;
-    if (result.error === undefined && incomplete === undefined) whole += 1;
-    else tellResult(services, label ?? file, result, incomplete);
+    if (result.error === undefined && incomplete === undefined) intactCount += 1;
+    else notifyVerifyResult(services, label ?? file, result, incomplete);
   }
-  if (whole === 0) return;
-  const all = whole === selected.length ? `All ${whole}` : `${whole} of ${selected.length}`;
+  if (intactCount === 0) return;
+  const all =
+    intactCount === selected.length ? `All ${intactCount}` : `${intactCount} of ${selected.length}`;
   void services.ui.info(`${all} backups are intact: all data was read, and the checksums match.`);
 }
 
 async function verifyStored(
   services: Services,
   { entry, backup }: { entry: ClusterEntry; backup: Backup },
-  given?: DecryptionSecrets,
+  knownSecrets?: DecryptionSecrets,
 ): Promise<VerifyResult | undefined> {
   const { manifest } = backup;
-  const configured = given ?? (await configuredDecryption(services, entry));
+  const configured = knownSecrets ?? (await configuredDecryption(services, entry));
   return withDecryption(services, backup.path, configured, (decryption) =>
     runOperation(services, `Verify ${manifest.label ?? manifest.file}`, 'verify', {
-      source: sourceOf(entry, manifest.id),
+      source: backupSourceOf(entry, manifest.id),
       decryption,
     }),
   );
@@ -70,25 +71,25 @@ async function verifyStored(
 export async function verifyFile(
   services: Services,
   path: string,
-  given?: DecryptionSecrets,
+  knownSecrets?: DecryptionSecrets,
 ): Promise<VerifyResult | undefined> {
-  const known = backupAt(services.store, path);
-  if (known !== undefined) return verifyBackup(services, known, given);
-  const result = await withDecryption(services, path, given ?? {}, (decryption) =>
+  const vaultBackup = findBackupByPath(services.store, path);
+  if (vaultBackup !== undefined) return verifyBackup(services, vaultBackup, knownSecrets);
+  const result = await withDecryption(services, path, knownSecrets ?? {}, (decryption) =>
     runOperation(services, `Verify ${path}`, 'verify', {
       source: { kind: 'file', path },
       decryption,
     }),
   );
-  if (result !== undefined) tellResult(services, path, result);
+  if (result !== undefined) notifyVerifyResult(services, path, result);
   return result;
 }
 
-function tellResult(
+function notifyVerifyResult(
   services: Services,
   name: string,
   result: VerifyResult,
   incomplete?: readonly string[],
 ): void {
-  void notifyResult(services.ui, verifiedSheet(name, result, incomplete));
+  void notifyResult(services.ui, verifyResultSheet(name, result, incomplete));
 }

@@ -14,12 +14,12 @@ import { coreErrors, isCancellation, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import { samePath } from '../../core/paths';
 import type { DecryptionSecrets } from '../../core/ports';
-import type { Inside } from '../commands/lookInside';
+import type { BrowsableContents } from '../commands/lookInside';
 import { askDecryption, configuredDecryption } from '../decryption';
-import { backupAt, ownerOf } from '../ownerOf';
+import { findBackupByPath, findClusterByPath } from '../ownerOf';
 import type { Services } from '../services';
 import { backupName } from '../tree/backupItem';
-import { showBriefly } from '../progress';
+import { flashStatusMessage } from '../progress';
 
 /** The number of rows in the first page, and in each later page. */
 const FIRST_ROWS = 200;
@@ -29,7 +29,7 @@ const MORE_ROWS = 500;
  * An open backup file of any system, independent of the panels that show it. Tracks the reading state and changes on
  * disk, and provides the file's actions and contents.
  */
-export class BackupDocument implements vscode.CustomDocument, Inside {
+export class BackupDocument implements vscode.CustomDocument, BrowsableContents {
   #page: Omit<FilePage, 'name'> = { state: { kind: 'reading' }, file: 'same' };
   /** The file's size and modification time when it was read. */
   #stamp: string | undefined;
@@ -38,7 +38,7 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
   /** The contents session, which may still be opening. */
   #contents: Promise<number> | undefined;
   #opening: AbortController | undefined;
-  #finding: AbortController | undefined;
+  #searching: AbortController | undefined;
   #isDisposed = false;
   readonly #watcher: vscode.FileSystemWatcher;
   readonly #messages = new vscode.EventEmitter<FileReply>();
@@ -49,7 +49,7 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
   constructor(
     readonly uri: vscode.Uri,
     private readonly services: Services,
-    private readonly assumed: string,
+    private readonly fallbackFormat: string,
   ) {
     // Watch the folder, because a file name may contain glob characters.
     const pattern = new vscode.RelativePattern(vscode.Uri.joinPath(uri, '..'), '*');
@@ -69,8 +69,8 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
 
   /** The backup's name in the tree, or else the file name. */
   get name(): string {
-    const known = backupAt(this.services.store, this.file);
-    return known === undefined ? basename(this.file) : backupName(known.backup);
+    const vaultBackup = findBackupByPath(this.services.store, this.file);
+    return vaultBackup === undefined ? basename(this.file) : backupName(vaultBackup.backup);
   }
 
   /** The secrets that decrypted the file. */
@@ -78,7 +78,7 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
     return this.#decryption ?? {};
   }
 
-  get shown(): Extract<FileReply, { type: 'state' }> {
+  get stateMessage(): Extract<FileReply, { type: 'state' }> {
     return { type: 'state', name: this.name, ...this.#page };
   }
 
@@ -92,18 +92,18 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
     this.#update({ state: { kind: 'reading' }, file: 'same' });
     let secrets = decryption ?? this.#decryption;
     try {
-      this.#stamp = await stampOf(this.file);
-      const owner = ownerOf(this.services.store, this.file);
+      this.#stamp = await readFileStamp(this.file);
+      const owner = findClusterByPath(this.services.store, this.file);
       secrets ??= owner && (await configuredDecryption(this.services, owner));
       const { error, ...file } = await this.services.client.call(
         'inspect',
-        { source: this.#source, editorFormat: this.assumed, decryption: secrets ?? {} },
+        { source: this.#source, editorFormat: this.fallbackFormat, decryption: secrets ?? {} },
         { signal: reading.signal, progress: (progress) => show({ kind: 'reading', progress }) },
       );
       if (this.#reading === reading) this.#decryption = secrets;
-      show({ kind: 'shown', shown: { ...file, error: error && shownError(error) } });
+      show({ kind: 'shown', shown: { ...file, error: error && toShownError(error) } });
     } catch (error) {
-      show(this.#failure(error, secrets));
+      show(this.#stateForError(error, secrets));
     }
     if (this.#reading === reading) this.#reading = undefined;
   }
@@ -112,7 +112,7 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
   cancel(): void {
     this.#reading?.abort();
     this.#opening?.abort();
-    this.#finding?.abort();
+    this.#searching?.abort();
   }
 
   /** Asks for the passphrase or key until the file opens or the user cancels. */
@@ -145,29 +145,29 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
     const request = { source: this.#source, decryption: this.decryption, keys };
     const { vendor } = await this.services.client.call('inspect', request);
     await vscode.env.clipboard.writeText(vendor?.json ?? '');
-    showBriefly('check', 'JSON copied');
+    flashStatusMessage('check', 'JSON copied');
   }
 
   /** Runs a slow action, unless another one is running. */
-  async runAlone(action: 'verify' | 'restore' | 'copyJson'): Promise<void> {
+  async runExclusive(action: 'verify' | 'restore' | 'copyJson'): Promise<void> {
     if (this.#page.busy || this.#page.state.kind !== 'shown') return;
     this.#update({ busy: true });
     await this[action]().finally(() => this.#update({ busy: false }));
   }
 
   /** Returns a page of a folder's entries or search results. Cancels a search that is still running. */
-  async rows({ folder, text, sort, from, files }: RowsQuery): Promise<ContentsRows> {
-    this.#finding?.abort();
+  async loadRows({ folder, text, sort, from, files }: RowsQuery): Promise<ContentsRows> {
+    this.#searching?.abort();
     const { client } = this.services;
     const page = from === undefined ? { limit: FIRST_ROWS } : { limit: MORE_ROWS, from };
     if (text === '') {
       const query = { path: folder, sort, facts: true, ...page };
-      return this.ask((session) => client.call('contentsList', { session, ...query }));
+      return this.withSession((session) => client.call('contentsList', { session, ...query }));
     }
-    const { signal } = (this.#finding = new AbortController());
+    const { signal } = (this.#searching = new AbortController());
     const query = { text, below: folder, secrets: false, ...page };
     const operation = files ? 'contentsFindInFiles' : 'contentsFind';
-    const { found: entries, ...rest } = await this.ask((session) =>
+    const { found: entries, ...rest } = await this.withSession((session) =>
       client.call(operation, { session, ...query }, this.#callOptions(signal)),
     );
     // Files are searched only after the last page of the other matches.
@@ -178,7 +178,7 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
    * Runs a query on the contents session. The session opens on first use, and again if its process has exited, which
    * happens after some idle time.
    */
-  async ask<T>(question: (session: number) => Promise<T>): Promise<T> {
+  async withSession<T>(query: (session: number) => Promise<T>): Promise<T> {
     await this.#checkFile();
     if (this.#page.file === 'changed') {
       throw coreErrors.unknownBackup({
@@ -186,13 +186,13 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
         next: 'Select Read Again.',
       });
     }
-    const contents = this.#inside();
+    const contents = this.#openSession();
     try {
-      return await question(await contents);
+      return await query(await contents);
     } catch (error) {
       if (toErrorInfo(error).code !== 'core.unknownBackup') throw error;
       if (this.#contents === contents) this.#contents = undefined;
-      return question(await this.#inside());
+      return query(await this.#openSession());
     }
   }
 
@@ -203,7 +203,7 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
     this.#messages.dispose();
   }
 
-  #inside(): Promise<number> {
+  #openSession(): Promise<number> {
     if (this.#contents !== undefined) return this.#contents;
     const { signal } = (this.#opening = new AbortController());
     const contents = this.services.client.call(
@@ -228,15 +228,15 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
     };
   }
 
-  #failure(error: unknown, secrets: DecryptionSecrets | undefined): FileState {
+  #stateForError(error: unknown, secrets: DecryptionSecrets | undefined): FileState {
     if (isCancellation(error)) return { kind: 'cancelled' };
     const info = toErrorInfo(error);
-    const isGiven = secrets?.passphrase !== undefined || secrets?.privateKeys !== undefined;
+    const hasSecrets = secrets?.passphrase !== undefined || secrets?.privateKeys !== undefined;
     switch (info.code) {
       case 'core.needsPassphrase':
-        return { kind: 'locked', by: 'passphrase', wrong: isGiven };
+        return { kind: 'locked', by: 'passphrase', wrong: hasSecrets };
       case 'core.needsKey':
-        return { kind: 'locked', by: 'openpgp', wrong: isGiven };
+        return { kind: 'locked', by: 'openpgp', wrong: hasSecrets };
       case 'openpgp.wrongPassphrase':
       case 'openpgp.badPrivateKey': {
         const by = secrets?.privateKeys === undefined ? 'passphrase' : 'openpgp';
@@ -246,17 +246,17 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
     const { log } = this.services;
     log.error(`${this.file}: ${info.code}: ${info.message}`);
     if (info.detail !== undefined) log.debug(info.detail);
-    return { kind: 'failed', error: shownError(info) };
+    return { kind: 'failed', error: toShownError(info) };
   }
 
   #update(change: Partial<FilePage>): void {
     this.#page = { ...this.#page, ...change };
-    if (!this.#isDisposed) this.#messages.fire(this.shown);
+    if (!this.#isDisposed) this.#messages.fire(this.stateMessage);
   }
 
   /** Checks the file itself, because watchers report false changes and miss changes on a share. */
   async #checkFile(): Promise<void> {
-    const stamp = await stampOf(this.file);
+    const stamp = await readFileStamp(this.file);
     const file = stamp === undefined ? 'deleted' : stamp === this.#stamp ? 'same' : 'changed';
     if (file !== this.#page.file) this.#update({ file });
   }
@@ -274,12 +274,12 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
 }
 
 /** Removes the details that are only for the log. */
-function shownError({ code, category, message, next }: ErrorInfo): ShownError {
+function toShownError({ code, category, message, next }: ErrorInfo): ShownError {
   return { code, category, message, next };
 }
 
 /** Returns a value that changes when the file does, or undefined if the file is missing. */
-async function stampOf(path: string): Promise<string | undefined> {
+async function readFileStamp(path: string): Promise<string | undefined> {
   const info = await stat(path).catch(() => undefined);
   return info && `${info.size} ${info.mtimeMs}`;
 }

@@ -8,17 +8,17 @@ import type { Services } from '../services';
 import type { BackupDocument } from './backupDocument';
 
 /** The file whose contents should be revealed as soon as its page is ready. */
-let wanted: string | undefined;
-const asked = new vscode.EventEmitter<void>();
+let pendingRevealPath: string | undefined;
+const revealRequested = new vscode.EventEmitter<void>();
 
 /** Reveals the contents on a file's page. */
-export function showContents(path: string): void {
-  wanted = path;
-  asked.fire();
+export function revealContents(path: string): void {
+  pendingRevealPath = path;
+  revealRequested.fire();
 }
 
 /** Loaded on first use, so that it does not delay the page. */
-const inside = () => import('../commands/lookInside');
+const loadBrowse = () => import('../commands/lookInside');
 
 /**
  * Passes messages between a page and its document. A hidden page does not run, and requests the state again when it
@@ -31,45 +31,50 @@ export function connectPanel(
 ): vscode.Disposable {
   const { webview } = panel;
   const post = (reply: FileReply): void => void webview.postMessage(reply);
-  let isThere = false;
-  const lead = (): void => {
-    if (!isThere || wanted === undefined || !samePath(wanted, document.file)) return;
-    wanted = undefined;
+  let isPageReady = false;
+  const revealIfPending = (): void => {
+    if (
+      !isPageReady ||
+      pendingRevealPath === undefined ||
+      !samePath(pendingRevealPath, document.file)
+    )
+      return;
+    pendingRevealPath = undefined;
     post({ type: 'lookInside' });
   };
   const openText = async (id: string, as: 'json' | 'compose') =>
-    (await import('../definitionTexts')).openArchived(services, document, id, as);
+    (await import('../definitionTexts')).openBackupText(services, document, id, as);
   const choose = async (path: string, isFolder: boolean) =>
-    (await inside()).chooseForThing(services, document, { path, isFolder });
+    (await loadBrowse()).showObjectActions(services, document, { path, isFolder });
   const run = (command: string, work: () => Promise<unknown>) =>
     runCommand(services, command, work);
   const handlers: Record<Exclude<FileRequest['type'], 'rows'>, (on: string) => unknown> = {
     ready: () => {
-      isThere = true;
-      post(document.shown);
-      lead();
+      isPageReady = true;
+      post(document.stateMessage);
+      revealIfPending();
     },
     read: () => document.read(),
     cancel: () => document.cancel(),
     unlock: () => document.unlock(),
     showLog: () => services.log.show(true),
-    verify: () => run(commands.verifyFile, () => document.runAlone('verify')),
-    restore: () => run(commands.restoreFile, () => document.runAlone('restore')),
-    copyJson: () => document.runAlone('copyJson'),
+    verify: () => run(commands.verifyFile, () => document.runExclusive('verify')),
+    restore: () => run(commands.restoreFile, () => document.runExclusive('restore')),
+    copyJson: () => document.runExclusive('copyJson'),
     json: (id) => openText(id, 'json'),
     compose: (id) => openText(id, 'compose'),
     compare: (id) =>
       run(commands.compareDefinition, async () =>
         (await import('../commands/compareDefinition')).compareArchived(services, document, id),
       ),
-    open: async (path) => (await inside()).openThing(services, document, path),
+    open: async (path) => (await loadBrowse()).openObject(services, document, path),
     objectActions: (path) => run(commands.lookInside, () => choose(path, false)),
     folderActions: (path) => run(commands.lookInside, () => choose(path, true)),
   };
   const receive = async (request: FileRequest): Promise<void> => {
     try {
       if (request.type !== 'rows') await handlers[request.type]('on' in request ? request.on : '');
-      else post({ type: 'rows', id: request.id, rows: await document.rows(request.query) });
+      else post({ type: 'rows', id: request.id, rows: await document.loadRows(request.query) });
     } catch (error) {
       const { code, message, next } = toErrorInfo(error);
       if (request.type === 'rows') {
@@ -82,9 +87,9 @@ export function connectPanel(
   };
   return vscode.Disposable.from(
     document.onMessage(post),
-    asked.event(lead),
+    revealRequested.event(revealIfPending),
     panel.onDidChangeViewState(() => {
-      isThere &&= panel.visible;
+      isPageReady &&= panel.visible;
     }),
     webview.onDidReceiveMessage((request: FileRequest) => void receive(request)),
   );

@@ -6,7 +6,7 @@ import type { Ui } from '../ui';
 /** Enough bytes to distinguish a text file from a backup. */
 const HEAD_BYTES = 4096;
 const ASSOCIATIONS = 'workbench.editorAssociations';
-const ALWAYS = 'Always Open as Text';
+const ALWAYS_AS_TEXT = 'Always Open as Text';
 
 /**
  * Whether a file is unrelated text: test runners also name their files `.snap`. An ASCII-armored OpenPGP message counts
@@ -38,9 +38,9 @@ export async function openAsText(
   panel.dispose();
   const folder = basename(dirname(uri.fsPath));
   const pattern = `**/${folder}/*.snap`;
-  const said = `${basename(uri.fsPath)} is a text file, not a cluster snapshot. Always open .snap files in folders named "${folder}" as text?`;
-  if ((await ui.info(said, ALWAYS)) !== ALWAYS) return;
+  const message = `${basename(uri.fsPath)} is a text file, not a cluster snapshot. Always open .snap files in folders named "${folder}" as text?`;
+  if ((await ui.info(message, ALWAYS_AS_TEXT)) !== ALWAYS_AS_TEXT) return;
   const configuration = vscode.workspace.getConfiguration();
-  const known = configuration.get<Record<string, string>>(ASSOCIATIONS, {});
-  await configuration.update(ASSOCIATIONS, { ...known, [pattern]: 'default' });
+  const associations = configuration.get<Record<string, string>>(ASSOCIATIONS, {});
+  await configuration.update(ASSOCIATIONS, { ...associations, [pattern]: 'default' });
 }

@@ -1,12 +1,12 @@
 import { basename } from 'node:path';
 import * as vscode from 'vscode';
-import { backupAt } from '../ownerOf';
+import { findBackupByPath } from '../ownerOf';
 import { pageHtml, pageOptions } from '../panels/webviewPage';
 import type { Services } from '../services';
 import type { BackupDocument } from './backupDocument';
 
 /** The part of package.json that declares the custom editors. */
-interface Manifest {
+interface PackageManifest {
   contributes: { customEditors: { viewType: string }[] };
 }
 
@@ -16,16 +16,16 @@ export function registerEditors(services: Services): vscode.Disposable {
     supportsMultipleEditorsPerDocument: true,
     webviewOptions: { enableFindWidget: true },
   };
-  const { contributes } = services.context.extension.packageJSON as Manifest;
+  const { contributes } = services.context.extension.packageJSON as PackageManifest;
   return vscode.Disposable.from(
     ...contributes.customEditors.map(({ viewType }) => {
-      const editor = editorFor(services, viewType);
+      const editor = createEditorProvider(services, viewType);
       return vscode.window.registerCustomEditorProvider(viewType, editor, options);
     }),
   );
 }
 
-function editorFor(
+function createEditorProvider(
   services: Services,
   viewType: string,
 ): vscode.CustomReadonlyEditorProvider<BackupDocument> {
@@ -33,15 +33,15 @@ function editorFor(
   return {
     async openCustomDocument(uri) {
       const { BackupDocument } = await import('./backupDocument');
-      const { editors, usualFormat } = await import('../../systems/formats');
-      const assumed = editors.get(viewType) ?? usualFormat;
-      const document = new BackupDocument(uri, services, assumed);
+      const { editors, defaultFormatId } = await import('../../systems/formats');
+      const fallbackFormat = editors.get(viewType) ?? defaultFormatId;
+      const document = new BackupDocument(uri, services, fallbackFormat);
       // Not awaited: the page shows the progress and can cancel.
       void document.read();
       return document;
     },
     async resolveCustomEditor(document, panel) {
-      if (await handOn(services, document.uri, panel)) return;
+      if (await redirectPlainText(services, document.uri, panel)) return;
       const { webview } = panel;
       webview.options = pageOptions(extensionUri);
       const { connectPanel } = await import('./backupPanel');
@@ -56,12 +56,13 @@ function editorFor(
  * Sends unrelated text files to the text editor. A vault's backup that contains text is damaged, so it stays in the
  * backup editor.
  */
-async function handOn(
+async function redirectPlainText(
   { store, ui }: Services,
   uri: vscode.Uri,
   panel: vscode.WebviewPanel,
 ): Promise<boolean> {
-  if (!uri.path.endsWith('.snap') || backupAt(store, uri.fsPath) !== undefined) return false;
+  if (!uri.path.endsWith('.snap') || findBackupByPath(store, uri.fsPath) !== undefined)
+    return false;
   const { isPlainText, openAsText } = await import('./plainText');
   if (!(await isPlainText(uri))) return false;
   void openAsText(uri, panel, ui);

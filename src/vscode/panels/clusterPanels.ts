@@ -6,14 +6,18 @@ export class ClusterPanels<Panel extends { show(entry: ClusterEntry): Promise<vo
   readonly #open = new Map<string, Panel>();
 
   constructor(
-    private readonly make: (services: Services, entry: ClusterEntry, onClose: () => void) => Panel,
+    private readonly createPanel: (
+      services: Services,
+      entry: ClusterEntry,
+      onClose: () => void,
+    ) => Panel,
   ) {}
 
   /** Reveals or creates a cluster's panel. Resolves when its data has loaded or failed to load. */
   async show(services: Services, entry: ClusterEntry): Promise<Panel> {
     let panel = this.#open.get(entry.key);
     if (panel === undefined) {
-      panel = this.make(services, entry, () => this.#open.delete(entry.key));
+      panel = this.createPanel(services, entry, () => this.#open.delete(entry.key));
       this.#open.set(entry.key, panel);
     }
     await panel.show(entry);

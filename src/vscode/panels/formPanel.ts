@@ -7,10 +7,10 @@ import { coreErrors } from '../../core/errors';
 import type { PlanLine } from '../../core/plan';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { ShownPage } from './shownPage';
+import { StatefulPage } from './shownPage';
 
 /** A change that is planned, but not saved. */
-export interface Change {
+export interface PlannedChange {
   items: PlanLine[];
   /** What would be sent to a platform. */
   request?: string;
@@ -22,10 +22,10 @@ export interface Change {
 
 /** The form for a cluster's policy and for a platform's retention: a change is planned, reviewed, and only then saved. */
 export abstract class FormPanel {
-  protected readonly page: ShownPage<ShownPolicy>;
+  protected readonly page: StatefulPage<ShownPolicy>;
   /** Cancels the current step. */
   protected abort = new AbortController();
-  #change: Change | undefined;
+  #change: PlannedChange | undefined;
   #reviews = 0;
 
   constructor(
@@ -36,12 +36,12 @@ export abstract class FormPanel {
     shown: Partial<ShownPolicy> = {},
   ) {
     const cluster = entry.config.name;
-    this.page = new ShownPage<ShownPolicy>(services, {
+    this.page = new StatefulPage<ShownPolicy>(services, {
       screen: 'policy',
       title: `${name}: ${cluster}`,
-      about: `${name} of ${cluster}`,
+      logPrefix: `${name} of ${cluster}`,
       shown: { cluster, system: entry.definition.title, ...shown },
-      once: ['overtaken', 'saved'],
+      transientKeys: ['overtaken', 'saved'],
       receive: (request) => void this.receive(request),
       onClose: () => {
         // A confirmed change continues; its notification can cancel it.
@@ -54,7 +54,7 @@ export abstract class FormPanel {
   /** Shows the current settings. */
   protected abstract read(): Promise<void>;
 
-  protected abstract plan(edited: EditedPolicy, kind: string): Promise<Change>;
+  protected abstract plan(edited: EditedPolicy, kind: string): Promise<PlannedChange>;
 
   get shown(): ShownPolicy {
     return this.page.shown;
@@ -73,50 +73,54 @@ export abstract class FormPanel {
   /** Resolves when the page's request has been handled. */
   async receive(message: unknown): Promise<void> {
     const { data, error } = policyRequestSchema.safeParse(message);
-    if (data) await this.answer(data).catch((failure: unknown) => this.page.fail(failure));
+    if (data)
+      await this.handleRequest(data).catch((failure: unknown) => this.page.showError(failure));
     else this.services.log.warn(`Policy page: a request was not understood: ${error.message}`);
   }
 
-  protected async answer(request: PolicyRequest): Promise<void> {
+  protected async handleRequest(request: PolicyRequest): Promise<void> {
     if (request.type === 'ready') this.page.post();
     if (request.type === 'cancel') this.abort.abort();
-    if (request.type === 'keep') this.page.leave('draft');
-    if (request.type === 'keep' && request.draft !== '') this.page.leave('saved');
+    if (request.type === 'keep') this.page.clear('draft');
+    if (request.type === 'keep' && request.draft !== '') this.page.clear('saved');
     if (this.shown.busy !== undefined) return;
     if (request.type === 'refresh') await this.refresh();
     if (request.type === 'review') await this.#review(request.edited, request.kind);
-    if (request.type === 'diff') await this.#diff();
+    if (request.type === 'diff') await this.#showDiff();
     if (request.type === 'save') await this.#save(Number(request.on));
     if (request.type === 'back') {
-      this.page.leave('review', 'problem');
+      this.page.clear('review', 'problem');
       this.page.post();
     }
   }
 
   protected refresh(): Promise<boolean> {
-    this.page.leave('review');
-    return this.#step('reading', () => this.read());
+    this.page.clear('review');
+    return this.#runStep('reading', () => this.read());
   }
 
   /** @returns whether it succeeded */
-  async #step(busy: NonNullable<ShownPolicy['busy']>, run: () => Promise<void>): Promise<boolean> {
+  async #runStep(
+    busy: NonNullable<ShownPolicy['busy']>,
+    run: () => Promise<void>,
+  ): Promise<boolean> {
     this.abort = new AbortController();
-    await this.page.during(busy, run);
+    await this.page.whileBusy(busy, run);
     return this.shown.problem === undefined;
   }
 
   async #review(edited: EditedPolicy, kind: string): Promise<void> {
-    this.page.leave('review');
-    await this.#step('planning', async () => {
+    this.page.clear('review');
+    await this.#runStep('planning', async () => {
       this.#change = await this.plan(edited, kind);
       const { items, request, question } = this.#change;
       const review = { kind, items, ...defined({ request }), asks: question !== undefined };
-      this.page.change({ review: { ...review, number: ++this.#reviews } });
-      await this.#diff();
+      this.page.update({ review: { ...review, number: ++this.#reviews } });
+      await this.#showDiff();
     });
   }
 
-  async #diff(): Promise<void> {
+  async #showDiff(): Promise<void> {
     if (!this.shown.review || !this.#change || this.page.isClosed) return;
     const { title, before, after } = this.#change.diff;
     await vscode.commands.executeCommand('vscode.diff', before, after, `${title}: now ↔ after`, {
@@ -136,19 +140,19 @@ export abstract class FormPanel {
       return;
     }
     const { question } = change;
-    if (question && !(await this.#step('asked', () => this.#confirm(question)))) return;
-    await this.#step('saving', async () => {
+    if (question && !(await this.#runStep('asked', () => this.#confirm(question)))) return;
+    await this.#runStep('saving', async () => {
       await change.save();
-      this.page.leave('review');
-      this.page.change({ saved: review.kind });
+      this.page.clear('review');
+      this.page.update({ saved: review.kind });
     });
     const { problem } = this.shown;
     if (this.page.isClosed || problem === undefined) return;
     const overtaken = (await this.refresh()) && problem.code === 'core.planChanged';
-    this.page.change({ problem, ...(overtaken && { overtaken }) });
+    this.page.update({ problem, ...(overtaken && { overtaken }) });
   }
 
-  async #confirm(question: NonNullable<Change['question']>): Promise<void> {
+  async #confirm(question: NonNullable<PlannedChange['question']>): Promise<void> {
     if ((await this.services.ui.decide(question)) === question.buttons[0]) return;
     throw coreErrors.cancelled({ message: 'You did not confirm the change. Nothing was changed.' });
   }

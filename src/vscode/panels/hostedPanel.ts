@@ -5,13 +5,13 @@ import { hostedLabel, hostedSheet } from '../../sheets/hosted';
 import type { ListingState } from '../../sheets/hosted';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { ShownPage } from './shownPage';
-import type { Going, SheetRequest } from './shownPage';
+import { StatefulPage } from './shownPage';
+import type { PageStatus, SheetRequest } from './shownPage';
 
-type Shown = Going & ListingState & { entry: ClusterEntry; hosted: HostedBackup };
+type HostedPageState = PageStatus & ListingState & { entry: ClusterEntry; hosted: HostedBackup };
 
 /** The open pages, by the key of the cluster and the ID of the backup. */
-export const hostedPages = new Map<string, ShownPage<Shown>>();
+export const hostedPages = new Map<string, StatefulPage<HostedPageState>>();
 
 const COMMANDS = new Map([
   ['restore', commands.restoreBackup],
@@ -22,7 +22,11 @@ const COMMANDS = new Map([
 ]);
 
 /** Shows everything that a platform reports about a backup, and keeps the page up to date. */
-export function showHosted(services: Services, entry: ClusterEntry, hosted: HostedBackup): void {
+export function showHostedBackup(
+  services: Services,
+  entry: ClusterEntry,
+  hosted: HostedBackup,
+): void {
   const key = `${entry.key}#${hosted.id}`;
   const open = hostedPages.get(key);
   if (open) {
@@ -38,17 +42,17 @@ export function showHosted(services: Services, entry: ClusterEntry, hosted: Host
     hosted = found ?? hosted;
     // Only a complete listing proves that the backup is gone.
     const gone = !found && backups !== undefined && !error && warnings.length === 0;
-    page.change({ entry, hosted, gone, asking, error });
+    page.update({ entry, hosted, gone, asking, error });
   };
-  const listening = listings.onDidChange(update);
+  const subscription = listings.onDidChange(update);
   const title = `Backup ${hostedLabel({ entry, hosted })}: ${entry.config.name}`;
-  const page = new ShownPage<Shown>(services, {
+  const page = new StatefulPage<HostedPageState>(services, {
     screen: 'sheet',
     title,
-    about: title,
+    logPrefix: title,
     shown: { entry, hosted },
     sheet: (shown) => hostedSheet({ ...shown, updates: true }, new Date()),
-    once: [],
+    transientKeys: [],
     receive(request) {
       const { type } = request as SheetRequest;
       update();
@@ -59,7 +63,7 @@ export function showHosted(services: Services, entry: ClusterEntry, hosted: Host
       update();
     },
     onClose() {
-      listening.dispose();
+      subscription.dispose();
       listings.close(entry, key);
       hostedPages.delete(key);
     },

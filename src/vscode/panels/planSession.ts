@@ -1,22 +1,22 @@
 import { setTimeout } from 'node:timers/promises';
-import type { PlanOutcome, PlanWish, ShownPlan } from '../../app/messages/planMessages';
+import type { PlanOutcome, PlanInputs, ShownPlan } from '../../app/messages/planMessages';
 import { defined } from '../../core/defined';
 import { toErrorInfo } from '../../core/errors';
 import type { RestoreChoices } from '../../core/model';
 import type { AnyPlan } from '../../core/plan';
 
 /** Secret values as base64, by the ID of the change. They are kept in memory only, and never shown. */
-type Payloads = Record<string, string>;
+type SecretValues = Record<string, string>;
 
 /** The plan that the user saw and confirmed, and the secret values that it was made with. */
 export interface ConfirmedPlan {
   plan: AnyPlan;
-  payloads: Payloads;
+  payloads: SecretValues;
 }
 
 /** Plans the same source and cluster again. `known` avoids reading the backup again. */
 export type Replan = (
-  wish: PlanWish & { payloads: Payloads; known: AnyPlan },
+  planOptions: PlanInputs & { payloads: SecretValues; known: AnyPlan },
   signal: AbortSignal,
 ) => Promise<AnyPlan>;
 
@@ -30,9 +30,9 @@ const DEBOUNCE_MS = 300;
 export class PlanSession {
   /** The state that is sent to the page. It contains no secret values. */
   shown: ShownPlan;
-  #payloads: Payloads = {};
+  #secretValues: SecretValues = {};
   #running: AbortController | undefined;
-  #decide: ((confirmed?: ConfirmedPlan) => void) | undefined;
+  #resolveConfirmation: ((confirmed?: ConfirmedPlan) => void) | undefined;
   #ended = false;
 
   constructor(
@@ -48,7 +48,7 @@ export class PlanSession {
    * @param edit the page's edit number
    */
   choose(choices: RestoreChoices, edit: number, safetyBackup = this.shown.safetyBackup): void {
-    if (this.#open) void this.#plan({ choices, safetyBackup }, edit);
+    if (this.#isEditable) void this.#plan({ choices, safetyBackup }, edit);
   }
 
   /**
@@ -56,9 +56,9 @@ export class PlanSession {
    *
    * @param secretValue base64, or undefined to remove the value
    */
-  give(id: string, payload: string | undefined): void {
-    if (!this.#open) return;
-    this.#payloads = defined({ ...this.#payloads, [id]: payload }) as Payloads;
+  setSecretValue(id: string, secretValue: string | undefined): void {
+    if (!this.#isEditable) return;
+    this.#secretValues = defined({ ...this.#secretValues, [id]: secretValue }) as SecretValues;
     void this.#plan(this.shown);
   }
 
@@ -72,20 +72,20 @@ export class PlanSession {
    * Waits until the user selects *Restore…*. Resolves to undefined if the page is closed or shows another plan, and
    * immediately for a dry run.
    */
-  decision(): Promise<ConfirmedPlan | undefined> {
+  waitForConfirmation(): Promise<ConfirmedPlan | undefined> {
     if (this.shown.dryRun || this.#ended) return Promise.resolve(undefined);
-    return new Promise((resolve) => (this.#decide = resolve));
+    return new Promise((resolve) => (this.#resolveConfirmation = resolve));
   }
 
   /** Returns the plan to restore, or undefined if the page showed another plan or the restore is not possible. */
   confirm(edit: number): ConfirmedPlan | undefined {
     const { plan, state, dryRun } = this.shown;
-    const isCurrent = this.#open && state === 'planned' && edit === this.shown.edit;
+    const isCurrent = this.#isEditable && state === 'planned' && edit === this.shown.edit;
     if (!isCurrent || !plan.possible || dryRun) return undefined;
-    const confirmed = { plan, payloads: this.#payloads };
-    if (this.#decide) this.setOutcome({ kind: 'asked' });
-    this.#decide?.(confirmed);
-    this.#decide = undefined;
+    const confirmed = { plan, payloads: this.#secretValues };
+    if (this.#resolveConfirmation) this.setOutcome({ kind: 'asked' });
+    this.#resolveConfirmation?.(confirmed);
+    this.#resolveConfirmation = undefined;
     return confirmed;
   }
 
@@ -98,12 +98,12 @@ export class PlanSession {
   end(): void {
     this.#ended = true;
     this.#running?.abort();
-    this.#payloads = {};
-    this.#decide?.();
+    this.#secretValues = {};
+    this.#resolveConfirmation?.();
   }
 
   /** Whether the user can change the choices. */
-  get #open(): boolean {
+  get #isEditable(): boolean {
     return !this.#ended && this.shown.outcome === undefined;
   }
 
@@ -112,7 +112,7 @@ export class PlanSession {
     if (!this.#ended) this.options.onChange();
   }
 
-  async #plan({ choices, safetyBackup }: PlanWish, pageEdit = 0): Promise<void> {
+  async #plan({ choices, safetyBackup }: PlanInputs, pageEdit = 0): Promise<void> {
     this.#running?.abort();
     const { signal } = (this.#running = new AbortController());
     const edit = Math.max(this.shown.edit + 1, pageEdit);
@@ -126,8 +126,13 @@ export class PlanSession {
     });
     try {
       await setTimeout(this.options.debounceMs ?? DEBOUNCE_MS, undefined, { signal });
-      const wish = { choices, safetyBackup, payloads: this.#payloads, known: this.shown.plan };
-      const plan = await this.options.replan(wish, signal);
+      const planOptions = {
+        choices,
+        safetyBackup,
+        payloads: this.#secretValues,
+        known: this.shown.plan,
+      };
+      const plan = await this.options.replan(planOptions, signal);
       if (!signal.aborted) this.#show({ plan, state: 'planned' });
     } catch (error) {
       const { message, next, code } = toErrorInfo(error);

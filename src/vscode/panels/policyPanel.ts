@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as vscode from 'vscode';
 import type { NamedBackup, PolicyRequest } from '../../app/messages/policyMessages';
-import { editedFields, offsetOf, readPolicy } from '../../core/config/policyText';
+import { editedFields, fieldOffset, readPolicy } from '../../core/config/policyText';
 import type { EditedPolicy } from '../../core/config/policyText';
 import { defined } from '../../core/defined';
 import { coreErrors, toErrorInfo } from '../../core/errors';
 import { policyKey } from '../../core/policy/effective';
-import { policyBackup } from '../../core/policy/policyBackup';
+import { toPolicyBackup } from '../../core/policy/policyBackup';
 import { planPolicy } from '../../core/policy/policyPlan';
 import { commands, settings } from '../../ids';
 import { fileSettingsOf } from '../../sheets/policy';
@@ -15,14 +15,14 @@ import { changeConfigText, readConfigText } from '../configText';
 import { definitionUri } from '../definitionUris';
 import { prunesOnPlatform } from '../prunes';
 import type { Services } from '../services';
-import { runSchedules } from '../settings';
+import { areSchedulesEnabled } from '../settings';
 import type { ClusterEntry } from '../store/clusterStore';
 import { ClusterPanels } from './clusterPanels';
 import { FormPanel } from './formPanel';
-import type { Change } from './formPanel';
+import type { PlannedChange } from './formPanel';
 
 /** Changes that follow each other within this time are read once. */
-const REST_MS = 500;
+const DEBOUNCE_MS = 500;
 
 export const policyPanels = new ClusterPanels((...parts) => new PolicyPanel(...parts));
 
@@ -35,7 +35,7 @@ export class PolicyPanel extends FormPanel {
   constructor(services: Services, entry: ClusterEntry, onClose: () => void) {
     const { storage, retention = false, modes } = entry.definition.capabilities;
     const close = () => {
-      watching.dispose();
+      subscription.dispose();
       onClose();
     };
     super(services, entry, close, 'Policy', {
@@ -45,12 +45,12 @@ export class PolicyPanel extends FormPanel {
       ...((storage === 'hosted' || retention) && { platform: { settings: retention } }),
       ...defined({ draft: services.context.workspaceState.get<string>(draftKey(entry)) }),
     });
-    const watching = services.store.onDidChange((changed) => this.#changedOutside(changed));
+    const subscription = services.store.onDidChange((changed) => this.#onExternalChange(changed));
   }
 
-  protected override async answer(request: PolicyRequest): Promise<void> {
+  protected override async handleRequest(request: PolicyRequest): Promise<void> {
     const { entry, services } = this;
-    await super.answer(request);
+    await super.handleRequest(request);
     if (request.type === 'keep') {
       await services.context.workspaceState.update(draftKey(entry), request.draft || undefined);
     } else if (request.type === 'platform') {
@@ -63,7 +63,7 @@ export class PolicyPanel extends FormPanel {
     } else if (request.type === 'open') {
       const { file, name } = entry.config;
       const text = await readConfigText(file);
-      const line = text.slice(0, offsetOf(text, name, request.on)).split('\n').length - 1;
+      const line = text.slice(0, fieldOffset(text, name, request.on)).split('\n').length - 1;
       await vscode.window.showTextDocument(vscode.Uri.file(file), {
         selection: new vscode.Range(line, 0, line, 0),
         viewColumn: vscode.ViewColumn.Beside,
@@ -77,21 +77,21 @@ export class PolicyPanel extends FormPanel {
     const [own, inherited] = [written.own, written.inherited].map(
       (one) => one && editedFields(one),
     );
-    const [backups, last] = await Promise.all([this.#backups(), this.#lastRun()]);
+    const [backups, last] = await Promise.all([this.#loadBackups(), this.#loadLastRun()]);
     // "Saved" is no longer true if the change was undone in the file.
-    if (!isDeepStrictEqual(own, this.shown.own)) this.page.leave('saved');
-    this.page.leave('own', 'inherited', 'backups');
-    this.page.change({
+    if (!isDeepStrictEqual(own, this.shown.own)) this.page.clear('saved');
+    this.page.clear('own', 'inherited', 'backups');
+    this.page.update({
       at: new Date().toISOString(),
       ...defined({ own, inherited, backups }),
       fileSettings: fileSettingsOf(config, written),
-      runs: { here: runSchedules(), ...defined({ last }) },
+      runs: { here: areSchedulesEnabled(), ...defined({ last }) },
       // Backups that stay on a platform are not copied.
       copies: prunesOnPlatform(this.entry) ? [] : (config.policy?.copies ?? []),
     });
   }
 
-  protected override async plan(edited: EditedPolicy): Promise<Change> {
+  protected override async plan(edited: EditedPolicy): Promise<PlannedChange> {
     const { file, name: cluster } = this.entry.config;
     const text = await readConfigText(file);
     const backups = this.shown.platform?.settings ? undefined : this.shown.backups;
@@ -122,25 +122,25 @@ export class PolicyPanel extends FormPanel {
   }
 
   /** Reloads after another window, the agent or the user changed the file or the vault. */
-  #changedOutside(changed: ClusterEntry | undefined): void {
+  #onExternalChange(changed: ClusterEntry | undefined): void {
     const { key } = this.entry;
     if (changed !== undefined && changed.key !== key) return;
     this.entry = this.services.store.entries.find((entry) => entry.key === key) ?? this.entry;
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
       if (!this.isIdle || this.page.isClosed) return;
-      void this.read().catch((error: unknown) => this.page.fail(error));
-    }, REST_MS);
+      void this.read().catch((error: unknown) => this.page.showError(error));
+    }, DEBOUNCE_MS);
   }
 
   /** Returns undefined if the backups can't be read. Never asks for a secret. */
-  async #backups(): Promise<NamedBackup[] | undefined> {
+  async #loadBackups(): Promise<NamedBackup[] | undefined> {
     const { store, client, secrets, log } = this.services;
     const { config, backups, vaultError } = this.entry;
     if (!prunesOnPlatform(this.entry)) {
       if (vaultError !== undefined) return undefined;
       return backups.map((one) => ({
-        ...policyBackup(one),
+        ...toPolicyBackup(one),
         ...defined({ label: one.manifest.label }),
       }));
     }
@@ -153,8 +153,8 @@ export class PolicyPanel extends FormPanel {
     }
   }
 
-  async #lastRun() {
-    const activities = await this.services.journal.list().catch(() => []);
+  async #loadLastRun() {
+    const activities = await this.services.activityLog.list().catch(() => []);
     const [last] = activities
       .filter((one) => one.scheduled && one.kind === 'backup' && one.cluster === this.shown.cluster)
       .sort((a, b) => Date.parse(b.started) - Date.parse(a.started));

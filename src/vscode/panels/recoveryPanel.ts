@@ -2,15 +2,15 @@ import * as vscode from 'vscode';
 import { coreErrors } from '../../core/errors';
 import type { RecoveryStep } from '../../core/recovery';
 import { commands } from '../../ids';
-import { quorumSheet, stepQuestions } from '../../sheets/recovery';
+import { quorumRecoverySheet, stepQuestions } from '../../sheets/recovery';
 import type { RecoveryState } from '../../sheets/recovery';
-import { showBriefly } from '../progress';
+import { flashStatusMessage } from '../progress';
 import { runOperation } from '../runOperation';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { ClusterPanels } from './clusterPanels';
-import { ShownPage } from './shownPage';
-import type { Going, SheetRequest } from './shownPage';
+import { StatefulPage } from './shownPage';
+import type { PageStatus, SheetRequest } from './shownPage';
 
 const panels = new ClusterPanels((...parts) => new RecoveryPanel(...parts));
 
@@ -20,7 +20,7 @@ export function showRecovery(services: Services, entry: ClusterEntry): Promise<R
 }
 
 class RecoveryPanel {
-  readonly page: ShownPage<RecoveryState & Going>;
+  readonly page: StatefulPage<RecoveryState & PageStatus>;
   #abort: AbortController | undefined;
 
   constructor(
@@ -29,13 +29,13 @@ class RecoveryPanel {
     onClose: () => void,
   ) {
     const { name } = entry.config;
-    this.page = new ShownPage<RecoveryState & Going>(services, {
+    this.page = new StatefulPage<RecoveryState & PageStatus>(services, {
       screen: 'sheet',
       title: `Recover: ${name}`,
-      about: `Recovery of ${name}`,
+      logPrefix: `Recovery of ${name}`,
       shown: { cluster: name },
-      sheet: quorumSheet,
-      once: ['taken'],
+      sheet: quorumRecoverySheet,
+      transientKeys: ['taken'],
       receive: (request) => void this.receive(request as SheetRequest),
       onClose: () => {
         // A step continues: it has been confirmed, and its notification can cancel it.
@@ -58,13 +58,13 @@ class RecoveryPanel {
     const step = recovery?.steps.find(({ id }) => id === on);
     if (type === 'ready') page.post();
     else if (type === 'cancel') this.#abort?.abort();
-    else if (type === 'answer') page.change({ answers: { ...answers, [on]: String(value) } });
+    else if (type === 'answer') page.update({ answers: { ...answers, [on]: String(value) } });
     else if (type === 'copy' && recovery?.steps.some((one) => one.commands.includes(on))) {
       await vscode.env.clipboard.writeText(on);
-      showBriefly('copy', 'Copied', 2);
+      flashStatusMessage('copy', 'Copied', 2);
     } else if (busy) return;
     else if (type === 'refresh') await this.#read();
-    else if (type === 'take' && step) await this.#run(step);
+    else if (type === 'take' && step) await this.#runStep(step);
     else if (step?.handover) {
       const command = step.handover === 'backup' ? commands.createBackup : commands.restoreBackup;
       await vscode.commands.executeCommand(command, { entry });
@@ -75,36 +75,36 @@ class RecoveryPanel {
   async #read(): Promise<void> {
     const { store, secrets, client } = this.services;
     const { signal } = (this.#abort = new AbortController());
-    await this.page.during({ kind: 'reading' }, async () => {
-      const cluster = await store.resolve(this.entry, secrets.asking);
+    await this.page.whileBusy({ kind: 'reading' }, async () => {
+      const cluster = await store.resolve(this.entry, secrets.storedOrPrompt);
       const recovery = await client.call('recovery', { cluster }, { signal });
-      this.page.change({ recovery, at: new Date().toISOString() });
+      this.page.update({ recovery, at: new Date().toISOString() });
     });
   }
 
-  async #run(step: RecoveryStep): Promise<void> {
+  async #runStep(step: RecoveryStep): Promise<void> {
     const { services, entry, page } = this;
     const title = `Recover ${entry.config.name}: ${step.title}`;
-    await page.during({ kind: 'asked', step: step.title }, async () => {
-      const answers = await this.#ask(step, title);
-      const cluster = await services.store.resolve(entry, services.secrets.asking);
-      page.change({ busy: { kind: 'running', step: step.title } });
+    await page.whileBusy({ kind: 'asked', step: step.title }, async () => {
+      const answers = await this.#askStepInputs(step, title);
+      const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
+      page.update({ busy: { kind: 'running', step: step.title } });
       this.#abort = new AbortController();
       const params = { cluster, step: step.id, answers };
       const recovery = await runOperation(services, title, 'recover', params, this.#abort);
       const stepsRun = (page.shown.stepsRun ?? 0) + 1;
-      page.change({ recovery, at: new Date().toISOString(), taken: step.title, stepsRun });
+      page.update({ recovery, at: new Date().toISOString(), taken: step.title, stepsRun });
     });
     void services.store.refreshHealth(entry);
     const { problem } = page.shown;
     if (problem === undefined || problem.code === 'core.cancelled') return;
     // A failed step may have changed the cluster.
     await this.#read();
-    page.change({ problem });
+    page.update({ problem });
   }
 
   /** Asks for secrets, then for confirmation. @throws `core.cancelled` */
-  async #ask(step: RecoveryStep, title: string): Promise<Record<string, string>> {
+  async #askStepInputs(step: RecoveryStep, title: string): Promise<Record<string, string>> {
     const { ui } = this.services;
     const message = `You did not confirm “${step.title}”. Nothing was changed.`;
     const answers: Record<string, string> = {};

@@ -1,7 +1,7 @@
 import type * as vscode from 'vscode';
 import type { PlanRequest, ShownPlan } from '../../app/messages/planMessages';
 import type { ItemSelector } from '../../core/model';
-import { isHosted } from '../../core/plan';
+import { isHostedPlan } from '../../core/plan';
 import type { AnyPlan } from '../../core/plan';
 import { systemById } from '../../systems/registry';
 import type { Services } from '../services';
@@ -16,7 +16,7 @@ export interface PlanPageOptions {
   safetyBackup?: boolean;
   replan: Replan;
   /** Asks for a value that the backup can't contain. Returns base64, or undefined if the user cancels. */
-  askPayload?: (
+  askSecretValue?: (
     asked: { id: string; title: string },
     from: 'file' | 'text',
   ) => Promise<string | undefined>;
@@ -40,7 +40,7 @@ export function showRestorePlan(
   const { cluster } = plan;
   const { dryRun, replan, safetyBackup = plan.safetyBackup } = options;
   const { title: system = plan.system, capabilities } = systemById(plan.system) ?? {};
-  const covers = isHosted(plan) ? capabilities?.hosted?.covers : undefined;
+  const covers = isHostedPlan(plan) ? capabilities?.hosted?.covers : undefined;
   const session = new PlanSession(
     {
       plan,
@@ -51,12 +51,12 @@ export function showRestorePlan(
       safetyBackup,
       series: ++series,
     },
-    { replan, onChange: () => post(cluster) },
+    { replan, onChange: () => postPlan(cluster) },
   );
   pages.get(cluster)?.session.end();
   const panel = pages.get(cluster)?.panel ?? openPanel(context.extensionUri, cluster);
   pages.set(cluster, { ...options, panel, session });
-  post(cluster);
+  postPlan(cluster);
   panel.reveal();
   return session;
 }
@@ -68,7 +68,7 @@ function openPanel(extension: vscode.Uri, cluster: string): vscode.WebviewPanel 
     'clusterBackup.restorePlan',
     `Restore plan: ${cluster}`,
   );
-  panel.webview.onDidReceiveMessage((request: PlanRequest) => receiveFromPage(cluster, request));
+  panel.webview.onDidReceiveMessage((request: PlanRequest) => handlePlanRequest(cluster, request));
   panel.onDidDispose(() => {
     pages.get(cluster)?.session.end();
     pages.delete(cluster);
@@ -76,33 +76,33 @@ function openPanel(extension: vscode.Uri, cluster: string): vscode.WebviewPanel 
   return panel;
 }
 
-export function shownOnPage(cluster: string): ShownPlan | undefined {
+export function shownPlanOf(cluster: string): ShownPlan | undefined {
   return pages.get(cluster)?.session.shown;
 }
 
 /** A hidden page loses messages, and sends `ready` when it becomes visible again. */
-function post(cluster: string): void {
-  void pages.get(cluster)?.panel.webview.postMessage({ shown: shownOnPage(cluster) });
+function postPlan(cluster: string): void {
+  void pages.get(cluster)?.panel.webview.postMessage({ shown: shownPlanOf(cluster) });
 }
 
-export function receiveFromPage(cluster: string, request: PlanRequest): void {
+export function handlePlanRequest(cluster: string, request: PlanRequest): void {
   const page = pages.get(cluster);
   if (page === undefined) return;
   const { session } = page;
   const { type } = request;
   if (type === 'close') page.panel.dispose();
   else if (type === 'choose') session.choose(request.choices, request.edit, request.safetyBackup);
-  else if (type === 'forget') session.give(request.id, undefined);
+  else if (type === 'forget') session.setSecretValue(request.id, undefined);
   else if (type === 'replan') session.replan();
   else if (type === 'afterwards') page.planOther?.(request.only);
   else if (type === 'give') {
     const { id, from } = request;
     const { changes, items } = session.shown.plan;
-    const asker =
+    const requester =
       changes?.find((one) => one.id === id) ?? items.find(({ asks }) => asks?.id === id);
-    if (asker?.asks === undefined) return;
-    void page.askPayload?.({ id, title: asker.asks.title }, from).then((payload) => {
-      if (payload !== undefined) session.give(id, payload);
+    if (requester?.asks === undefined) return;
+    void page.askSecretValue?.({ id, title: requester.asks.title }, from).then((secretValue) => {
+      if (secretValue !== undefined) session.setSecretValue(id, secretValue);
     });
-  } else if (type === 'ready' || !session.confirm(request.edit)) post(cluster);
+  } else if (type === 'ready' || !session.confirm(request.edit)) postPlan(cluster);
 }

@@ -1,11 +1,11 @@
 import type { EditedPolicy } from '../../core/config/policyText';
-import { retentionOf } from '../../core/retention/settings';
+import { retentionPolicyOf } from '../../core/retention/settings';
 import type { RetentionSettings } from '../../core/retention/settings';
 import { definitionUri } from '../definitionUris';
 import { runOperation } from '../runOperation';
 import { ClusterPanels } from './clusterPanels';
 import { FormPanel } from './formPanel';
-import type { Change } from './formPanel';
+import type { PlannedChange } from './formPanel';
 
 export const retentionPanels = new ClusterPanels(
   (...parts) => new RetentionPanel(...parts, 'Retention'),
@@ -19,9 +19,9 @@ export class RetentionPanel extends FormPanel {
     this.#show(await this.services.client.call('retention', { cluster }, { signal }));
   }
 
-  protected override async plan(edited: EditedPolicy, kind: string): Promise<Change> {
+  protected override async plan(edited: EditedPolicy, kind: string): Promise<PlannedChange> {
     const { services, shown, abort } = this;
-    const change = { kind, policy: retentionOf(edited) };
+    const change = { kind, policy: retentionPolicyOf(edited) };
     const params = { cluster: await this.#resolve(), change };
     const plan = await services.client.call('planRetention', params, { signal: abort.signal });
     const kindTitle = shown.settings?.kinds.find(({ id }) => id === kind)?.title ?? kind;
@@ -50,10 +50,10 @@ export class RetentionPanel extends FormPanel {
   }
 
   #show(settings: RetentionSettings): void {
-    this.page.change({ settings, at: new Date().toISOString() });
+    this.page.update({ settings, at: new Date().toISOString() });
   }
 
   #resolve() {
-    return this.services.store.resolve(this.entry, this.services.secrets.asking);
+    return this.services.store.resolve(this.entry, this.services.secrets.storedOrPrompt);
   }
 }

@@ -1,15 +1,15 @@
 import type * as vscode from 'vscode';
 import { isCancellation, toErrorInfo } from '../../core/errors';
-import type { ProblemShown } from '../../app/messages/problemShown';
+import type { ShownProblem } from '../../app/messages/problemShown';
 import type { Services } from '../services';
 import { openPage } from './webviewPage';
 import type { Screen } from './webviewPage';
 import type { Sheet } from '../../core/sheet';
 
 /** The state that all pages share: the running operation, and its error if it failed. */
-export interface Going {
+export interface PageStatus {
   busy?: unknown;
-  problem?: ProblemShown;
+  problem?: ShownProblem;
 }
 
 /** A message from the `sheet` page: `ready`, `answer`, or the ID of an action. */
@@ -20,9 +20,9 @@ export interface SheetRequest {
 }
 
 /** A page that receives its complete state after every change. */
-export class ShownPage<Shown extends Going> {
+export class StatefulPage<State extends PageStatus> {
   readonly #panel: vscode.WebviewPanel;
-  #shown: Shown;
+  #shown: State;
   #isClosed = false;
 
   /**
@@ -39,10 +39,10 @@ export class ShownPage<Shown extends Going> {
     readonly options: {
       screen: Screen;
       title: string;
-      about: string;
-      shown: Shown;
-      sheet?: (shown: Shown) => Sheet;
-      once: readonly (keyof Shown)[];
+      logPrefix: string;
+      shown: State;
+      sheet?: (shown: State) => Sheet;
+      transientKeys: readonly (keyof State)[];
       receive: (request: unknown) => void;
       onClose: () => void;
     },
@@ -51,15 +51,15 @@ export class ShownPage<Shown extends Going> {
     const { extensionUri } = services.context;
     this.#shown = shown;
     this.#panel = openPage(extensionUri, screen, `clusterBackup.${screen}`, title);
-    const listening = this.#panel.webview.onDidReceiveMessage(receive);
+    const subscription = this.#panel.webview.onDidReceiveMessage(receive);
     this.#panel.onDidDispose(() => {
       this.#isClosed = true;
-      listening.dispose();
+      subscription.dispose();
       onClose();
     });
   }
 
-  get shown(): Shown {
+  get shown(): State {
     return this.#shown;
   }
 
@@ -72,39 +72,41 @@ export class ShownPage<Shown extends Going> {
   }
 
   /** Shows the page as busy during `run`, and shows the error if it fails. Never throws. */
-  async during(busy: NonNullable<Shown['busy']>, run: () => Promise<void>): Promise<void> {
-    this.leave('problem', ...this.options.once);
+  async whileBusy(busy: NonNullable<State['busy']>, run: () => Promise<void>): Promise<void> {
+    this.clear('problem', ...this.options.transientKeys);
     this.#shown = { ...this.#shown, busy };
     this.post();
     try {
       await run();
     } catch (error) {
-      this.fail(error);
+      this.showError(error);
     } finally {
-      this.leave('busy');
+      this.clear('busy');
       this.post();
     }
   }
 
-  fail(error: unknown): void {
+  showError(error: unknown): void {
     const { message, next, code, detail } = toErrorInfo(error);
     const { log } = this.services;
-    log.error(`${this.options.about}: ${code}: ${message}`);
+    log.error(`${this.options.logPrefix}: ${code}: ${message}`);
     if (detail !== undefined) log.debug(detail);
     const problem = { message, next, code, cancelled: isCancellation(error) };
     this.#shown = { ...this.#shown, problem };
     this.post();
   }
 
-  change(change: Partial<Shown>): void {
+  update(change: Partial<State>): void {
     this.#shown = { ...this.#shown, ...change };
     this.post();
   }
 
   /** Removes keys from the state. The page is updated by the next `post`. */
-  leave(...keys: (keyof Shown)[]): void {
-    const left = Object.entries(this.#shown).filter(([key]) => !keys.includes(key as keyof Shown));
-    this.#shown = Object.fromEntries(left) as unknown as Shown;
+  clear(...keys: (keyof State)[]): void {
+    const remaining = Object.entries(this.#shown).filter(
+      ([key]) => !keys.includes(key as keyof State),
+    );
+    this.#shown = Object.fromEntries(remaining) as unknown as State;
   }
 
   post(): void {

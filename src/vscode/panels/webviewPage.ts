@@ -5,7 +5,7 @@ import { htmlText } from '../../text/escape';
 /** A screen of src/webview, built to dist/webview. */
 export type Screen = 'backup' | 'plan' | 'policy' | 'sheet';
 
-function folder(extension: vscode.Uri): vscode.Uri {
+function webviewFolder(extension: vscode.Uri): vscode.Uri {
   return vscode.Uri.joinPath(extension, 'dist', 'webview');
 }
 
@@ -15,7 +15,7 @@ export function pageOptions(extension: vscode.Uri): vscode.WebviewOptions {
     enableScripts: true,
     enableForms: false,
     enableCommandUris: false,
-    localResourceRoots: [folder(extension)],
+    localResourceRoots: [webviewFolder(extension)],
   };
 }
 
@@ -53,7 +53,7 @@ export function pageHtml(
 ): string {
   const nonce = randomBytes(18).toString('base64url');
   const file = (name: string) =>
-    htmlText(webview.asWebviewUri(vscode.Uri.joinPath(folder(extension), name)).toString());
+    htmlText(webview.asWebviewUri(vscode.Uri.joinPath(webviewFolder(extension), name)).toString());
   const policy = [
     "default-src 'none'",
     `style-src ${webview.cspSource}`,

@@ -7,7 +7,7 @@ import type { ClusterEntry, ClusterStore } from './clusterStore';
 import { Observable } from './observable';
 
 /** The state of a request to a cluster. */
-export interface Asked {
+export interface LoadState {
   asking: boolean;
   /** Why the last request failed. */
   error?: ErrorInfo;
@@ -15,9 +15,9 @@ export interface Asked {
   answered?: number;
 }
 
-interface Known<T> {
+interface CacheEntry<T> {
   /** The last response is kept if a later request fails. */
-  state: Asked & Partial<T>;
+  state: LoadState & Partial<T>;
   /** The IDs of the expanded tree rows that show this data. */
   open: Set<string>;
   running?: Promise<void> | undefined;
@@ -27,48 +27,48 @@ interface Known<T> {
  * Caches data that is loaded from a cluster when a tree row is expanded, and again after each health check. Nothing is
  * loaded while no such row is expanded.
  */
-export class AskedStore<T extends object> extends Observable<ClusterEntry> {
-  readonly #known = new Map<string, Known<T>>();
+export class OnDemandStore<T extends object> extends Observable<ClusterEntry> {
+  readonly #cache = new Map<string, CacheEntry<T>>();
 
   constructor(
     private readonly store: Pick<ClusterStore, 'resolve' | 'onDidCheck'>,
     private readonly secrets: Pick<SecretStore, 'stored'>,
-    private readonly ask: (cluster: ResolvedCluster) => Promise<T>,
+    private readonly load: (cluster: ResolvedCluster) => Promise<T>,
   ) {
     super();
     this.subscriptions.push(
-      store.onDidCheck((entry) => this.#of(entry).open.size > 0 && this.refresh(entry)),
+      store.onDidCheck((entry) => this.#cacheEntryFor(entry).open.size > 0 && this.refresh(entry)),
     );
   }
 
-  of(entry: ClusterEntry): Asked & Partial<T> {
-    return this.#of(entry).state;
+  of(entry: ClusterEntry): LoadState & Partial<T> {
+    return this.#cacheEntryFor(entry).state;
   }
 
   /** Registers an expanded row, whose data is then kept up to date. */
   open(entry: ClusterEntry, row: string): void {
-    const known = this.#of(entry);
-    known.open.add(row);
-    if (!known.state.answered && !known.state.error) void this.refresh(entry);
+    const cached = this.#cacheEntryFor(entry);
+    cached.open.add(row);
+    if (!cached.state.answered && !cached.state.error) void this.refresh(entry);
   }
 
   close(entry: ClusterEntry, row: string): void {
-    this.#of(entry).open.delete(row);
+    this.#cacheEntryFor(entry).open.delete(row);
   }
 
   /** Loads the data, or joins a request that is already running. Never rejects. */
   refresh(entry: ClusterEntry): Promise<void> {
-    const known = this.#of(entry);
-    known.running ??= this.#ask(entry, known).finally(() => (known.running = undefined));
-    return known.running;
+    const cached = this.#cacheEntryFor(entry);
+    cached.running ??= this.#load(entry, cached).finally(() => (cached.running = undefined));
+    return cached.running;
   }
 
-  async #ask(entry: ClusterEntry, known: Known<T>): Promise<void> {
-    const { state } = known;
+  async #load(entry: ClusterEntry, cached: CacheEntry<T>): Promise<void> {
+    const { state } = cached;
     state.asking = true;
     try {
       const cluster = await this.store.resolve(entry, this.secrets.stored);
-      Object.assign(state, await this.ask(cluster));
+      Object.assign(state, await this.load(cluster));
       state.answered = Date.now();
       delete state.error;
     } catch (error) {
@@ -78,21 +78,21 @@ export class AskedStore<T extends object> extends Observable<ClusterEntry> {
     this.changed.fire(entry);
   }
 
-  #of({ key, config }: ClusterEntry): Known<T> {
+  #cacheEntryFor({ key, config }: ClusterEntry): CacheEntry<T> {
     // A cluster with the same name and another address is a different cluster.
     const id = `${key}#${JSON.stringify(config.connection)}`;
-    let known = this.#known.get(id);
-    if (known === undefined) {
-      known = { state: { asking: false } as Asked & Partial<T>, open: new Set() };
-      this.#known.set(id, known);
+    let cached = this.#cache.get(id);
+    if (cached === undefined) {
+      cached = { state: { asking: false } as LoadState & Partial<T>, open: new Set() };
+      this.#cache.set(id, cached);
     }
-    return known;
+    return cached;
   }
 }
 
 /** The objects of clusters. */
-export type ContentsStore = AskedStore<{ groups: ContentsGroup[] }>;
+export type ContentsStore = OnDemandStore<{ groups: ContentsGroup[] }>;
 
 /** The backups on platforms. */
-export type HostedStore = AskedStore<HostedListing>;
-export type Hosted = Asked & Partial<HostedListing>;
+export type HostedStore = OnDemandStore<HostedListing>;
+export type HostedListingState = LoadState & Partial<HostedListing>;

@@ -7,10 +7,10 @@ import type { ClusterEntry } from './clusterStore';
 import { Observable } from './observable';
 
 /** Only the newest backups are compared, and only if they are small enough to read quickly. */
-const NEWEST = 10;
-const MOST_BYTES = 32_000_000;
-const KEPT = 1_000;
-const KEY = 'changes';
+const MAX_COMPARED_BACKUPS = 10;
+const MAX_BACKUP_BYTES = 32_000_000;
+const MAX_CACHED = 1_000;
+const STORAGE_KEY = 'changes';
 
 type Pair = readonly [after: Backup, before: Backup];
 
@@ -31,20 +31,20 @@ export class ChangesStore extends Observable<ClusterEntry> {
     private readonly decryptionOf: (entry: ClusterEntry) => Promise<DecryptionSecrets>,
   ) {
     super();
-    this.subscriptions.push({ dispose: () => this.keep([]) });
+    this.subscriptions.push({ dispose: () => this.cancelExcept([]) });
   }
 
   /** Returns undefined if the backup has not been compared. */
   of(entry: ClusterEntry, { manifest: { id } }: Backup): Differences | undefined {
-    const pair = pairsOf(entry).find(([after]) => after.manifest.id === id);
-    return pair && this.#known[nameOf(pair)];
+    const pair = comparablePairs(entry).find(([after]) => after.manifest.id === id);
+    return pair && this.#cache[pairKey(pair)];
   }
 
   /** Starts the missing comparisons when a cluster's backups are shown. */
   open(entry: ClusterEntry): void {
-    const pairs = pairsOf(entry);
+    const pairs = comparablePairs(entry);
     const isNew = (pair: Pair) =>
-      this.#known[nameOf(pair)] === undefined && !this.#tried.has(nameOf(pair));
+      this.#cache[pairKey(pair)] === undefined && !this.#tried.has(pairKey(pair));
     const [first, last] = [pairs.findIndex(isNew), pairs.findLastIndex(isNew)];
     if (first < 0 || this.#running.has(entry.key)) return;
     const stop = new AbortController();
@@ -55,7 +55,7 @@ export class ChangesStore extends Observable<ClusterEntry> {
   }
 
   /** Cancels the comparisons of all other clusters, and resolves when they have stopped. */
-  async keep(entries: readonly ClusterEntry[]): Promise<void> {
+  async cancelExcept(entries: readonly ClusterEntry[]): Promise<void> {
     const others = [...this.#running].filter(
       ([key]) => !entries.some((entry) => entry.key === key),
     );
@@ -64,7 +64,7 @@ export class ChangesStore extends Observable<ClusterEntry> {
   }
 
   async #compare(entry: ClusterEntry, pairs: readonly Pair[], signal: AbortSignal): Promise<void> {
-    for (const pair of pairs) this.#tried.add(nameOf(pair));
+    for (const pair of pairs) this.#tried.add(pairKey(pair));
     try {
       const backups = [...pairs.map(([after]) => after), ...pairs.slice(-1).map(([, b]) => b)];
       const changes = await this.client.call(
@@ -78,36 +78,36 @@ export class ChangesStore extends Observable<ClusterEntry> {
       );
       const found = pairs.flatMap((pair, at) => {
         const change = changes[at];
-        return change === undefined ? [] : [[nameOf(pair), change] as const];
+        return change === undefined ? [] : [[pairKey(pair), change] as const];
       });
-      const all = [...Object.entries(this.#known), ...found].slice(-KEPT);
-      await this.memory.update(KEY, Object.fromEntries(all));
+      const all = [...Object.entries(this.#cache), ...found].slice(-MAX_CACHED);
+      await this.memory.update(STORAGE_KEY, Object.fromEntries(all));
       this.changed.fire(entry);
     } catch (error) {
       this.log.debug(`${entry.config.name}: backups not compared: ${toErrorInfo(error).message}`);
     }
   }
 
-  get #known(): Readonly<Record<string, Differences>> {
-    return this.memory.get(KEY, {});
+  get #cache(): Readonly<Record<string, Differences>> {
+    return this.memory.get(STORAGE_KEY, {});
   }
 }
 
 /** Pairs each of the newest backups with the one before it. Partial and incomplete backups are left out. */
-function pairsOf({ backups, definition }: ClusterEntry): Pair[] {
+function comparablePairs({ backups, definition }: ClusterEntry): Pair[] {
   if (definition.capabilities.inside === undefined) return [];
   const comparable = backups
-    .slice(0, NEWEST + 1)
+    .slice(0, MAX_COMPARED_BACKUPS + 1)
     .filter(
       ({ state, manifest }) =>
         state === 'present' &&
-        manifest.bytes <= MOST_BYTES &&
+        manifest.bytes <= MAX_BACKUP_BYTES &&
         manifest.scope === undefined &&
         manifest.incomplete === undefined,
     );
   return comparable.slice(1).map((before, at) => [comparable[at] as Backup, before]);
 }
 
-function nameOf([after, before]: Pair): string {
+function pairKey([after, before]: Pair): string {
   return `${before.manifest.id}-${after.manifest.id}`;
 }

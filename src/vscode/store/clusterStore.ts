@@ -10,7 +10,7 @@ import type { Backup } from '../../core/model';
 import type { FolderVault } from '../../vault/folderVault';
 import type { OperationsClient } from '../../app/workers/operationsClient';
 import type { SecretStore } from '../secretStorage';
-import { entryOf, isSameCluster } from '../../app/clusterEntry';
+import { createClusterEntry, isSameCluster } from '../../app/clusterEntry';
 import type { ClusterEntry } from '../../app/clusterEntry';
 import { configFiles, readClusters, watchConfigFiles } from './configurations';
 import type { FileProblem } from './configurations';
@@ -20,7 +20,7 @@ import type { FolderWatch } from '../../vault/watch';
 export type { ClusterEntry } from '../../app/clusterEntry';
 
 /** Loaded when the configuration is first read, so that it does not slow down activation. */
-const late = () => import('./storeParts');
+const loadDependencies = () => import('./storeParts');
 
 /** How long a change in a vault waits for a running operation to end. */
 const OPERATION_END_MS = 2_000;
@@ -41,12 +41,12 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
   #entries: ClusterEntry[] = [];
   #problems: FileProblem[] = [];
   #state: StoreState = 'loading';
-  #isSeen = false;
+  #checksHealth = false;
   /** The open vaults and their watchers, by folder. */
   readonly #vaults = new Map<string, { vault: FolderVault; watcher: FolderWatch }>();
   #loading: Promise<void> | undefined;
   /** The reload that starts after the running one. All callers in the meantime share it. */
-  #next: Promise<void> | undefined;
+  #queuedReload: Promise<void> | undefined;
   #listings = 0;
   #operations = 0;
   /** The number of the listing that each entry's backups came from. */
@@ -92,9 +92,9 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
   }
 
   /** Called when the clusters are first shown. No health is checked before that. */
-  seen(): void {
-    if (this.#isSeen) return;
-    this.#isSeen = true;
+  enableHealthChecks(): void {
+    if (this.#checksHealth) return;
+    this.#checksHealth = true;
     void this.refreshHealth();
   }
 
@@ -105,24 +105,24 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
       return this.#loading;
     }
     // The running load may have read the file before the caller wrote it.
-    this.#next ??= this.#loading
+    this.#queuedReload ??= this.#loading
       .catch(() => undefined)
       .then(() => {
-        this.#next = undefined;
+        this.#queuedReload = undefined;
         return this.reload();
       });
-    return this.#next;
+    return this.#queuedReload;
   }
 
   async #load(): Promise<void> {
     if (!vscode.workspace.isTrusted) {
       this.#entries = [];
       this.#problems = [];
-      this.#set('untrusted');
+      this.#setState('untrusted');
       return;
     }
-    const parts = await late();
-    await parts.leaveSnap(this.env, this.log);
+    const parts = await loadDependencies();
+    await parts.migrateFromSnap(this.env, this.log);
     this.#watchers ??= vscode.Disposable.from(
       ...watchConfigFiles(this.folders.configFile, () => void this.reload()),
     );
@@ -132,19 +132,19 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
       parts,
     );
     const entries = clusters
-      .map((config) => entryOf(config, parts.systems, this.#entries))
+      .map((config) => createClusterEntry(config, parts.systems, this.#entries))
       .filter((entry) => entry !== undefined);
     this.#entries = entries;
     this.#problems = problems;
     this.#closeVaults(entries);
-    this.#set(entries.length + problems.length === 0 ? 'empty' : 'ready');
+    this.#setState(entries.length + problems.length === 0 ? 'empty' : 'ready');
     await this.refreshBackups();
-    void this.#tidyVaults();
-    if (this.#isSeen) void this.refreshHealth();
+    void this.#cleanUpVaults();
+    if (this.#checksHealth) void this.refreshHealth();
   }
 
   /** Refreshes the backups after an operation, whether or not it succeeds. */
-  async listAfter<T>(operation: Promise<T>): Promise<T> {
+  async refreshAfter<T>(operation: Promise<T>): Promise<T> {
     this.#operations += 1;
     try {
       return await operation;
@@ -216,17 +216,17 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     const targets = only === undefined ? this.#entries : [only];
     await Promise.all(
       targets.map(async (entry) => {
-        const health = await this.#healthOf(entry);
+        const health = await this.#checkHealth(entry);
         // The configuration may have been reloaded meanwhile, so update the current entry.
-        const shown = this.#entries.find((other) => isSameCluster(other, entry)) ?? entry;
-        shown.health = health;
-        this.changed.fire(shown);
-        this.#checked.fire(shown);
+        const current = this.#entries.find((other) => isSameCluster(other, entry)) ?? entry;
+        current.health = health;
+        this.changed.fire(current);
+        this.#checked.fire(current);
       }),
     );
   }
 
-  async #healthOf(entry: ClusterEntry): Promise<ClusterEntry['health']> {
+  async #checkHealth(entry: ClusterEntry): Promise<ClusterEntry['health']> {
     try {
       const cluster = await this.resolve(entry, this.secrets.stored);
       const status = await this.client.call('status', { cluster });
@@ -240,17 +240,17 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
 
   /** Returns a cluster with its secrets, which come from `lookup`. */
   async resolve(entry: ClusterEntry, lookup: SecretLookup): Promise<ResolvedCluster> {
-    const { resolveCluster } = await late();
+    const { resolveCluster } = await loadDependencies();
     return resolveCluster(entry.config, entry.definition, lookup);
   }
 
   async vaultOf(entry: ClusterEntry): Promise<FolderVault> {
-    const { openFolderVault, vaultOptions } = await late();
+    const { openFolderVault, vaultOptions } = await loadDependencies();
     const folder = entry.config.vault;
-    const known = this.#vaults.get(folder);
-    if (known !== undefined) return known.vault;
+    const existing = this.#vaults.get(folder);
+    if (existing !== undefined) return existing.vault;
     const vault = openFolderVault(vaultOptions(folder, this.log));
-    const watcher = vault.watch((isUnlisted) => void this.#vaultChanged(isUnlisted));
+    const watcher = vault.watch((isUnlisted) => void this.#onVaultChanged(isUnlisted));
     this.#vaults.set(folder, { vault, watcher });
     return vault;
   }
@@ -272,7 +272,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     throw coreErrors.unknownBackup({ message: `There is no backup ${id} any more.` });
   }
 
-  async #vaultChanged(isUnlisted: boolean): Promise<void> {
+  async #onVaultChanged(isUnlisted: boolean): Promise<void> {
     const hasFailed = this.#entries.some(({ vaultError }) => vaultError !== undefined);
     const listings = this.#listings;
     // Most likely the operation made this change, and is about to list the vault.
@@ -280,17 +280,17 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     if ((isUnlisted || hasFailed) && listings === this.#listings) await this.refreshBackups();
     // Wait until changes stop, because a file may still be being copied in.
     clearTimeout(this.timer);
-    this.timer = setTimeout(() => void this.#tidyVaults(), 3_000);
+    this.timer = setTimeout(() => void this.#cleanUpVaults(), 3_000);
   }
 
   /** Imports files that were dropped into the vaults, and cleans up after crashes. */
-  async #tidyVaults(): Promise<void> {
+  async #cleanUpVaults(): Promise<void> {
     const { client, log, entries } = this;
     for (const vault of new Set(entries.map(({ config }) => config.vault))) {
-      const own = entries.filter(({ config }) => config.vault === vault);
-      const clusters = own.map(({ config: { name, system } }) => ({ name, system }));
+      const vaultEntries = entries.filter(({ config }) => config.vault === vault);
+      const clusters = vaultEntries.map(({ config: { name, system } }) => ({ name, system }));
       try {
-        const { adopted, removed } = await client.call('tidyVault', { vault, clusters });
+        const { adopted, removed } = await client.call('cleanUpVault', { vault, clusters });
         for (const path of adopted) log.info(`Imported ${path}.`);
         for (const path of removed) log.info(`Removed a file that a crash left behind: ${path}.`);
         if (adopted.length > 0) await this.refreshBackups();
@@ -300,7 +300,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     }
   }
 
-  #set(state: StoreState): void {
+  #setState(state: StoreState): void {
     this.#state = state;
     this.changed.fire(undefined);
   }

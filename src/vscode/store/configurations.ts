@@ -6,7 +6,7 @@ import { toErrorInfo } from '../../core/errors';
 import { pathKey } from '../../core/paths';
 
 /** Passed in by the caller, which loads them lazily. */
-type Parts = Pick<typeof import('./storeParts'), 'readConfigFile' | 'systems'>;
+type ConfigReaders = Pick<typeof import('./storeParts'), 'readConfigFile' | 'systems'>;
 
 /** A configuration problem, and the file that it is in. */
 export type FileProblem = ConfigProblem & { file: string };
@@ -16,11 +16,11 @@ export type FileProblem = ConfigProblem & { file: string };
  *
  * @param userFile an absolute path
  */
-export function configFiles(own: string): string[] {
+export function configFiles(userFile: string): string[] {
   const folders = vscode.workspace.workspaceFolders ?? [];
   const files = [
     ...folders.filter((f) => f.uri.scheme === 'file').map((f) => join(f.uri.fsPath, CONFIG_FILE)),
-    own,
+    userFile,
   ];
   // The folder of the user's file may also be a workspace folder.
   return [...new Map(files.map((file) => [pathKey(file), file])).values()];
@@ -31,12 +31,12 @@ export function configFiles(own: string): string[] {
  *
  * @param userFile an absolute path
  */
-export function watchConfigFiles(own: string, onChange: () => void): vscode.Disposable[] {
+export function watchConfigFiles(userFile: string, onChange: () => void): vscode.Disposable[] {
   const patterns = [
     ...(vscode.workspace.workspaceFolders ?? []).map(
       (f) => new vscode.RelativePattern(f, CONFIG_FILE),
     ),
-    new vscode.RelativePattern(vscode.Uri.joinPath(vscode.Uri.file(own), '..'), CONFIG_FILE),
+    new vscode.RelativePattern(vscode.Uri.joinPath(vscode.Uri.file(userFile), '..'), CONFIG_FILE),
   ];
   return patterns.map((pattern) => {
     const watcher = vscode.workspace.createFileSystemWatcher(pattern);
@@ -54,14 +54,14 @@ export function watchConfigFiles(own: string, onChange: () => void): vscode.Disp
  */
 export async function readClusters(
   files: readonly string[],
-  vault: string,
-  { readConfigFile, systems }: Parts,
+  defaultVault: string,
+  { readConfigFile, systems }: ConfigReaders,
 ): Promise<{ clusters: ClusterConfig[]; problems: FileProblem[] }> {
   const clusters: ClusterConfig[] = [];
   const problems: FileProblem[] = [];
   for (const file of files) {
     try {
-      const parsed = await readConfigFile(file, systems, vault);
+      const parsed = await readConfigFile(file, systems, defaultVault);
       problems.push(...(parsed?.problems ?? []).map((p) => ({ ...p, file })));
       clusters.push(...(parsed?.clusters ?? []));
     } catch (error) {

@@ -8,16 +8,16 @@ import { homeFolder } from '../../core/home';
 import { isInside } from '../../core/paths';
 import { changeConfigText } from '../configText';
 import type { PickItem } from '../pickRows';
-import { withStatus } from '../progress';
+import { withStatusBarProgress } from '../progress';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../../app/clusterEntry';
 
 /**
  * The vault's folder in a project. The name identifies this extension and does not clash with the project's folders.
  */
-const FOLDER = '.cluster-backup';
+const PROJECT_VAULT_FOLDER = '.cluster-backup';
 
-interface Place extends PickItem {
+interface FolderPick extends PickItem {
   folder: () => Promise<string | undefined>;
 }
 
@@ -29,7 +29,7 @@ interface Place extends PickItem {
  * @returns the cluster with its updated configuration
  * @throws `core.cancelled`
  */
-export async function keepOutsideContainer(
+export async function ensureVaultSurvivesRebuild(
   services: Pick<Services, 'ui' | 'store' | 'log'>,
   entry: ClusterEntry,
   isDeleted = (folder: string) => isDeletedWithContainer(folder, process.env),
@@ -37,38 +37,38 @@ export async function keepOutsideContainer(
   const { ui, store } = services;
   const { file, name, vault, isDefaultVault } = entry.config;
   if (process.env.CLUSTER_BACKUP_HOME || !isDefaultVault || !(await isDeleted(vault))) return entry;
-  const place = await ui.pick(await placesFor(services, vault, isDeleted), {
+  const picked = await ui.pick(await folderPicks(services, vault, isDeleted), {
     title: `Vault for ${name}`,
     placeHolder: 'Select where to store the backups',
   });
-  const folder = await place?.folder();
+  const folder = await picked?.folder();
   if (folder === undefined) throw coreErrors.cancelled({ message: 'No vault was selected.' });
-  if (folder !== vault) await begin(services, entry, folder);
+  if (folder !== vault) await createVaultAndMoveBackups(services, entry, folder);
   await changeConfigText(file, (text) =>
-    editConfig(text, ['clusters', name, 'vault'], pathFor(file, folder)),
+    editConfig(text, ['clusters', name, 'vault'], portablePath(file, folder)),
   );
   await store.reload();
   return store.entries.find(({ key }) => key === entry.key) ?? entry;
 }
 
-async function placesFor(
+async function folderPicks(
   { ui }: Pick<Services, 'ui'>,
   vault: string,
   isDeleted: (folder: string) => Promise<boolean>,
-): Promise<Place[]> {
-  const places: Place[] = [];
+): Promise<FolderPick[]> {
+  const picks: FolderPick[] = [];
   for (const { name, uri } of vscode.workspace.workspaceFolders ?? []) {
     if (uri.scheme !== 'file' || (await isDeleted(uri.fsPath))) continue;
-    places.push({
+    picks.push({
       icon: 'folder',
       label: name,
-      description: FOLDER,
+      description: PROJECT_VAULT_FOLDER,
       detail: 'Kept after a rebuild of the container. Git ignores the folder',
-      folder: () => Promise.resolve(join(uri.fsPath, FOLDER)),
+      folder: () => Promise.resolve(join(uri.fsPath, PROJECT_VAULT_FOLDER)),
     });
   }
   return [
-    ...places,
+    ...picks,
     {
       icon: 'folder-opened',
       label: 'Other Folder…',
@@ -88,16 +88,16 @@ async function placesFor(
 }
 
 /** Creates the vault, and moves the cluster's existing backups into it. */
-async function begin(
+async function createVaultAndMoveBackups(
   { log }: Pick<Services, 'log'>,
   { config, backups }: ClusterEntry,
   folder: string,
 ): Promise<void> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
-  if (folder.endsWith(FOLDER)) await writeFile(join(folder, '.gitignore'), '*\n');
+  if (folder.endsWith(PROJECT_VAULT_FOLDER)) await writeFile(join(folder, '.gitignore'), '*\n');
   if (backups.length === 0) return;
   const { moveBackups, openFolderVault, vaultOptions } = await import('./storeParts');
-  await withStatus(`Moving backups of ${config.name}`, () =>
+  await withStatusBarProgress(`Moving backups of ${config.name}`, () =>
     moveBackups(config.vault, openFolderVault(vaultOptions(folder, log)), log, config.name),
   );
 }
@@ -106,7 +106,7 @@ async function begin(
  * Returns a path relative to the file or the home folder if possible, because the configuration may be used on other
  * machines.
  */
-function pathFor(file: string, folder: string): string {
+function portablePath(file: string, folder: string): string {
   if (isInside(dirname(file), folder)) return `./${relative(dirname(file), folder)}`;
   const home = homeFolder();
   return isInside(home, folder) ? `~/${relative(home, folder)}` : folder;

@@ -12,7 +12,7 @@ import { Observable } from './observable';
  * whose policy applies to the platform.
  */
 export class HostedPolicyBackups extends Observable<ClusterEntry> {
-  readonly #known = new WeakMap<ClusterEntry, readonly PolicyBackup[]>();
+  readonly #cache = new WeakMap<ClusterEntry, readonly PolicyBackup[]>();
 
   constructor(
     private readonly services: {
@@ -23,15 +23,15 @@ export class HostedPolicyBackups extends Observable<ClusterEntry> {
     },
   ) {
     super();
-    this.subscriptions.push(services.store.onDidCheck((entry) => this.#ask(entry)));
+    this.subscriptions.push(services.store.onDidCheck((entry) => this.#load(entry)));
   }
 
   /** Returns undefined until the platform has responded. */
   of(entry: ClusterEntry): readonly PolicyBackup[] | undefined {
-    return this.#known.get(entry);
+    return this.#cache.get(entry);
   }
 
-  async #ask(entry: ClusterEntry): Promise<void> {
+  async #load(entry: ClusterEntry): Promise<void> {
     const { store, client, secrets, log } = this.services;
     const { policy, name } = entry.config;
     if (policy === undefined || !prunesOnPlatform(entry)) return;
@@ -39,7 +39,7 @@ export class HostedPolicyBackups extends Observable<ClusterEntry> {
     try {
       const cluster = await store.resolve(entry, secrets.stored);
       const { mode } = policy;
-      this.#known.set(entry, await client.call('policyBackups', { cluster, mode }));
+      this.#cache.set(entry, await client.call('policyBackups', { cluster, mode }));
     } catch (error) {
       // Keep the last list. An unreachable platform is already shown as such.
       log.debug(`Backups of ${name} for its policy: ${toErrorInfo(error).message}`);

@@ -2,7 +2,7 @@ import type { Activity, ActivityStore } from '../../core/operations/activity';
 import { Observable } from './observable';
 
 /** A run writes its progress often, so the activity log is read at most once in this time. */
-const REST_MS = 1_000;
+const THROTTLE_MS = 1_000;
 
 /**
  * The scheduled backups of each cluster from the activity log, whichever window or agent ran them. Fires when a run
@@ -12,24 +12,24 @@ export class ScheduledRuns extends Observable {
   /** Newest first. */
   #runs: Activity[] = [];
 
-  constructor(private readonly journal: Pick<ActivityStore, 'list' | 'watch'>) {
+  constructor(private readonly activityLog: Pick<ActivityStore, 'list' | 'watch'>) {
     super();
-    const watcher = journal.watch(() => {
+    const watcher = activityLog.watch(() => {
       this.timer ??= setTimeout(() => {
         this.timer = undefined;
         void this.refresh();
-      }, REST_MS);
+      }, THROTTLE_MS);
     });
     this.subscriptions.push(watcher);
   }
 
   /** Returns a cluster's last finished run that was not cancelled. */
-  of(cluster: string): Activity | undefined {
+  lastFinished(cluster: string): Activity | undefined {
     return this.#runsOf(cluster).find(({ state }) => state !== 'running' && state !== 'cancelled');
   }
 
   /** Returns a cluster's last successful run. */
-  lastGood(cluster: string): Activity | undefined {
+  lastSuccessful(cluster: string): Activity | undefined {
     return this.#runsOf(cluster).find(({ state }) => state === 'done');
   }
 
@@ -39,7 +39,7 @@ export class ScheduledRuns extends Observable {
 
   /** Reads the activity log. Never rejects: an unreadable log counts as empty. */
   async refresh(): Promise<void> {
-    const activities = await this.journal.list().catch((): Activity[] => []);
+    const activities = await this.activityLog.list().catch((): Activity[] => []);
     const states = () => this.#runs.map(({ id, state }) => id + state).join();
     const before = states();
     this.#runs = activities.filter(({ scheduled, kind }) => scheduled && kind === 'backup');

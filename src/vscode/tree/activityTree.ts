@@ -10,7 +10,7 @@ import { contextValue } from './nodes';
 import { spanText } from '../../text/figures';
 import { Observable } from '../store/observable';
 import type { RowSheet } from '../../sheets/row';
-import { sheetItem } from '../renderSheet';
+import { sheetTreeItem } from '../renderSheet';
 
 export interface ActivityNode {
   kind: 'activity';
@@ -53,15 +53,15 @@ export function activityTitle({ kind, cluster }: Activity): string {
 /** The running and finished activities of this window and of all processes that share the activity log. */
 export class ActivityTree extends Observable<undefined> {
   readonly onDidChangeTreeData = this.changed.event;
-  readonly #own = new Map<string, { abort: AbortController; progress?: ProgressUpdate }>();
+  readonly #local = new Map<string, { abort: AbortController; progress?: ProgressUpdate }>();
 
   /** @param clusters this window's clusters; activities of other clusters are hidden */
   constructor(
-    private readonly journal: ActivityStore,
+    private readonly activityLog: ActivityStore,
     private readonly clusters: Pick<ClusterStore, 'entries' | 'onDidChange' | 'configFiles'>,
   ) {
     super();
-    const watched = journal.watch(() => this.changed.fire(undefined));
+    const watched = activityLog.watch(() => this.changed.fire(undefined));
     const configured = clusters.onDidChange((entry) => entry ?? this.changed.fire(undefined));
     this.subscriptions.push(watched, configured);
     // This reads nothing while the view is hidden.
@@ -69,36 +69,36 @@ export class ActivityTree extends Observable<undefined> {
   }
 
   /** Makes an activity of this window cancellable from the view. */
-  own(id: string, abort: AbortController): vscode.Disposable {
-    this.#own.set(id, { abort });
+  track(id: string, abort: AbortController): vscode.Disposable {
+    this.#local.set(id, { abort });
     return new vscode.Disposable(() => {
-      this.#own.delete(id);
+      this.#local.delete(id);
       this.changed.fire(undefined);
     });
   }
 
   progress(id: string, update: ProgressUpdate): void {
-    const own = this.#own.get(id);
-    if (own === undefined) return;
-    const phaseChanged = own.progress?.phase !== update.phase;
-    own.progress = update;
+    const local = this.#local.get(id);
+    if (local === undefined) return;
+    const phaseChanged = local.progress?.phase !== update.phase;
+    local.progress = update;
     if (phaseChanged) this.changed.fire(undefined);
   }
 
   /** Whether the activity runs in this window. */
-  isOwn(id: string): boolean {
-    return this.#own.has(id);
+  isLocal(id: string): boolean {
+    return this.#local.has(id);
   }
 
   cancel(id: string): void {
-    this.#own.get(id)?.abort.abort();
+    this.#local.get(id)?.abort.abort();
   }
 
   async getChildren(node?: ActivityNode): Promise<ActivityNode[]> {
     if (node !== undefined) return [];
     const names = new Set(this.clusters.entries.map(({ config }) => config.name));
-    const all = await this.journal.list();
-    const activities = all.filter(({ id, cluster }) => names.has(cluster) || this.#own.has(id));
+    const all = await this.activityLog.list();
+    const activities = all.filter(({ id, cluster }) => names.has(cluster) || this.#local.has(id));
     clearTimeout(this.timer);
     if (activities.some((a) => a.state === 'running')) {
       this.timer = setTimeout(() => this.changed.fire(undefined), POLL_MS);
@@ -112,13 +112,13 @@ export class ActivityTree extends Observable<undefined> {
     const { id, from, state, started, finished = now.toISOString(), error } = activity;
     const isHere = this.clusters.configFiles().some((file) => samePath(dirname(file), from ?? ''));
     // Another folder has a cluster of that name, too.
-    const where = from === undefined || isHere ? '' : ` in ${basename(from)}`;
+    const folderSuffix = from === undefined || isHere ? '' : ` in ${basename(from)}`;
     const running = state === 'running';
-    const progress = this.#own.get(id)?.progress ?? activity.progress;
+    const progress = this.#local.get(id)?.progress ?? activity.progress;
     const interrupted = 'The run was interrupted: its process ended unexpectedly.';
     const sheet: RowSheet = {
       ...ICONS[state],
-      title: activityTitle(activity) + where,
+      title: activityTitle(activity) + folderSuffix,
       facts: [
         ['State', state, { row: !running || (progress ? progressText(progress) : 'starting') }],
         ['Started', started, { as: 'time', row: !running }],
@@ -133,9 +133,9 @@ export class ActivityTree extends Observable<undefined> {
         state === 'interrupted' && { tone: 'warning', title: interrupted },
       ],
     };
-    return sheetItem(sheet, now, {
+    return sheetTreeItem(sheet, now, {
       id: `activity:${id}`,
-      contextValue: contextValue('activity', { running, own: this.isOwn(id) }),
+      contextValue: contextValue('activity', { running, own: this.isLocal(id) }),
       command: { command: commands.showActivityLog, title: 'Show Log', arguments: [node] },
     });
   }

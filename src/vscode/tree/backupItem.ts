@@ -1,26 +1,26 @@
 import * as vscode from 'vscode';
 import type { Backup, Differences } from '../../core/model';
-import { policyBackup } from '../../core/policy/policyBackup';
+import { toPolicyBackup } from '../../core/policy/policyBackup';
 import type { RetentionDecision } from '../../core/retention/decide';
-import { isCheckOverdue } from '../../core/schedule/checks';
-import { listed } from '../../core/sheet';
+import { isVerificationOverdue } from '../../core/schedule/checks';
+import { applicableEntries } from '../../core/sheet';
 import { commands } from '../../ids';
 import {
   backupSheet,
   backupState,
   changeSigns,
   changesText,
-  nameOfBackup,
+  backupDisplayName,
 } from '../../sheets/backup';
 import type { BackupContext } from '../../sheets/backup';
 import { rowFacts } from '../../sheets/row';
-import { restoresFromVault, vaultWords } from '../../sheets/vault';
+import { restoresFromVault, vaultLabels } from '../../sheets/vault';
 import { noticeIcon, sheetTooltip } from '../renderSheet';
 import { timeText } from '../text';
 import { contextValue } from './nodes';
 import type { BackupNode } from './nodes';
 
-export const backupName = ({ manifest }: Backup): string => nameOfBackup(manifest, timeText);
+export const backupName = ({ manifest }: Backup): string => backupDisplayName(manifest, timeText);
 
 /**
  * Returns the texts that the tree and quick picks share. A problem comes before the name, because a narrow view cuts
@@ -49,7 +49,8 @@ export function backupItem(
   const { backup, entry } = node;
   const { id, encryption, copies = [], pin = false } = backup.manifest;
   const { verify } = entry.config.policy ?? {};
-  const overdue = verify !== undefined && isCheckOverdue(verify, policyBackup(backup), now);
+  const overdue =
+    verify !== undefined && isVerificationOverdue(verify, toPolicyBackup(backup), now);
   const policy = { ...decision, checkOverdue: overdue };
   const { sheet, problem, facts, label, time } = backupRow(backup, now, { policy, changes });
   if (time !== undefined) facts.push(time);
@@ -60,13 +61,13 @@ export function backupItem(
   // A copy replaces a file that is gone.
   const isReadable = present || copies.length > 0;
   const restores = restoresFromVault(entry.definition);
-  const title = `${vaultWords(entry.definition)?.title ?? 'Backup'} ${sheet.title}`;
-  const inWords = (fact: string) =>
+  const title = `${vaultLabels(entry.definition)?.title ?? 'Backup'} ${sheet.title}`;
+  const spellOut = (fact: string) =>
     changes && fact === changeSigns(changes) ? changesText(changes) : fact;
-  const spoken = [
+  const screenReaderParts = [
     title,
     problem,
-    ...facts.map(inWords),
+    ...facts.map(spellOut),
     !encrypted && 'not encrypted',
     verified && 'verified',
   ];
@@ -82,7 +83,7 @@ export function backupItem(
   item.description = facts.join(' · ');
   item.iconPath = noticeIcon({ tone, icon });
   item.tooltip = sheetTooltip({ ...sheet, title });
-  item.accessibilityInformation = { label: listed(spoken).join(', ') };
+  item.accessibilityInformation = { label: applicableEntries(screenReaderParts).join(', ') };
   item.contextValue = contextValue('backup', {
     encrypted,
     verified,
@@ -93,7 +94,7 @@ export function backupItem(
     removable: true,
     inside: isReadable && entry.definition.capabilities.inside !== undefined,
     restorable: isReadable && restores,
-    rehearsable: isReadable && entry.definition.scratch !== undefined,
+    rehearsable: isReadable && entry.definition.loadRehearsal !== undefined,
     pinned: restores && pin,
     unpinned: restores && !pin,
     overdue,

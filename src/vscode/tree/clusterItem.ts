@@ -1,10 +1,10 @@
 import * as vscode from 'vscode';
 import type { HostedBackup } from '../../core/model';
-import { clusterSheet, healthText } from '../../sheets/cluster';
-import { NOT_RUNNING } from '../../sheets/clusterState';
+import { clusterSheet, healthDisplay } from '../../sheets/cluster';
+import { SCHEDULES_NOT_RUNNING } from '../../sheets/clusterState';
 import type { ClusterState } from '../../sheets/clusterState';
-import { ABILITIES } from '../abilities';
-import { sheetItem } from '../renderSheet';
+import { PALETTE_CAPABILITIES } from '../abilities';
+import { sheetTreeItem } from '../renderSheet';
 import { contextValue } from './nodes';
 import type { ClusterNode } from './nodes';
 
@@ -15,20 +15,20 @@ export function clusterItem(
   hosted?: readonly HostedBackup[],
   state?: ClusterState,
 ): vscode.TreeItem {
-  const { word } = healthText(entry);
-  return sheetItem(clusterSheet(entry, now, hosted, state), now, {
+  const { word } = healthDisplay(entry);
+  return sheetTreeItem(clusterSheet(entry, now, hosted, state), now, {
     id: `cluster:${entry.key}`,
     collapsibleState: vscode.TreeItemCollapsibleState.Expanded,
     contextValue: contextValue('cluster', {
       reachable: entry.health.state === 'known',
       locked: word === 'needs a secret',
       leaderless: word === 'no leader',
-      unscheduled: state?.lines.some(({ code }) => code === NOT_RUNNING),
-      recoverable: ABILITIES.recover(entry),
-      retention: ABILITIES.retention(entry),
-      prunes: ABILITIES.prune(entry),
-      copies: ABILITIES.copies(entry),
-      restores: ABILITIES.restore(entry),
+      unscheduled: state?.lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING),
+      recoverable: PALETTE_CAPABILITIES.recover(entry),
+      retention: PALETTE_CAPABILITIES.retention(entry),
+      prunes: PALETTE_CAPABILITIES.prune(entry),
+      copies: PALETTE_CAPABILITIES.copies(entry),
+      restores: PALETTE_CAPABILITIES.restore(entry),
     }),
   });
 }

@@ -1,29 +1,29 @@
 import * as vscode from 'vscode';
-import { placeText } from '../../core/copyAddress';
+import { locationText } from '../../core/copyAddress';
 import { defined } from '../../core/defined';
-import { listed } from '../../core/sheet';
+import { applicableEntries } from '../../core/sheet';
 import { commands } from '../../ids';
 import { clusterWarnings } from '../../sheets/cluster';
-import { NOT_RUNNING } from '../../sheets/clusterState';
+import { SCHEDULES_NOT_RUNNING } from '../../sheets/clusterState';
 import {
-  backupCount,
-  isUnknown,
+  backupCountText,
+  hasUnknownBackups,
   restoresFromVault,
-  vaultTrouble,
-  vaultWords,
+  vaultErrorLabel,
+  vaultLabels,
 } from '../../sheets/vault';
 import { ageText } from '../../text/figures';
-import { sheetItem } from '../renderSheet';
+import { sheetTreeItem } from '../renderSheet';
 import type { ContentsStore, HostedStore } from '../store/askedStore';
 import type { ChangesStore } from '../store/changesStore';
 import type { ClusterEntry, ClusterStore } from '../store/clusterStore';
 import { Observable } from '../store/observable';
-import type { StandingStore } from '../store/standingStore';
+import type { PolicyStatusStore } from '../store/standingStore';
 import { backupItem } from './backupItem';
 import { clusterItem } from './clusterItem';
 import { groupNode } from './contentsNodes';
 import { hostedGroupNode } from './hostedNodes';
-import { PAGE_SIZE, contextValue, errorNode, noteNode, paged } from './nodes';
+import { PAGE_SIZE, contextValue, errorNode, noteNode, paginate } from './nodes';
 import type { BackupNode, ClusterNode, ClusterTreeNode as Node, SheetNode } from './nodes';
 
 const { None, Collapsed, Expanded } = vscode.TreeItemCollapsibleState;
@@ -39,7 +39,7 @@ export class ClusterTree extends Observable<Node | undefined> {
     private readonly store: ClusterStore,
     private readonly contents: ContentsStore,
     private readonly hosted: HostedStore,
-    private readonly standings: StandingStore,
+    private readonly policyStatus: PolicyStatusStore,
     private readonly changes?: ChangesStore,
   ) {
     super();
@@ -47,7 +47,7 @@ export class ClusterTree extends Observable<Node | undefined> {
       this.#nodesOf(entry, kind).forEach((node) => this.changed.fire(node));
     this.subscriptions.push(
       store.onDidChange((entry) => this.changed.fire(entry && this.#clusters.get(entry.key))),
-      standings.onDidChange((entry) => entry && redraw(entry)),
+      policyStatus.onDidChange((entry) => entry && redraw(entry)),
       contents.onDidChange((entry) => redraw(entry, 'group')),
       hosted.onDidChange((entry) => {
         // Without backups in a vault, the cluster's row shows the newest backup on the platform.
@@ -60,16 +60,21 @@ export class ClusterTree extends Observable<Node | undefined> {
 
   getTreeItem(node: Node): vscode.TreeItem {
     const now = new Date();
-    const { standings } = this;
+    const { policyStatus } = this;
     if (node.kind === 'cluster') {
-      return clusterItem(node, now, this.hosted.of(node.entry).backups, standings.of(node.entry));
+      return clusterItem(
+        node,
+        now,
+        this.hosted.of(node.entry).backups,
+        policyStatus.of(node.entry),
+      );
     }
     if (node.kind === 'backup') {
-      const decision = standings.decisionOf(node.entry, node.backup.manifest.id);
+      const decision = policyStatus.decisionOf(node.entry, node.backup.manifest.id);
       return backupItem(node, now, decision, this.changes?.of(node.entry, node.backup));
     }
     const { kind, id, menu = kind, command, children } = node;
-    return sheetItem(node.sheet(now), now, {
+    return sheetTreeItem(node.sheet(now), now, {
       ...defined({ id }),
       ...(command && { command: { command, title: 'Open', arguments: [node] } }),
       contextValue: menu,
@@ -102,7 +107,7 @@ export class ClusterTree extends Observable<Node | undefined> {
   }
 
   /** Stops loading the data below a collapsed row. */
-  closed(node: Node): void {
+  onCollapsed(node: Node): void {
     if (node.kind === 'backup') return;
     const nodes = node.kind === 'cluster' ? this.#headings.get(node.entry.key) : [node];
     for (const { onCollapse } of nodes ?? []) onCollapse?.();
@@ -111,19 +116,24 @@ export class ClusterTree extends Observable<Node | undefined> {
   /** The headings of this kind, or else the cluster's own row. */
   #nodesOf({ key }: ClusterEntry, kind?: SheetNode['kind']): Node[] {
     const headings = this.#headings.get(key)?.filter((node) => node.kind === kind) ?? [];
-    return headings.length > 0 ? headings : listed([this.#clusters.get(key)]);
+    return headings.length > 0 ? headings : applicableEntries([this.#clusters.get(key)]);
   }
 
   #roots(): Node[] {
     const { entries, problems } = this.store;
     this.#clusters.clear();
     this.#headings.clear();
-    void this.changes?.keep(entries);
+    void this.changes?.cancelExcept(entries);
     for (const entry of entries) this.#clusters.set(entry.key, { kind: 'cluster', entry });
     const rows = problems.map((problem): Node => {
       const { message: title, file, line } = problem;
-      const words = [`line ${line}`];
-      const sheet = { title, tone: 'warning', subtitle: `${file}, line ${line}`, words } as const;
+      const vaultLabels = [`line ${line}`];
+      const sheet = {
+        title,
+        tone: 'warning',
+        subtitle: `${file}, line ${line}`,
+        words: vaultLabels,
+      } as const;
       return { kind: 'problem', problem, command: commands.openConfig, sheet: () => sheet };
     });
     return [...rows, ...this.#clusters.values()];
@@ -133,15 +143,17 @@ export class ClusterTree extends Observable<Node | undefined> {
   #notes(entry: ClusterEntry): Node[] {
     const { health, vaultError, copiesAt } = entry;
     const warning = (text: string) => noteNode(entry.key, 'warning', text);
-    const isIdle = this.standings.of(entry).lines.some(({ code }) => code === NOT_RUNNING);
+    const isIdle = this.policyStatus
+      .of(entry)
+      .lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING);
     const error = health.state === 'unreachable' ? health.error : undefined;
     const title = error?.code === 'config.secretMissing' ? 'Needs a secret' : 'Not reachable';
-    return listed([
+    return applicableEntries([
       isIdle && { ...warning('Schedules off: click to run'), command: commands.startSchedules },
       error && errorNode(entry, title, error),
       vaultError &&
-        errorNode(entry, vaultTrouble(vaultError).replace('vault', 'Vault'), vaultError),
-      copiesAt !== undefined && warning(`Using the copies at ${placeText(copiesAt)}`),
+        errorNode(entry, vaultErrorLabel(vaultError).replace('vault', 'Vault'), vaultError),
+      copiesAt !== undefined && warning(`Using the copies at ${locationText(copiesAt)}`),
       ...entry.vaultProblems.map((problem) => errorNode(entry, 'Manifest not readable', problem)),
       ...clusterWarnings(entry).map(warning),
     ]);
@@ -150,14 +162,14 @@ export class ClusterTree extends Observable<Node | undefined> {
   /** The backups get a heading only if there are other headings. */
   #contents(entry: ClusterEntry): Node[] {
     const { contents, hosted } = entry.definition.capabilities;
-    const words = vaultWords(entry.definition);
+    const words = vaultLabels(entry.definition);
     const backups = () => {
       this.changes?.open(entry);
       const nodes = entry.backups.map((backup): BackupNode => ({ kind: 'backup', entry, backup }));
-      return paged(entry.key, nodes, words?.plural);
+      return paginate(entry.key, nodes, words?.plural);
     };
     if (!contents && !hosted) return backups();
-    const headings = listed([
+    const headings = applicableEntries([
       ...(contents?.groups ?? []).map((group) => groupNode(entry, group, this.contents)),
       hosted && hostedGroupNode(entry, this.hosted),
       words && vaultNode(entry, words.heading, backups),
@@ -175,8 +187,13 @@ function vaultNode(entry: ClusterEntry, title: string, backups: () => Node[]): S
     menu: contextValue('backups', { restores: restoresFromVault(entry.definition) }),
     sheet(now) {
       const newest = entry.backups[0]?.manifest.created;
-      const words = [backupCount(entry), newest && `newest ${ageText(newest, now)}`];
-      return { title, icon: 'archive', spoken: `${title} of ${entry.config.name}`, words };
+      const vaultLabels = [backupCountText(entry), newest && `newest ${ageText(newest, now)}`];
+      return {
+        title,
+        icon: 'archive',
+        screenReaderTitle: `${title} of ${entry.config.name}`,
+        words: vaultLabels,
+      };
     },
     children: () =>
       entry.backups.length > 0 ? backups() : [noteNode(entry.key, 'empty', emptyText(entry))],
@@ -185,8 +202,8 @@ function vaultNode(entry: ClusterEntry, title: string, backups: () => Node[]): S
 
 function emptyText(entry: ClusterEntry): string {
   const { definition, vaultError } = entry;
-  if (vaultError !== undefined) return `Unknown: ${vaultTrouble(vaultError)}`;
-  if (isUnknown(entry)) return 'Unknown: manifests not readable';
+  if (vaultError !== undefined) return `Unknown: ${vaultErrorLabel(vaultError)}`;
+  if (hasUnknownBackups(entry)) return 'Unknown: manifests not readable';
   if (entry.listed !== true) return 'Loading…';
   return `No ${definition.capabilities.exports?.title.toLowerCase() ?? 'backup'} yet`;
 }

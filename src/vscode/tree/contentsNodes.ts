@@ -1,5 +1,5 @@
 import type { ContentsItem } from '../../core/model';
-import { listed } from '../../core/sheet';
+import { applicableEntries } from '../../core/sheet';
 import type { Tone } from '../../core/sheet';
 import type { ContentsStore } from '../store/askedStore';
 import type { ClusterEntry } from '../store/clusterStore';
@@ -22,8 +22,8 @@ const ICONS: Readonly<Record<string, string>> = {
   environment: 'cloud',
 };
 
-function iconOf({ definition }: ClusterEntry, of: string): string | undefined {
-  return definition.capabilities.contents?.icons?.[of] ?? ICONS[of] ?? ICONS[of.slice(0, -1)];
+function iconOf({ definition }: ClusterEntry, kind: string): string | undefined {
+  return definition.capabilities.contents?.icons?.[kind] ?? ICONS[kind] ?? ICONS[kind.slice(0, -1)];
 }
 
 /** A problem always has a word, not only a colour. */
@@ -64,8 +64,8 @@ export function groupNode(
         title,
         subtitle: warning,
         icon: iconOf(entry, group) ?? 'list-tree',
-        spoken: `${title} of ${entry.config.name}`,
-        spokenHint: warning,
+        screenReaderTitle: `${title} of ${entry.config.name}`,
+        screenReaderHint: warning,
         words: items && [
           String(items.length),
           failing > 0 && `${failing} failing`,
@@ -77,7 +77,7 @@ export function groupNode(
     children() {
       contents.open(entry, id);
       const { groups, items = [], warning, error } = loaded();
-      const rows = listed([
+      const rows = applicableEntries([
         error && errorNode(entry, 'Could not be loaded', error, id),
         !error && !groups && noteNode(id, 'loading', 'Loading from the cluster…'),
         warning !== undefined && noteNode(id, 'warning', warning),
@@ -96,7 +96,7 @@ export function itemNode(entry: ClusterEntry, parent: string, item: ContentsItem
   const { tone, word, icon = iconOf(entry, kind) ?? 'circle-outline' } = STATES[item.state];
   const compares = (one: ContentsItem) => contents?.compares.includes(one.kind) === true;
   const id = `${parent}>${item.id}`;
-  const words = listed([item.description, word]);
+  const words = applicableEntries([item.description, word]);
   const subtitle = [kindText(kind), ...words].join(', ');
   const spoken = `${kindText(kind)} ${title}`;
   return {
@@ -110,7 +110,7 @@ export function itemNode(entry: ClusterEntry, parent: string, item: ContentsItem
       takesBackup: !outOfReach && takenOn?.kind === kind,
       [`kind-${kind}`]: true,
     }),
-    sheet: () => ({ title, subtitle, spoken, tone, icon, words, facts }),
+    sheet: () => ({ title, subtitle, screenReaderTitle: spoken, tone, icon, words, facts }),
     children: children.length > 0 && (() => children.map((child) => itemNode(entry, id, child))),
   };
 }

@@ -3,23 +3,23 @@ import { runCommand } from '../run';
 import type { Services } from '../services';
 import type { ClusterTreeNode } from './nodes';
 
-const URIS = 'text/uri-list';
+const URI_LIST_MIME = 'text/uri-list';
 
 /** Handles a file that is dropped on a cluster or on any row below it. */
-export function dropFiles(
+export function createDropController(
   services: () => Services,
 ): vscode.TreeDragAndDropController<ClusterTreeNode> {
   return {
     dragMimeTypes: [],
-    dropMimeTypes: [URIS],
+    dropMimeTypes: [URI_LIST_MIME],
     async handleDrop(target, data) {
-      const lines = (await data.get(URIS)?.asString())?.split(/\r?\n/) ?? [];
+      const lines = (await data.get(URI_LIST_MIME)?.asString())?.split(/\r?\n/) ?? [];
       const [uri] = lines.filter((line) => line !== '' && !line.startsWith('#'));
       const entry = target?.entry;
       if (uri === undefined || entry === undefined) return;
       const { fsPath } = vscode.Uri.parse(uri);
       await runCommand(services(), 'drop', async () =>
-        (await import('../commands/dropFile')).dropFile(services(), entry, fsPath),
+        (await import('../commands/dropFile')).handleDroppedFile(services(), entry, fsPath),
       );
     },
   };

@@ -1,18 +1,18 @@
 import type { ErrorInfo } from '../../core/errors';
 import type { HostedBackup, HostedPart, HostedRestore, HostedState } from '../../core/model';
-import { listed } from '../../core/sheet';
+import { applicableEntries } from '../../core/sheet';
 import { commands } from '../../ids';
-import { hostedRow, newestRestorable, partRow } from '../../sheets/hosted';
+import { hostedRow, newestRestorableTime, hostedPartRow } from '../../sheets/hosted';
 import { ageText } from '../../text/figures';
-import { HostedDecisions } from '../prunes';
-import type { Hosted, HostedStore } from '../store/askedStore';
+import { HostedRetentionCache } from '../prunes';
+import type { HostedListingState, HostedStore } from '../store/askedStore';
 import type { ClusterEntry } from '../store/clusterStore';
-import { contextValue, errorNode, noteNode, paged } from './nodes';
+import { contextValue, errorNode, noteNode, paginate } from './nodes';
 import type { SheetNode } from './nodes';
 
 type Listings = Pick<HostedStore, 'of' | 'open' | 'close'>;
 
-const decisions = new HostedDecisions();
+const decisions = new HostedRetentionCache();
 
 /** The heading of the backups on the platform. They are loaded while it is expanded. */
 export function hostedGroupNode(entry: ClusterEntry, listings: Listings): SheetNode {
@@ -27,9 +27,9 @@ export function hostedGroupNode(entry: ClusterEntry, listings: Listings): SheetN
       title,
       icon: 'server',
       subtitle: covers,
-      spoken: `Backups ${title.toLowerCase()} of ${entry.config.name}`,
-      spokenHint: covers,
-      words: listingWords(listings.of(entry)),
+      screenReaderTitle: `Backups ${title.toLowerCase()} of ${entry.config.name}`,
+      screenReaderHint: covers,
+      words: listingSummary(listings.of(entry)),
     }),
     children() {
       listings.open(entry, id);
@@ -49,7 +49,7 @@ function isUnavailable({ category, code }: ErrorInfo): boolean {
   return category === 'usage' || (category === 'refused' && !isLogin);
 }
 
-function listingWords({ backups, error }: Hosted) {
+function listingSummary({ backups, error }: HostedListingState) {
   if (error && isUnavailable(error)) return ['not available'];
   if (backups === undefined) return [];
   const count = (state: HostedState, word: string) => {
@@ -60,7 +60,7 @@ function listingWords({ backups, error }: Hosted) {
   return [String(backups.length), ...counts, error && 'not up to date'];
 }
 
-function listingNodes(entry: ClusterEntry, id: string, listing: Hosted) {
+function listingNodes(entry: ClusterEntry, id: string, listing: HostedListingState) {
   const { backups = [], warnings = [], error } = listing;
   if (error && isUnavailable(error))
     return [noteNode(id, 'empty', `${error.message} ${error.next}`)];
@@ -68,33 +68,43 @@ function listingNodes(entry: ClusterEntry, id: string, listing: Hosted) {
   const { group: noun = '', restore } = entry.definition.capabilities.hosted ?? {};
   const nodesOf = (some: HostedBackup[]) => some.map((one) => backupNode(entry, one, listing));
   const heading = (title: string): SheetNode => {
-    const own = backups.filter(({ group }) => group === title);
-    const newest = newestRestorable(own);
+    const groupBackups = backups.filter(({ group }) => group === title);
+    const newest = newestRestorableTime(groupBackups);
     const age = newest ? `newest restorable ${ageText(newest)}` : 'none can be restored';
-    const words = listed([String(own.length), restore && age]);
+    const words = applicableEntries([String(groupBackups.length), restore && age]);
     const subtitle = `${noun}: ${words.join(', ')}`;
     return {
       kind: 'hostedHeading',
       id: `${id}:${title}`,
       entry,
-      sheet: () => ({ title, subtitle, icon: 'layers', spoken: `${noun} ${title}`, words }),
-      children: () => paged(`${id}:${title}`, nodesOf(own)),
+      sheet: () => ({
+        title,
+        subtitle,
+        icon: 'layers',
+        screenReaderTitle: `${noun} ${title}`,
+        words,
+      }),
+      children: () => paginate(`${id}:${title}`, nodesOf(groupBackups)),
     };
   };
   const names = noun ? [...new Set(backups.flatMap(({ group }) => group ?? []))] : [];
-  const rows = listed([
+  const rows = applicableEntries([
     error && errorNode(entry, 'Could not be loaded', error, id),
     ...warnings.map((text) => noteNode(id, 'warning', text)),
     ...names.sort((a, b) => a.localeCompare(b)).map(heading),
-    ...paged(id, nodesOf(backups.filter(({ group }) => !noun || group === undefined))),
+    ...paginate(id, nodesOf(backups.filter(({ group }) => !noun || group === undefined))),
   ]);
   // After an error or a warning, an empty list does not prove that there are no backups.
   if (rows.length > 0) return rows;
   return [noteNode(id, 'empty', 'No backups yet. Use Back Up Now… to make one')];
 }
 
-function backupNode(entry: ClusterEntry, hosted: HostedBackup, listing: Hosted): SheetNode {
-  const can = entry.definition.capabilities.hosted;
+function backupNode(
+  entry: ClusterEntry,
+  hosted: HostedBackup,
+  listing: HostedListingState,
+): SheetNode {
+  const capabilities = entry.definition.capabilities.hosted;
   const id = `hosted:${entry.key}:${hosted.id}`;
   return {
     kind: 'hosted',
@@ -106,13 +116,16 @@ function backupNode(entry: ClusterEntry, hosted: HostedBackup, listing: Hosted):
       platform: true,
       [hosted.state]: true,
       encrypted: hosted.encrypted,
-      fetch: can?.fetch && hosted.fetch === true,
-      restorable: can?.restore && hosted.restore === true,
-      rehearsable: can?.rehearse && hosted.restore === true,
-      removable: can?.remove && hosted.state !== 'deleting',
+      fetch: capabilities?.fetch && hosted.fetch === true,
+      restorable: capabilities?.restore && hosted.restore === true,
+      rehearsable: capabilities?.rehearse && hosted.restore === true,
+      removable: capabilities?.remove && hosted.state !== 'deleting',
     }),
     sheet: (now) =>
-      hostedRow({ entry, hosted, decision: decisions.of(entry, listing, hosted.id, now) }, now),
+      hostedRow(
+        { entry, hosted, decision: decisions.decisionFor(entry, listing, hosted.id, now) },
+        now,
+      ),
     children: partNodes(entry, id, [...(hosted.parts ?? []), ...(hosted.restores ?? [])]),
   };
 }
@@ -122,7 +135,7 @@ function partNodes(entry: ClusterEntry, parent: string, parts: (HostedPart | Hos
     // Counted from the oldest restore, so that a new one does not change the IDs of the others.
     const id = `${parent}:${parts.length - at}`;
     const children = 'parts' in part && partNodes(entry, id, part.parts);
-    return { kind: 'hostedPart', id, entry, sheet: () => partRow(part), children };
+    return { kind: 'hostedPart', id, entry, sheet: () => hostedPartRow(part), children };
   };
   return parts.length > 0 && (() => parts.map(node));
 }

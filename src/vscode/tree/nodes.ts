@@ -72,7 +72,7 @@ export function errorNode(
     id: `error:${parent}:${code}:${message}`,
     entry,
     menu: contextValue('error', { locked: code === 'config.secretMissing' }),
-    sheet: () => ({ title, verdict, words: [message], spokenHint: next }),
+    sheet: () => ({ title, verdict, words: [message], screenReaderHint: next }),
   };
 }
 
@@ -80,7 +80,7 @@ export function errorNode(
 export const PAGE_SIZE = 200;
 
 /** The newest backups, followed by one row for each page of older ones. */
-export function paged(parent: string, nodes: (BackupNode | SheetNode)[], plural = 'Backups') {
+export function paginate(parent: string, nodes: (BackupNode | SheetNode)[], plural = 'Backups') {
   const rows = nodes.slice(0, PAGE_SIZE);
   for (let from = PAGE_SIZE; from < nodes.length; from += PAGE_SIZE) {
     const page = nodes.slice(from, from + PAGE_SIZE);

@@ -1,19 +1,23 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { FileReply, FileRequest } from '../../app/messages/fileMessages';
 import type { ProgressUpdate } from '../../core/ports';
-import { amountText, bytesText, counted, filesLeftText } from '../../text/figures';
+import { amountText, bytesText, counted, skippedFilesText } from '../../text/figures';
 import { Button, Icon, IconButton, Region, SearchField } from '../components/controls';
-import { announce, post, useMessages, useSaved } from '../components/page';
+import { announce, post, useMessages, useSavedState } from '../components/page';
 import { ShareCell, SortHeader } from '../components/table';
 import { ContentsTree } from './contentsTree';
 import type { ContentsLine, ContentsNode, ContentsView } from './contentsTree';
 
 /** A request to move the focus to the contents, and to show only `folder` if it is set. */
-export interface Jump {
+export interface FocusRequest {
   folder?: string | undefined;
 }
 
-const FIRST_VIEW: ContentsView = { folder: '', text: '', sort: { by: 'name', descending: false } };
+const DEFAULT_VIEW: ContentsView = {
+  folder: '',
+  text: '',
+  sort: { by: 'name', descending: false },
+};
 const SORT_KEYS = ['name', 'size', 'time'] as const;
 /** A larger backup is read again only on request. */
 const MAX_AUTOMATIC_BYTES = 2e9;
@@ -22,13 +26,13 @@ const MAX_INDENT = 11;
 
 const send: (request: FileRequest) => void = post;
 const indent = (level: number) => ({ '--level': Math.min(level, MAX_INDENT) });
-let lastRequest = 0;
+let lastRequestId = 0;
 
 /** The objects of a backup, as a tree that loads folders when they are opened, with a search. @param size of the file */
-export function Contents({ size, jump }: { size: number; jump: Jump | undefined }) {
-  const [saved, save] = useSaved('contents', FIRST_VIEW);
+export function Contents({ size, jump }: { size: number; jump: FocusRequest | undefined }) {
+  const [saved, save] = useSavedState('contents', DEFAULT_VIEW);
   // The tree is changed in place, so a new wrapper object triggers the render.
-  const [{ tree }, show] = useState({ tree: new ContentsTree({ ...FIRST_VIEW, ...saved }) });
+  const [{ tree }, show] = useState({ tree: new ContentsTree({ ...DEFAULT_VIEW, ...saved }) });
   const [focused, setFocused] = useState<ContentsNode>();
   const [progress, setProgress] = useState<ProgressUpdate>();
   const body = useRef<HTMLTableSectionElement>(null);
@@ -39,8 +43,8 @@ export function Contents({ size, jump }: { size: number; jump: Jump | undefined 
     show({ tree: into });
     if (isLoading(node)) return;
     node.error = undefined;
-    into.requests.set(++lastRequest, node);
-    send({ type: 'rows', id: lastRequest, query: into.query(node) });
+    into.requests.set(++lastRequestId, node);
+    send({ type: 'rows', id: lastRequestId, query: into.query(node) });
   };
   const changeView = (change: Partial<ContentsView>): void => {
     const next = new ContentsTree({ ...tree.view, ...change }, change.sort && tree.openFolders());
@@ -136,7 +140,7 @@ export function Contents({ size, jump }: { size: number; jump: Jump | undefined 
   const note = ({ kind, node }: ContentsLine) => {
     const button = (title: string) => <Button title={title} onClick={() => load(node)} />;
     const cancel = <Button title="Cancel" icon="close" onClick={() => send({ type: 'cancel' })} />;
-    if (kind === 'left') return `Not searched: ${filesLeftText(node.left)}`;
+    if (kind === 'left') return `Not searched: ${skippedFilesText(node.left)}`;
     if (kind === 'empty') return text === '' ? 'Empty' : 'No matches';
     if (kind === 'error') return [<span class="error">{node.error}</span>, button('Try Again')];
     if (kind !== 'more' && isLoading(node)) {
@@ -200,7 +204,15 @@ export function Contents({ size, jump }: { size: number; jump: Jump | undefined 
 }
 
 /** Memoized, because each arrow key renders a tree that may have thousands of rows. */
-function Cells({ node, name, whole }: { node: ContentsNode; name: string; whole: number }) {
+function Cells({
+  node,
+  name,
+  whole: totalSize,
+}: {
+  node: ContentsNode;
+  name: string;
+  whole: number;
+}) {
   const { kind, path, size, things, changed = '', isOpen, facts = {} } = node;
   return useMemo(() => {
     const isFolder = kind === 'folder';
@@ -225,12 +237,12 @@ function Cells({ node, name, whole }: { node: ContentsNode; name: string; whole:
         <td class="number">
           {size !== undefined && <span title={counted(size, 'byte')}>{bytesText(size)}</span>}
         </td>
-        {size === undefined ? <td class="share" /> : <ShareCell part={size} whole={whole} />}
+        {size === undefined ? <td class="share" /> : <ShareCell part={size} whole={totalSize} />}
         <td class="number" title={String(changed)}>
           {typeof changed === 'number' ? `index ${changed}` : minute}
         </td>
         <td class="details">{!isFolder && [kind, ...details].join(' · ')}</td>
       </>
     );
-  }, [node, isOpen, whole]);
+  }, [node, isOpen, totalSize]);
 }

@@ -1,5 +1,5 @@
 import { defined } from '../../core/defined';
-import type { FilesLeft } from '../../core/contents/searchFiles';
+import type { SkippedFiles } from '../../core/contents/searchFiles';
 import type { ContentsRow, ContentsRows, RowsQuery } from '../../app/messages/fileMessages';
 import type { ContentsSort } from '../../core/ports';
 
@@ -25,7 +25,7 @@ export interface ContentsNode extends ContentsRow {
   /** The size in bytes of the files that are not searched yet. */
   files?: number | undefined;
   /** The numbers of files that the search skipped. */
-  left: FilesLeft;
+  left: SkippedFiles;
   /** Why its rows could not be read. */
   error?: string | undefined;
 }
@@ -35,7 +35,7 @@ export type ContentsLine =
   | { kind: 'node'; node: ContentsNode }
   | { kind: 'more' | 'reading' | 'files' | 'empty' | 'left' | 'error'; node: ContentsNode };
 
-const NONE: FilesLeft = { binary: 0, large: 0 };
+const NO_SKIPPED_FILES: SkippedFiles = { binary: 0, large: 0 };
 
 /** The part of a backup's contents that is loaded so far. It does not depend on the DOM or on VS Code. */
 export class ContentsTree {
@@ -49,7 +49,14 @@ export class ContentsTree {
     private readonly opened: ReadonlySet<string> = new Set(),
   ) {
     const path = view.folder;
-    this.root = { path, kind: 'folder', parent: undefined, level: 0, isOpen: true, left: NONE };
+    this.root = {
+      path,
+      kind: 'folder',
+      parent: undefined,
+      level: 0,
+      isOpen: true,
+      left: NO_SKIPPED_FILES,
+    };
   }
 
   /** Returns the query for a folder's next page. */
@@ -64,11 +71,11 @@ export class ContentsTree {
     };
   }
 
-  add(node: ContentsNode, { entries, next, files, left = NONE }: ContentsRows): void {
+  add(node: ContentsNode, { entries, next, files, left = NO_SKIPPED_FILES }: ContentsRows): void {
     const rows = entries.map((entry) => ({
       ...entry,
       parent: node,
-      left: NONE,
+      left: NO_SKIPPED_FILES,
       level: node.level + 1,
       isOpen: entry.kind === 'folder' && this.opened.has(entry.path),
     }));
@@ -93,11 +100,11 @@ export class ContentsTree {
 
   lines(): ContentsLine[] {
     const lines: ContentsLine[] = [];
-    const below = (node: ContentsNode): void => {
+    const addLines = (node: ContentsNode): void => {
       const { rows, next, files, left, error } = node;
       for (const row of rows ?? []) {
         lines.push({ kind: 'node', node: row });
-        if (row.isOpen) below(row);
+        if (row.isOpen) addLines(row);
       }
       if (error !== undefined) lines.push({ kind: 'error', node });
       else if (rows === undefined) lines.push({ kind: 'reading', node });
@@ -106,7 +113,7 @@ export class ContentsTree {
       else if (next !== undefined) lines.push({ kind: 'more', node });
       if (left.binary + left.large > 0) lines.push({ kind: 'left', node });
     };
-    below(this.root);
+    addLines(this.root);
     return lines;
   }
 }

@@ -1,27 +1,27 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import type { FilePage, FileReply } from '../../app/messages/fileMessages';
 import type { Action } from '../../core/sheet';
-import { post, startPage, useMessages, useSaved } from '../components/page';
+import { post, startPage, useMessages, useSavedState } from '../components/page';
 import { SheetView } from '../components/sheet';
 import { Contents } from './contents';
-import type { Jump } from './contents';
+import type { FocusRequest } from './contents';
 import { pageSheet } from './pageSheet';
 import './backup.css';
 
 function BackupPage() {
   const [page, setPage] = useState<FilePage>();
-  const [jump, setJump] = useState<Jump>();
+  const [focusRequest, setFocusRequest] = useState<FocusRequest>();
   useMessages((reply: FileReply) => {
-    if (reply.type === 'lookInside') setJump({});
+    if (reply.type === 'lookInside') setFocusRequest({});
     if (reply.type !== 'state') return;
-    if (page?.state.kind === 'shown') setJump(undefined);
+    if (page?.state.kind === 'shown') setFocusRequest(undefined);
     setPage(reply);
   });
   if (page === undefined) return null;
   const { name, state } = page;
   const onAction = ({ id, on }: Action) => {
     const request = { type: id, on };
-    if (id === 'browse') setJump({ folder: on });
+    if (id === 'browse') setFocusRequest({ folder: on });
     else post(request);
   };
   const { done = 0, total } = state.kind === 'reading' ? (state.progress ?? {}) : {};
@@ -31,9 +31,9 @@ function BackupPage() {
       {state.kind === 'reading' && (
         <progress aria-label={`Reading ${name}`} {...(total ? { value: done / total } : {})} />
       )}
-      {state.kind === 'shown' && <SavedScroll restores={!jump} />}
+      {state.kind === 'shown' && <SavedScroll restores={!focusRequest} />}
       {state.kind === 'shown' && state.shown.browsable && (
-        <Contents key={state.shown.size} size={state.shown.size} jump={jump} />
+        <Contents key={state.shown.size} size={state.shown.size} jump={focusRequest} />
       )}
     </>
   );
@@ -41,15 +41,15 @@ function BackupPage() {
 
 /** Restores the scroll position, and does so again when the first rows have made the page long enough. */
 function SavedScroll({ restores }: { restores: boolean }) {
-  const [saved, save] = useSaved('scroll', 0);
+  const [saved, save] = useSavedState('scroll', 0);
   const [target] = useState(saved);
   const [hasRows, setHasRows] = useState(false);
   useMessages(({ type }: FileReply) => setHasRows((had) => had || type === 'rows'));
   useLayoutEffect(() => {
     if (restores && target > 0) requestAnimationFrame(() => scrollTo(0, target));
-    const keep = () => save(scrollY);
-    addEventListener('scrollend', keep);
-    return () => removeEventListener('scrollend', keep);
+    const saveScroll = () => save(scrollY);
+    addEventListener('scrollend', saveScroll);
+    return () => removeEventListener('scrollend', saveScroll);
   }, [hasRows]);
   return null;
 }

@@ -1,18 +1,23 @@
 import type { FilePage } from '../../app/messages/fileMessages';
-import { errorNotice, listed } from '../../core/sheet';
+import { errorNotice, applicableEntries } from '../../core/sheet';
 import type { Action, Notice, Sheet } from '../../core/sheet';
 import { fileSheet } from '../../sheets/backup';
 import { amountText, bytesText } from '../../text/figures';
 import { timeTexts } from '../components/format';
 
-const read = (title: string): Action => ({ id: 'read', title, icon: 'refresh', primary: true });
+const readAction = (title: string): Action => ({
+  id: 'read',
+  title,
+  icon: 'refresh',
+  primary: true,
+});
 
 const FILE_NOTICES: Record<FilePage['file'], Notice | undefined> = {
   same: undefined,
   changed: {
     tone: 'warning',
     title: 'The file has changed on disk. This page shows the previous version.',
-    actions: [read('Read Again')],
+    actions: [readAction('Read Again')],
   },
   deleted: {
     tone: 'warning',
@@ -20,7 +25,7 @@ const FILE_NOTICES: Record<FilePage['file'], Notice | undefined> = {
   },
 };
 
-const LOCKS = {
+const UNLOCK_TEXTS = {
   passphrase: {
     wrong: 'The passphrase is not correct.',
     next: 'Enter its passphrase to see the contents. The passphrase is kept in memory only.',
@@ -40,43 +45,50 @@ export function pageSheet({ name, state, file, busy }: FilePage): Sheet {
     const actions = [{ id: 'cancel', title: 'Cancel', icon: 'close' }];
     return { title: name, subtitle: `${progress.phase} ${amountText(progress)}`, actions };
   }
-  if (state.kind !== 'shown') return { title: name, verdict: obstacle(state) };
+  if (state.kind !== 'shown') return { title: name, verdict: unavailableNotice(state) };
   const { notRestorable, browsable, vendor, size } = state.shown;
   const sheet = fileSheet(state.shown, { time: (iso) => timeTexts(iso).local });
-  const slow = { busy: busy === true, disabled: file === 'deleted' };
+  const slowAction = { busy: busy === true, disabled: file === 'deleted' };
   const restore = notRestorable ? { disabled: true, hint: notRestorable } : { primary: true };
-  const [verdict, ...notices] = listed([FILE_NOTICES[file], sheet.verdict]);
+  const [verdict, ...notices] = applicableEntries([FILE_NOTICES[file], sheet.verdict]);
   return {
     ...sheet,
     title: name,
     subtitle: `${sheet.title} · ${bytesText(size)}`,
     verdict,
-    notices: [...notices, ...listed(sheet.notices)],
+    notices: [...notices, ...applicableEntries(sheet.notices)],
     actions: [
-      { id: 'restore', title: 'Restore…', icon: 'history', ...slow, ...restore },
+      { id: 'restore', title: 'Restore…', icon: 'history', ...slowAction, ...restore },
       browsable && { id: 'browse', title: 'Browse Contents', icon: 'search' },
-      { id: 'verify', title: 'Verify Again', icon: 'verified', ...slow },
+      { id: 'verify', title: 'Verify Again', icon: 'verified', ...slowAction },
       vendor?.copyHint !== undefined && {
         id: 'copyJson',
         title: 'Copy as JSON',
         icon: 'json',
         hint: vendor.copyHint,
-        ...slow,
+        ...slowAction,
       },
     ],
   };
 }
 
-function obstacle(state: Exclude<FilePage['state'], { kind: 'reading' | 'shown' }>): Notice {
+function unavailableNotice(
+  state: Exclude<FilePage['state'], { kind: 'reading' | 'shown' }>,
+): Notice {
   if (state.kind === 'cancelled') {
     const title = 'Reading was cancelled';
-    return { tone: 'info', title, text: 'Nothing was changed.', actions: [read('Read File')] };
+    return {
+      tone: 'info',
+      title,
+      text: 'Nothing was changed.',
+      actions: [readAction('Read File')],
+    };
   }
   if (state.kind === 'failed') {
     const log = { id: 'showLog', title: 'Show Log', icon: 'output' };
-    return { ...errorNotice(state.error), actions: [read('Try Again'), log] };
+    return { ...errorNotice(state.error), actions: [readAction('Try Again'), log] };
   }
-  const { wrong, next, title } = LOCKS[state.by];
+  const { wrong, next, title } = UNLOCK_TEXTS[state.by];
   return {
     tone: 'info',
     icon: 'lock',

@@ -177,7 +177,7 @@ export function Age({ time }: { time: string }) {
 }
 
 /** Shows the first lines of a list, and the others on request. */
-export function Lines({ lines, first }: { lines: readonly string[]; first: number }) {
+export function CollapsibleLines({ lines, first }: { lines: readonly string[]; first: number }) {
   const list = (some: readonly string[]) => (
     <ul class="lines">
       {some.map((line) => (

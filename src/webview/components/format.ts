@@ -1,11 +1,11 @@
 /** Returns the page's language, which is VS Code's. */
-function language(): string | undefined {
+function pageLanguage(): string | undefined {
   const lang = typeof document === 'undefined' ? '' : document.documentElement.lang;
   return lang === '' ? undefined : lang;
 }
 
 /** Formats a share as a percentage. A tiny share is shown as "< 0.1%", not as 0%. */
-export function shareText(part: number, whole: number, locale = language()): string {
+export function percentText(part: number, whole: number, locale = pageLanguage()): string {
   if (whole <= 0 || part <= 0) return '0%';
   const percent = (part / whole) * 100;
   if (percent < 0.1) return '< 0.1%';
@@ -16,7 +16,7 @@ export function shareText(part: number, whole: number, locale = language()): str
 }
 
 /** Formats a time in the user's time zone and in UTC. */
-export function timeTexts(time: string, locale = language()): { local: string; utc: string } {
+export function timeTexts(time: string, locale = pageLanguage()): { local: string; utc: string } {
   const date = new Date(time);
   if (Number.isNaN(date.getTime())) return { local: time, utc: time };
   const local = new Intl.DateTimeFormat(locale, {

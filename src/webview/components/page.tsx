@@ -37,7 +37,7 @@ export function useMessages(listener: (message: never) => void): void {
 }
 
 /** Like `useState`, but the value survives while the editor hides the page. */
-export function useSaved<T>(key: string, initial: T): [T, (value: T) => void] {
+export function useSavedState<T>(key: string, initial: T): [T, (value: T) => void] {
   const [value, setValue] = useState(() => (editor.getState()?.[key] as T | undefined) ?? initial);
   const save = (next: T): void => {
     editor.setState({ ...editor.getState(), [key]: next });

@@ -2,7 +2,7 @@ import { createContext } from 'preact';
 import type { ComponentChildren } from 'preact';
 import { useContext, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { defined } from '../../core/defined';
-import { TONE_ICONS, knownFacts, listed } from '../../core/sheet';
+import { TONE_ICONS, knownFacts, applicableEntries } from '../../core/sheet';
 import type {
   Action,
   Fact,
@@ -21,7 +21,7 @@ import {
   Checkbox,
   Icon,
   IconButton,
-  Lines,
+  CollapsibleLines,
   Region,
   Select,
   TextField,
@@ -40,10 +40,10 @@ const HandlerContext = createContext<Handlers>({});
 /** Renders a sheet. Children are for content that a sheet can't describe, and come before the details. */
 export function SheetView(props: Handlers & { sheet: Sheet; children?: ComponentChildren }) {
   const { title, subtitle, verdict, notices, actions, facts, sections, tables } = props.sheet;
-  const figures = listed(props.sheet.figures);
-  const spoken =
+  const figures = applicableEntries(props.sheet.figures);
+  const announcement =
     verdict && `${verdict.title.replace(/\.$/, '')}. ${verdict.text ?? verdict.next ?? ''}`;
-  useLayoutEffect(() => announce(spoken ?? title), [spoken, title]);
+  useLayoutEffect(() => announce(announcement ?? title), [announcement, title]);
   // A new value would redraw every field, and a plan can have thousands.
   const { onAction, onAnswer } = props;
   const handlers = useMemo(() => defined({ onAction, onAnswer }), [onAction, onAnswer]);
@@ -56,7 +56,7 @@ export function SheetView(props: Handlers & { sheet: Sheet; children?: Component
         </div>
         <Actions actions={actions} label="Actions" />
       </header>
-      {listed([verdict, ...listed(notices)]).map((notice) => (
+      {applicableEntries([verdict, ...applicableEntries(notices)]).map((notice) => (
         <Banner notice={notice} />
       ))}
       {figures.length > 0 && (
@@ -70,10 +70,10 @@ export function SheetView(props: Handlers & { sheet: Sheet; children?: Component
       )}
       {props.children}
       <SectionView id="details" title="Details" facts={facts} />
-      {listed(sections).map((section) => (
+      {applicableEntries(sections).map((section) => (
         <SectionView key={section.id} {...section} />
       ))}
-      {listed(tables).map((table) => (
+      {applicableEntries(tables).map((table) => (
         <TableView key={table.id} table={table} onAction={props.onAction} />
       ))}
     </HandlerContext.Provider>
@@ -82,14 +82,19 @@ export function SheetView(props: Handlers & { sheet: Sheet; children?: Component
 
 /** Renders nothing if the section is empty. */
 export function SectionView({ id, title, text, facts, notices, questions, actions }: Section) {
-  const parts = [knownFacts(facts), listed(notices), listed(questions), listed(actions)];
+  const parts = [
+    knownFacts(facts),
+    applicableEntries(notices),
+    applicableEntries(questions),
+    applicableEntries(actions),
+  ];
   if (text === undefined && parts.flat().length === 0) return null;
   return (
     <Region id={id} title={title}>
       {text && <p class="lead">{text}</p>}
       <Facts facts={facts} />
       <ul class="items">
-        {listed(notices).map((notice) => (
+        {applicableEntries(notices).map((notice) => (
           <li
             key={notice.code ?? notice.title}
             class={`item ${notice.tone}`}
@@ -99,7 +104,7 @@ export function SectionView({ id, title, text, facts, notices, questions, action
           </li>
         ))}
       </ul>
-      {listed(questions).map(questionField)}
+      {applicableEntries(questions).map(questionField)}
       <Actions actions={actions} label={title} />
     </Region>
   );
@@ -129,14 +134,14 @@ function NoticeView({ notice, Heading }: { notice: Notice; Heading: 'h2' | 'h3' 
         {Frame === 'details' ? <summary>{heading}</summary> : heading}
         {text && <p>{text}</p>}
         {next && <p>{next}</p>}
-        {listed(notice.groups).map((group) => [
+        {applicableEntries(notice.groups).map((group) => [
           group.title && <h4>{group.title}</h4>,
-          <Lines lines={group.lines} first={6} />,
+          <CollapsibleLines lines={group.lines} first={6} />,
         ])}
         <Facts facts={notice.facts} />
-        {listed(notice.questions).map(questionField)}
+        {applicableEntries(notice.questions).map(questionField)}
         <Actions actions={notice.actions} label={title} />
-        {listed(notice.commands).map((on) => {
+        {applicableEntries(notice.commands).map((on) => {
           const copy = { id: 'copy', on, title: `Copy ${on}`, icon: 'copy' };
           return (
             <div class={on.startsWith('#') ? 'muted' : 'command'}>
@@ -153,10 +158,10 @@ function NoticeView({ notice, Heading }: { notice: Notice; Heading: 'h2' | 'h3' 
 
 export function Actions({ actions, label }: { actions: List<Action>; label: string }) {
   const { onAction } = useContext(HandlerContext);
-  if (listed(actions).length === 0) return null;
+  if (applicableEntries(actions).length === 0) return null;
   return (
     <div class="actions" role="group" aria-label={label}>
-      {listed(actions).map((action) => (
+      {applicableEntries(actions).map((action) => (
         <Button
           key={action.id + (action.on ?? '')}
           {...action}
@@ -178,7 +183,7 @@ export function Facts({ facts }: { facts: List<Fact> }) {
             <dd>
               {tone && <Icon name={TONE_ICONS[tone]} class={`inline ${tone}`} />}
               {first}
-              {listed([...others, detail]).map((line) => (
+              {applicableEntries([...others, detail]).map((line) => (
                 <span class="second">{line}</span>
               ))}
             </dd>
@@ -210,10 +215,10 @@ function QuestionField({ question }: { question: Question }) {
   const { onAnswer } = useContext(HandlerContext);
   const [typed = String(value), setTyped] = useState<string>();
   useLayoutEffect(() => (submit === undefined ? undefined : setTyped(undefined)), [value]);
-  const answer = (given: string | boolean) => onAnswer?.(key, given);
+  const answer = (reply: string | boolean) => onAnswer?.(key, reply);
   const field = { name: key, label: title, disabled, onChange: answer };
-  const button = (text: string, given: string, isGiven = false) => (
-    <Button title={text} disabled={disabled || isGiven} onClick={() => answer(given)} />
+  const button = (text: string, reply: string, isAnswered = false) => (
+    <Button title={text} disabled={disabled || isAnswered} onClick={() => answer(reply)} />
   );
   if (question.secret) {
     return (

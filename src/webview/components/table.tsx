@@ -1,11 +1,11 @@
 import { useEffect, useMemo } from 'preact/hooks';
-import { TONE_ICONS, listed, sortRows, totalsOf } from '../../core/sheet';
+import { TONE_ICONS, applicableEntries, sortRows, totalsOf } from '../../core/sheet';
 import type { Action, Cell, Column, Row, Table } from '../../core/sheet';
 import { pageText } from '../../text/escape';
 import { bytesText, counted, countText } from '../../text/figures';
-import { shareText, timeTexts } from './format';
-import { Icon, IconButton, Lines, Region, SearchField } from './controls';
-import { announce, useSaved } from './page';
+import { percentText, timeTexts } from './format';
+import { Icon, IconButton, CollapsibleLines, Region, SearchField } from './controls';
+import { announce, useSavedState } from './page';
 
 /** Further rows can be found with the filter. */
 const MAX_ROWS = 1_000;
@@ -25,15 +25,15 @@ export function TableView({
   onAction?: ((action: Action) => void) | undefined;
 }) {
   const { id, title, noun, columns, rows, sortBy: by = -1 } = table;
-  const [filter, setFilter] = useSaved(`${id}.filter`, '');
-  const [sort, onSort] = useSaved(`${id}.sort`, { by, descending: !!columns[by]?.figures });
+  const [filter, setFilter] = useSavedState(`${id}.filter`, '');
+  const [sort, onSort] = useSavedState(`${id}.sort`, { by, descending: !!columns[by]?.figures });
   const texts = useMemo(() => rows.map(searchText), [rows]);
-  const found = rows.filter((_, at) => texts[at]?.includes(filter.trim().toLowerCase()));
+  const matches = rows.filter((_, at) => texts[at]?.includes(filter.trim().toLowerCase()));
   const all = counted(rows.length, ...noun);
-  const count = found.length === rows.length ? all : `${countText(found.length)} of ${all}`;
-  const cut =
-    found.length > MAX_ROWS ? `. The first ${countText(MAX_ROWS)} are shown: filter them.` : '';
-  useEffect(() => (filter === '' ? undefined : announce(count + cut)), [filter]);
+  const count = matches.length === rows.length ? all : `${countText(matches.length)} of ${all}`;
+  const truncationNote =
+    matches.length > MAX_ROWS ? `. The first ${countText(MAX_ROWS)} are shown: filter them.` : '';
+  useEffect(() => (filter === '' ? undefined : announce(count + truncationNote)), [filter]);
   const totals = totalsOf(table);
   const share = table.total ? columns.findIndex(({ figures }) => figures === 'bytes') : -1;
   const hasActions = rows.some(({ actions }) => actions !== undefined);
@@ -51,7 +51,7 @@ export function TableView({
       {share >= 0 && <ShareCell part={Number(cells[share]) || 0} whole={Number(totals[share])} />}
       {hasActions && (
         <td class="row-actions">
-          {listed(actions).map((action) => (
+          {applicableEntries(actions).map((action) => (
             <IconButton {...action} onClick={() => onAction?.(action)} />
           ))}
         </td>
@@ -59,7 +59,7 @@ export function TableView({
     </tr>
   );
   return (
-    <Region id={id} title={title} aside={count + cut}>
+    <Region id={id} title={title} aside={count + truncationNote}>
       {table.about && <p class="muted lead">{table.about}</p>}
       {(rows.length >= MIN_ROWS_FOR_FILTER || filter !== '') && (
         <SearchField label={`Filter ${title.toLowerCase()}`} value={filter} onChange={setFilter} />
@@ -75,7 +75,7 @@ export function TableView({
               {hasActions && <th aria-label="Actions" />}
             </tr>
           </thead>
-          <tbody>{sortRows(found, sort.by, sort.descending).slice(0, MAX_ROWS).map(row)}</tbody>
+          <tbody>{sortRows(matches, sort.by, sort.descending).slice(0, MAX_ROWS).map(row)}</tbody>
           {table.total && <tfoot>{row({ cells: [`Total: ${all}`, ...totals.slice(1)] })}</tfoot>}
         </table>
       </div>
@@ -98,7 +98,7 @@ function cellContent(cell: Cell, { figures }: Column) {
     <>
       {tone && <Icon name={TONE_ICONS[tone]} class={`inline ${tone}`} />}
       {as === 'code' ? <code>{text}</code> : text}
-      <Lines lines={lines.map(pageText)} first={4} />
+      <CollapsibleLines lines={lines.map(pageText)} first={4} />
     </>
   );
 }
@@ -115,7 +115,7 @@ export function ShareCell({ part, whole }: { part: number; whole: number }) {
     <td class="share">
       <div>
         <progress value={part} max={whole || 1} aria-hidden="true" />
-        <span>{shareText(part, whole)}</span>
+        <span>{percentText(part, whole)}</span>
       </div>
     </td>
   );

@@ -1,7 +1,7 @@
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { isActive, nameProblem, selectorOf, withName } from '../../core/restoreChoices';
+import { isActiveChange, nameProblem, selectorOf, withName } from '../../core/restoreChoices';
 import * as objects from '../../sheets/changes';
-import type { Change, Status } from '../../sheets/changes';
+import type { Change, ChangeStatus } from '../../sheets/changes';
 import { secretQuestion } from '../../sheets/planLines';
 import { pageText } from '../../text/escape';
 import { bytesText, counted } from '../../text/figures';
@@ -9,18 +9,18 @@ import {
   Button,
   Checkbox,
   Icon,
-  Lines,
+  CollapsibleLines,
   Region,
   SearchField,
   Select,
   TextField,
 } from '../components/controls';
-import { useSaved } from '../components/page';
+import { useSavedState } from '../components/page';
 import { questionField } from '../components/sheet';
 import type { PlanState } from './planState';
 
 /** Rows that are added in one frame, so that the page responds while thousands are drawn. */
-const ROWS_AT_ONCE = 250;
+const ROWS_PER_FRAME = 250;
 const GROUPINGS = [
   { value: 'group', label: 'Stack' },
   { value: 'kind', label: 'Kind' },
@@ -29,33 +29,36 @@ const GROUPINGS = [
 /** Every object of a backup, and what happens to it. */
 export function Changes(props: { state: PlanState; changes: Change[]; isOver: boolean }) {
   const { state, changes, isOver } = props;
-  const [view, saveView] = useSaved(`view.${state.shown.series}`, objects.ALL_CHANGES);
-  const [limit, setLimit] = useState(ROWS_AT_ONCE);
-  const groups = useMemo(() => objects.groupsOf(changes, view), [changes, view]);
+  const [view, saveView] = useSavedState(
+    `view.${state.shown.series}`,
+    objects.DEFAULT_CHANGES_VIEW,
+  );
+  const [limit, setLimit] = useState(ROWS_PER_FRAME);
+  const groups = useMemo(() => objects.groupChanges(changes, view), [changes, view]);
   const shown = groups.flatMap((group) => group.changes);
   const drawn = new Set(shown.slice(0, limit));
-  useEffect(() => (limit < shown.length ? setLimit(limit + ROWS_AT_ONCE) : undefined));
+  useEffect(() => (limit < shown.length ? setLimit(limit + ROWS_PER_FRAME) : undefined));
   const setView = (change: Partial<typeof view>) => {
     saveView({ ...view, ...change });
-    setLimit(ROWS_AT_ONCE);
+    setLimit(ROWS_PER_FRAME);
   };
-  const statusFilter = ([status, text]: [Status, string]) => {
+  const statusFilter = ([status, text]: [ChangeStatus, string]) => {
     const isOn = view.statuses.includes(status);
     const statuses = isOn ? view.statuses.filter((s) => s !== status) : [...view.statuses, status];
     return (
       <button key={status} class="button" aria-pressed={isOn} onClick={() => setView({ statuses })}>
-        <Icon name={objects.STATUSES[status].icon} /> {text}
+        <Icon name={objects.CHANGE_STATUSES[status].icon} /> {text}
       </button>
     );
   };
-  const groupRows = ({ title, counts, changes: own }: (typeof groups)[number]) => (
+  const groupRows = ({ title, counts, changes: groupChanges }: (typeof groups)[number]) => (
     <tbody key={title}>
       <tr class="group">
         <th scope="rowgroup" colSpan={4}>
-          <Choose state={state} changes={own} name={title} detail={counts} />
+          <SelectionCheckbox state={state} changes={groupChanges} name={title} detail={counts} />
         </th>
       </tr>
-      {own.map(
+      {groupChanges.map(
         (change) =>
           drawn.has(change) && <CachedRow key={change.id} {...{ state, change }} by={view.by} />,
       )}
@@ -63,7 +66,7 @@ export function Changes(props: { state: PlanState; changes: Change[]; isOver: bo
   );
   const title = isOver ? 'Result for each object' : 'What happens to each object';
   return (
-    <Region id="changes" title={title} aside={`${objects.countsText(changes)}.`}>
+    <Region id="changes" title={title} aside={`${objects.statusCountsText(changes)}.`}>
       <div class="actions" role="group" aria-label="Which objects">
         <SearchField
           label="Filter"
@@ -81,7 +84,7 @@ export function Changes(props: { state: PlanState; changes: Change[]; isOver: bo
       <div class="actions" role="group" aria-label="Show only">
         Show only {objects.statusCounts(changes).map(statusFilter)}
       </div>
-      {state.open && (
+      {state.isEditable && (
         <div class="actions">
           {shown.filter(state.isChosen).length} of {counted(shown.length, 'object')} chosen
           <Button title="Choose All Shown" onClick={() => state.choose(shown, true)} />
@@ -104,7 +107,12 @@ export function Changes(props: { state: PlanState; changes: Change[]; isOver: bo
   );
 }
 
-function Choose(props: { state: PlanState; changes: Change[]; name: string; detail: string }) {
+function SelectionCheckbox(props: {
+  state: PlanState;
+  changes: Change[];
+  name: string;
+  detail: string;
+}) {
   const { state, changes, name, detail } = props;
   const all = changes.every(state.isChosen);
   return (
@@ -112,7 +120,7 @@ function Choose(props: { state: PlanState; changes: Change[]; name: string; deta
       label={[pageText(name), <span class="second">{pageText(detail)}</span>]}
       value={all}
       mixed={!all && changes.some(state.isChosen)}
-      disabled={!state.open}
+      disabled={!state.isEditable}
       onChange={(chosen) => state.choose(changes, chosen)}
     />
   );
@@ -130,15 +138,15 @@ function CachedRow(props: RowProps) {
   const { conflict, conflicts, rename } = state.choices;
   const content = useMemo(() => JSON.stringify(change), [change]);
   const choices = [state.isChosen(change), conflict, conflicts?.[change.id], rename?.[change.id]];
-  return useMemo(() => <Row {...props} />, [content, by, state.open, ...choices]);
+  return useMemo(() => <ChangeRow {...props} />, [content, by, state.isEditable, ...choices]);
 }
 
-function Row({ state, change, by }: RowProps) {
+function ChangeRow({ state, change, by }: RowProps) {
   const { id, kind, name, target, bytes, code, asks, result, differences = [] } = change;
-  const { open, choices } = state;
-  const [expanded, expand] = useSaved(`differences.${state.shown.series}.${id}`, false);
-  const status = objects.statusOf({ ...change, chosen: state.isChosen(change) });
-  const { icon, tone, badge } = objects.STATUSES[status];
+  const { isEditable, choices } = state;
+  const [expanded, expand] = useSavedState(`differences.${state.shown.series}.${id}`, false);
+  const status = objects.changeStatusOf({ ...change, chosen: state.isChosen(change) });
+  const { icon, tone, badge } = objects.CHANGE_STATUSES[status];
   // Volumes of two nodes can have the same name.
   const node = id.endsWith(`/${name}`) ? selectorOf(change).name.slice(0, -name.length - 1) : '';
   const detail =
@@ -149,13 +157,13 @@ function Row({ state, change, by }: RowProps) {
     value: choices.conflicts?.[id],
     options: [
       { value: '', label: 'Default', detail: choices.conflict ?? 'skip' },
-      ...objects.POLICIES.map(({ value, label }) => ({ value, label })),
+      ...objects.CONFLICT_POLICY_OPTIONS.map(({ value, label }) => ({ value, label })),
     ],
   };
   return (
     <tr class={status === 'notChosen' ? 'muted' : ''} data-key={`row:${id}`}>
       <th scope="row" title={id}>
-        <Choose
+        <SelectionCheckbox
           {...{ state, detail }}
           changes={[change]}
           name={target ? `${name} as ${target}` : name}
@@ -166,9 +174,9 @@ function Row({ state, change, by }: RowProps) {
       </td>
       <td>
         <p>
-          {objects.reasonText(change)} {code && !result && <code class="muted">{code}</code>}
+          {objects.changeReasonText(change)} {code && !result && <code class="muted">{code}</code>}
         </p>
-        {change.destructive && isActive(change) && !result && (
+        {change.destructive && isActiveChange(change) && !result && (
           <p>
             <Icon name="flame" class="inline bad" />
             <strong>Destructive: existing data will be lost.</strong>
@@ -177,12 +185,14 @@ function Row({ state, change, by }: RowProps) {
         {differences.length > 0 && !result && (
           <details open={expanded} onToggle={(event) => expand(event.currentTarget.open)}>
             <summary>{counted(differences.length, 'difference')}</summary>
-            <Lines lines={differences.map(pageText)} first={Infinity} />
+            <CollapsibleLines lines={differences.map(pageText)} first={Infinity} />
           </details>
         )}
-        {open && asks && change.chosen && questionField(secretQuestion(id, asks))}
-        {open && objects.offersPolicy(change, choices) && questionField(policy)}
-        {open && objects.offersName(change, choices) && <Rename {...{ state, change }} />}
+        {isEditable && asks && change.chosen && questionField(secretQuestion(id, asks))}
+        {isEditable && objects.canChooseConflictPolicy(change, choices) && questionField(policy)}
+        {isEditable && objects.canChooseNewName(change, choices) && (
+          <RenameField {...{ state, change }} />
+        )}
       </td>
       <td class="number">
         {bytes !== undefined && <span title={counted(bytes, 'byte')}>{bytesText(bytes)}</span>}
@@ -192,7 +202,7 @@ function Row({ state, change, by }: RowProps) {
 }
 
 /** A button that opens a field for a new name. Enter accepts the name, and Escape restores the previous one. */
-function Rename({ state, change }: RowProps) {
+function RenameField({ state, change }: RowProps) {
   const { id, name, target = name } = change;
   const current = state.choices.rename?.[id] ?? '';
   // Null after the field was closed, so that the button gets the focus back.

@@ -1,9 +1,14 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import type { ShownPlan } from '../../app/messages/planMessages';
-import { isHosted } from '../../core/plan';
-import { errorNotice, listed } from '../../core/sheet';
+import { isHostedPlan } from '../../core/plan';
+import { errorNotice, applicableEntries } from '../../core/sheet';
 import type { Notice } from '../../core/sheet';
-import { POLICIES, acceptQuestions, countsText, withResults } from '../../sheets/changes';
+import {
+  CONFLICT_POLICY_OPTIONS,
+  acceptQuestions,
+  statusCountsText,
+  withResults,
+} from '../../sheets/changes';
 import * as restore from '../../sheets/restore';
 import { announce, post, startPage, useMessages } from '../components/page';
 import { SectionView, SheetView } from '../components/sheet';
@@ -28,7 +33,7 @@ const OUTCOMES = {
   cancelled: { tone: 'warning', icon: 'circle-slash', title: 'Cancelled' },
 } as const;
 
-function verdictOf({ plan, outcome, error }: ShownPlan): Notice {
+function planVerdict({ plan, outcome, error }: ShownPlan): Notice {
   if (outcome) return { text: outcome.message, ...OUTCOMES[outcome.kind] };
   if (!error) return restore.restoreVerdict(plan);
   return { ...errorNotice(error), title: 'The plan could not be updated', text: error.message };
@@ -45,67 +50,73 @@ function PlanPage() {
 }
 
 function Plan({ state }: { state: PlanState }) {
-  const { shown, open, busy, whyDisabled } = state;
+  const { shown, isEditable, busy, disabledReason } = state;
   const { plan, dryRun, outcome } = shown;
   const hasStopped = outcome?.kind === 'failed' || outcome?.kind === 'cancelled';
   const isOver = hasStopped || outcome?.kind === 'done';
   const changes = plan.changes && withResults(plan.changes, outcome?.changes);
-  const verdict = verdictOf(shown);
+  const verdict = planVerdict(shown);
   const unchanged = dryRun ? 'Dry run: nothing was changed.' : 'Nothing has been changed yet.';
-  const subtitle = busy ? 'Updating the plan…' : open ? unchanged : undefined;
+  const subtitle = busy ? 'Updating the plan…' : isEditable ? unchanged : undefined;
   useLayoutEffect(() => {
     const [problem] = state.problems.values();
     const result = [
-      changes && `${countsText(changes)}.`,
+      changes && `${statusCountsText(changes)}.`,
       `${verdict.title}.`,
       verdict.text,
       verdict.next,
     ];
-    announce(problem ?? listed([subtitle, ...(busy ? [] : result)]).join(' '));
+    announce(problem ?? applicableEntries([subtitle, ...(busy ? [] : result)]).join(' '));
   });
   const actions = [
-    (shown.state === 'failed' || (hasStopped && (!!changes || isHosted(plan)))) && {
+    (shown.state === 'failed' || (hasStopped && (!!changes || isHostedPlan(plan)))) && {
       id: 'replan',
       title: hasStopped ? 'Plan Again' : 'Try Again',
       icon: 'refresh',
       primary: hasStopped,
       hint: 'Checks the cluster again and updates the plan with the same choices',
     },
-    open &&
+    isEditable &&
       !dryRun && {
         id: 'restore',
         title: 'Restore…',
         icon: 'history',
-        primary: !whyDisabled,
-        disabled: !!whyDisabled,
-        hint: whyDisabled ?? 'Asks you to confirm before anything is changed',
+        primary: !disabledReason,
+        disabled: !!disabledReason,
+        hint: disabledReason ?? 'Asks you to confirm before anything is changed',
       },
     { id: 'close', title: 'Close', primary: dryRun },
   ];
   const notices = restore.restoreNotices(plan, state.choices).map((notice) => ({
     ...notice,
-    questions: listed(notice.questions).map((question) => ({ ...question, disabled: !open })),
-    actions: listed(notice.actions).map((action) => ({ ...action, disabled: !open && !isOver })),
+    questions: applicableEntries(notice.questions).map((question) => ({
+      ...question,
+      disabled: !isEditable,
+    })),
+    actions: applicableEntries(notice.actions).map((action) => ({
+      ...action,
+      disabled: !isEditable && !isOver,
+    })),
   }));
-  const doing = outcome?.kind === 'running' ? 'is being done' : 'will be done';
+  const stepsTense = outcome?.kind === 'running' ? 'is being done' : 'will be done';
   const steps = plan.possible && !isOver ? restore.restoreSteps(plan) : [];
   const facts = restore.restoreFacts(plan);
   facts.push(['Into cluster', plan.cluster, { detail: shown.system }]);
-  const replaced = restore.replacedSheet(plan, outcome?.kind === 'done');
+  const replaced = restore.replacedContentsSheet(plan, outcome?.kind === 'done');
   const sheet = { title: `Restore plan: ${plan.cluster}`, subtitle, verdict, actions };
   return (
-    <SheetView sheet={sheet} onAction={state.act} onAnswer={state.answer}>
+    <SheetView sheet={sheet} onAction={state.handleAction} onAnswer={state.handleAnswer}>
       <SectionView id="source" title="Backup and cluster" text={shown.covers} facts={facts} />
       <SectionView id="items" title="Before you restore" notices={notices} />
-      {open && <Choices state={state} />}
+      {isEditable && <Choices state={state} />}
       {changes && <Changes {...{ state, changes, isOver }} />}
-      {listed(replaced.sections).map(SectionView)}
-      {listed(replaced.tables).map((table) => (
+      {applicableEntries(replaced.sections).map(SectionView)}
+      {applicableEntries(replaced.tables).map((table) => (
         <TableView table={table} />
       ))}
       <SectionView
         id="steps"
-        title={`What ${dryRun ? 'a restore would do' : doing}`}
+        title={`What ${dryRun ? 'a restore would do' : stepsTense}`}
         notices={steps}
       />
     </SheetView>
@@ -122,12 +133,13 @@ function Choices({ state: { shown, choices, safetyBackup } }: { state: PlanState
     actions: [{ id: 'clear', on: answer[0], title: 'Clear' }],
   }));
   const questions = [
-    isHosted(plan) &&
+    isHostedPlan(plan) &&
       plan.possible && {
         key: 'safety',
-        title: listed(['Make a safety backup on the platform first', plan.noSafetyBackup]).join(
-          '. Not possible: ',
-        ),
+        title: applicableEntries([
+          'Make a safety backup on the platform first',
+          plan.noSafetyBackup,
+        ]).join('. Not possible: '),
         value: safetyBackup && !plan.noSafetyBackup,
         disabled: !!plan.noSafetyBackup,
       },
@@ -135,7 +147,7 @@ function Choices({ state: { shown, choices, safetyBackup } }: { state: PlanState
       key: 'conflict',
       title: 'If an object already exists and differs',
       value: choices.conflict ?? 'skip',
-      options: POLICIES,
+      options: CONFLICT_POLICY_OPTIONS,
     },
     ...(plan.changes ? acceptQuestions(plan.changes, choices) : []),
   ];

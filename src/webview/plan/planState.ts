@@ -1,9 +1,14 @@
 import type { PlanRequest, ShownPlan } from '../../app/messages/planMessages';
 import type { RestoreChoices } from '../../core/model';
-import { isHosted } from '../../core/plan';
+import { isHostedPlan } from '../../core/plan';
 import type { PlannedChange } from '../../core/plan';
-import { withAccepted, withAnswer, withChosen, withPolicy } from '../../core/restoreChoices';
-import { POLICIES } from '../../sheets/changes';
+import {
+  withAccepted,
+  withAnswer,
+  withChosen,
+  withConflictPolicy,
+} from '../../core/restoreChoices';
+import { CONFLICT_POLICY_OPTIONS } from '../../sheets/changes';
 
 /** The choices on the page, which can be newer than the plan. A restore is offered only when the plan matches them. */
 export class PlanState {
@@ -38,16 +43,16 @@ export class PlanState {
   }
 
   /** Whether the user can change the choices. */
-  get open(): boolean {
+  get isEditable(): boolean {
     return this.shown.outcome === undefined;
   }
 
   /** Why *Restore…* is disabled, or undefined if it is enabled. */
-  get whyDisabled(): string | undefined {
+  get disabledReason(): string | undefined {
     if (this.problems.size > 0) return 'Some of the values are not valid; see below';
     if (this.busy) return 'The plan is being updated';
     const { state, plan } = this.shown;
-    return this.open && state === 'planned' && plan.possible
+    return this.isEditable && state === 'planned' && plan.possible
       ? undefined
       : 'Not possible; see below';
   }
@@ -63,19 +68,19 @@ export class PlanState {
   change(choices: RestoreChoices, safetyBackup = this.safetyBackup): void {
     this.choices = choices;
     this.safetyBackup = safetyBackup;
-    const safety = isHosted(this.shown.plan) && { safetyBackup };
+    const safety = isHostedPlan(this.shown.plan) && { safetyBackup };
     this.send({ type: 'choose', edit: ++this.#edit, choices, ...safety });
     this.redraw();
   }
 
   /** Handles the answer to any question on the page. */
-  answer = (key: string, value: string | boolean): void => {
+  handleAnswer = (key: string, value: string | boolean): void => {
     const { choices } = this;
     const [kind, id = ''] = key.split(/:(.*)/s);
-    const policy = POLICIES.find((one) => one.value === value)?.value;
+    const policy = CONFLICT_POLICY_OPTIONS.find((one) => one.value === value)?.value;
     if (kind === 'answer') this.change(withAnswer(choices, id, String(value)));
     else if (kind === 'accept') this.change(withAccepted(choices, id, value === true));
-    else if (kind === 'policy') this.change(withPolicy(choices, id, policy));
+    else if (kind === 'policy') this.change(withConflictPolicy(choices, id, policy));
     else if (kind === 'conflict') this.change({ ...choices, conflict: policy ?? 'skip' });
     else if (kind === 'safety') this.change(choices, value === true);
     else if (value === 'file' || value === 'text') this.send({ type: 'give', id, from: value });
@@ -83,11 +88,11 @@ export class PlanState {
   };
 
   /** Handles a click on any button of the sheet. */
-  act = ({ id, on = '' }: { id: string; on?: string | undefined }): void => {
+  handleAction = ({ id, on = '' }: { id: string; on?: string | undefined }): void => {
     const only = this.shown.plan.items[Number(on)]?.afterwards?.only;
     if (id === 'afterwards' && only) this.send({ type: id, only });
-    if (id === 'clear') this.answer(`answer:${on}`, '');
-    if (id === 'restore' && !this.whyDisabled) this.send({ type: id, edit: this.shown.edit });
+    if (id === 'clear') this.handleAnswer(`answer:${on}`, '');
+    if (id === 'restore' && !this.disabledReason) this.send({ type: id, edit: this.shown.edit });
     if (id === 'replan' || id === 'close') this.send({ type: id });
   };
 }

@@ -2,40 +2,40 @@ import type { ShownPolicy } from '../../app/messages/policyMessages';
 import type { EditedPolicy } from '../../core/config/policyText';
 import { defined } from '../../core/defined';
 import { intervalProblem, parseInterval } from '../../core/retention/interval';
-import type { Whose } from '../../core/retention/interval';
-import { policyProblems, retentionOf } from '../../core/retention/settings';
+import type { StorageKind } from '../../core/retention/interval';
+import { policyProblems, retentionPolicyOf } from '../../core/retention/settings';
 import type { RetentionOfKind, RetentionSchedule } from '../../core/retention/settings';
 import { isTimeZone } from '../../core/retention/zone';
 
 /** The policy that is edited: a cluster's, or a platform's for one kind of environment. */
-export interface Subject extends Partial<RetentionOfKind> {
+export interface PolicySubject extends Partial<RetentionOfKind> {
   id: string;
-  whose: Whose;
+  storage: StorageKind;
   own?: EditedPolicy | undefined;
   inherited?: EditedPolicy | undefined;
 }
 
-export function subjectsOf({ at, settings, own, inherited }: ShownPolicy): Subject[] {
+export function subjectsOf({ at, settings, own, inherited }: ShownPolicy): PolicySubject[] {
   if (at === undefined) return [];
-  if (!settings) return [{ id: 'cluster', whose: 'vault', own, inherited }];
-  return settings.kinds.map((kind) => ({ ...kind, whose: 'platform', own: kind.policy }));
+  if (!settings) return [{ id: 'cluster', storage: 'vault', own, inherited }];
+  return settings.kinds.map((kind) => ({ ...kind, storage: 'platform', own: kind.policy }));
 }
 
 /** The form's input, which may be invalid. The file's default applies if `rows` is missing or a field is empty. */
-export interface Draft {
-  rows?: Row[] | undefined;
-  lines: Partial<Record<Line, string>>;
+export interface PolicyDraft {
+  rows?: ScheduleRow[] | undefined;
+  lines: Partial<Record<PolicyField, string>>;
 }
 
 /** A schedule. The unit is empty if the interval could not be parsed. */
-export interface Row {
+export interface ScheduleRow {
   every: string;
   unit: string;
   kept: string;
 }
 
 /** The label of each field, and its default. */
-export const LINES = {
+export const POLICY_FIELDS = {
   manualCount: ['Made by hand: keep the newest', 'all'],
   maxBackups: ['In total: keep at most', 'no limit'],
   timeZone: ['Time zone', 'UTC'],
@@ -48,39 +48,39 @@ export const LINES = {
   rate: ['Maximum read speed (MB per second)', '50'],
 } as const;
 
-export type Line = keyof typeof LINES;
-const NAMES = Object.keys(LINES) as Line[];
+export type PolicyField = keyof typeof POLICY_FIELDS;
+const FIELD_NAMES = Object.keys(POLICY_FIELDS) as PolicyField[];
 
-export function draftOf({ own, whose }: Pick<Subject, 'own' | 'whose'>): Draft {
+export function toDraft({ own, storage }: Pick<PolicySubject, 'own' | 'storage'>): PolicyDraft {
   const values = { ...own, ...own?.verify };
-  const rowOf = ({ interval, count }: RetentionSchedule): Row => {
-    const { number = interval, unit = '' } = parseInterval(interval, whose) ?? {};
+  const rowOf = ({ interval, count }: RetentionSchedule): ScheduleRow => {
+    const { number = interval, unit = '' } = parseInterval(interval, storage) ?? {};
     return { every: String(number), unit, kept: String(count) };
   };
-  const lines = Object.fromEntries(NAMES.map((line) => [line, String(values[line] ?? '')]));
+  const lines = Object.fromEntries(FIELD_NAMES.map((line) => [line, String(values[line] ?? '')]));
   return { rows: own?.schedules?.map(rowOf), lines };
 }
 
 /** A draft that was stored as text, possibly by another version. */
-export function parseDraft(text: string): Draft | undefined {
+export function parseDraft(text: string): PolicyDraft | undefined {
   try {
-    const { rows, lines } = JSON.parse(text) as Draft;
+    const { rows, lines } = JSON.parse(text) as PolicyDraft;
     return { rows: Array.isArray(rows) ? rows : undefined, lines: { ...lines } };
   } catch {
     return undefined;
   }
 }
 
-export function isUnchanged(draft: Draft, subject: Subject): boolean {
-  const text = ({ rows, lines }: Draft) =>
+export function isUnchanged(draft: PolicyDraft, subject: PolicySubject): boolean {
+  const text = ({ rows, lines }: PolicyDraft) =>
     JSON.stringify([
       rows?.map(({ every, unit, kept }) => [every + unit, kept]),
-      NAMES.map((line) => lines[line] ?? ''),
+      FIELD_NAMES.map((line) => lines[line] ?? ''),
     ]);
-  return text(draft) === text(draftOf(subject));
+  return text(draft) === text(toDraft(subject));
 }
 
-export interface Checked {
+export interface DraftValidation {
   /** By field: a name in `POLICY_FIELDS`, `schedules.0.interval` or `schedules.0.count`. */
   problems: Partial<Record<string, string>>;
   warnings: string[];
@@ -88,33 +88,34 @@ export interface Checked {
   edited?: EditedPolicy;
 }
 
-export function check(draft: Draft, subject: Subject): Checked {
+export function validateDraft(draft: PolicyDraft, subject: PolicySubject): DraftValidation {
   const { rows, lines } = draft;
-  const { whose, inherited } = subject;
-  const found: Checked['problems'] = {};
+  const { storage, inherited } = subject;
+  const fieldProblems: DraftValidation['problems'] = {};
   rows?.forEach((row, at) => {
-    found[`schedules.${at}.interval`] = everyProblem(row);
-    found[`schedules.${at}.count`] = countProblem(row.kept);
+    fieldProblems[`schedules.${at}.interval`] = rowIntervalProblem(row);
+    fieldProblems[`schedules.${at}.count`] = countProblem(row.kept);
   });
   // A limit that a platform has can be changed, but not removed.
-  const required = whose === 'platform' ? draftOf(subject).lines : {};
-  for (const line of NAMES) {
-    if (lines[line] || required[line]) found[line] = lineProblem(line, lines[line] ?? '');
+  const required = storage === 'platform' ? toDraft(subject).lines : {};
+  for (const line of FIELD_NAMES) {
+    if (lines[line] || required[line]) fieldProblems[line] = fieldProblem(line, lines[line] ?? '');
   }
-  if (lines.rate && !lines.every) found['every'] = 'First set how often backups are verified.';
-  const edited = policyOf(draft);
-  const together = policyProblems(retentionOf({ ...inherited, ...edited }), whose);
-  for (const { severity, field, text } of together) {
-    if (severity === 'blocker') found[field] ??= text;
+  if (lines.rate && !lines.every)
+    fieldProblems['every'] = 'First set how often backups are verified.';
+  const edited = draftToPolicy(draft);
+  const combinedProblems = policyProblems(retentionPolicyOf({ ...inherited, ...edited }), storage);
+  for (const { severity, field, text } of combinedProblems) {
+    if (severity === 'blocker') fieldProblems[field] ??= text;
   }
-  const problems = defined(found);
+  const problems = defined(fieldProblems);
   if (Object.keys(problems).length > 0) return { problems, warnings: [] };
-  return { problems, warnings: together.map(({ text }) => text), edited };
+  return { problems, warnings: combinedProblems.map(({ text }) => text), edited };
 }
 
-function policyOf({ rows, lines }: Draft): EditedPolicy {
-  const text = (line: Line) => (lines[line] === '' ? undefined : lines[line]);
-  const number = (line: Line) => (lines[line] ? Number(lines[line]) : undefined);
+function draftToPolicy({ rows, lines }: PolicyDraft): EditedPolicy {
+  const text = (line: PolicyField) => (lines[line] === '' ? undefined : lines[line]);
+  const number = (line: PolicyField) => (lines[line] ? Number(lines[line]) : undefined);
   return defined({
     schedules: rows?.map((row) => ({ interval: row.every + row.unit, count: Number(row.kept) })),
     manualCount: number('manualCount'),
@@ -129,7 +130,7 @@ function policyOf({ rows, lines }: Draft): EditedPolicy {
   });
 }
 
-function everyProblem({ every, unit }: Row): string | undefined {
+function rowIntervalProblem({ every, unit }: ScheduleRow): string | undefined {
   if (unit === '') return `“${every}” is not a valid interval. Enter a number and choose a unit.`;
   if (every === '') return 'Enter a number, 1 or more.';
   return /^\d+$/.test(every) ? undefined : 'Enter digits only, and choose the unit next to it.';
@@ -140,7 +141,7 @@ function countProblem(text: string): string | undefined {
   return /^(0|[1-9]\d{0,5})$/.test(text) ? undefined : 'Enter a whole number of up to six digits.';
 }
 
-function lineProblem(line: Line, text: string): string | undefined {
+function fieldProblem(line: PolicyField, text: string): string | undefined {
   const number = /^(0|[1-9]\d{0,5})(\.\d{1,3})?$/.test(text) ? Number(text) : NaN;
   switch (line) {
     case 'manualCount':
@@ -165,44 +166,63 @@ function lineProblem(line: Line, text: string): string | undefined {
 }
 
 /** Describes where a field's value comes from: the cluster, the file or the default. */
-export function sourceText(line: Line, { lines }: Draft, shown: ShownPolicy): string {
+export function valueSourceText(
+  line: PolicyField,
+  { lines }: PolicyDraft,
+  shown: ShownPolicy,
+): string {
   const modes = line === 'mode' ? (shown.modes ?? []) : [];
-  const inherited = draftOf({ own: shown.inherited, whose: 'vault' }).lines[line];
+  const inherited = toDraft({ own: shown.inherited, storage: 'vault' }).lines[line];
   // The file's read speed does not apply to the cluster's own verification.
   const value = line === 'rate' && lines.every ? '' : inherited;
   const file = modes.find(({ id }) => id === value)?.title ?? value;
   if (lines[line]) return file ? `Set for this cluster. File: ${file}` : 'Set for this cluster';
-  return file ? `From the file: ${file}` : `Default: ${modes[0]?.title ?? LINES[line][1]}`;
+  return file ? `From the file: ${file}` : `Default: ${modes[0]?.title ?? POLICY_FIELDS[line][1]}`;
 }
 
-const each = (unit: string, count: number): Row => ({ every: '1', unit, kept: String(count) });
+const scheduleRow = (unit: string, count: number): ScheduleRow => ({
+  every: '1',
+  unit,
+  kept: String(count),
+});
 
 /** Adds the first common schedule that is missing. */
-export function withRow(rows: readonly Row[]): Row[] {
-  const common = [each('d', 7), each('w', 4), each('M', 12), each('h', 24), each('y', 1)];
-  const isNew = ({ unit }: Row) => !rows.some((row) => row.every === '1' && row.unit === unit);
-  return [...rows, common.find(isNew) ?? each('d', 1)];
+export function withNextSchedule(rows: readonly ScheduleRow[]): ScheduleRow[] {
+  const common = [
+    scheduleRow('d', 7),
+    scheduleRow('w', 4),
+    scheduleRow('M', 12),
+    scheduleRow('h', 24),
+    scheduleRow('y', 1),
+  ];
+  const isNew = ({ unit }: ScheduleRow) =>
+    !rows.some((row) => row.every === '1' && row.unit === unit);
+  return [...rows, common.find(isNew) ?? scheduleRow('d', 1)];
 }
 
 export const PRESETS = [
   {
     title: 'Hourly and daily',
     hint: 'Hourly backups are kept for a day, and daily backups for a week.',
-    rows: [each('h', 24), each('d', 7)],
+    rows: [scheduleRow('h', 24), scheduleRow('d', 7)],
   },
   {
     title: 'Days, weeks and months',
     hint: 'A backup every day. Seven daily, four weekly and twelve monthly backups are kept.',
-    rows: [each('d', 7), each('w', 4), each('M', 12)],
+    rows: [scheduleRow('d', 7), scheduleRow('w', 4), scheduleRow('M', 12)],
   },
   {
     title: 'Daily for a month',
     hint: 'A backup every day. The newest thirty are kept.',
-    rows: [each('d', 30)],
+    rows: [scheduleRow('d', 30)],
   },
 ];
 
 /** A preset also turns on verification, unless that is already set. */
-export function withPreset({ lines }: Draft, rows: Row[], { inherited }: Subject): Draft {
+export function withPreset(
+  { lines }: PolicyDraft,
+  rows: ScheduleRow[],
+  { inherited }: PolicySubject,
+): PolicyDraft {
   return { rows, lines: lines.every || inherited?.verify ? lines : { ...lines, every: '30d' } };
 }

@@ -1,30 +1,43 @@
 import type { ComponentChild } from 'preact';
 import type { ShownPolicy } from '../../app/messages/policyMessages';
 import { UNIT_NAMES } from '../../core/retention/interval';
-import { policyText } from '../../sheets/retention';
+import { retentionPolicyText } from '../../sheets/retention';
 import { Button, IconButton, Select, TextField } from '../components/controls';
 import { announce } from '../components/page';
-import { LINES, PRESETS, draftOf, sourceText, withPreset, withRow } from './draft';
-import type { Checked, Draft, Line, Row, Subject } from './draft';
+import {
+  POLICY_FIELDS,
+  PRESETS,
+  toDraft,
+  valueSourceText,
+  withPreset,
+  withNextSchedule,
+} from './draft';
+import type {
+  DraftValidation,
+  PolicyDraft,
+  PolicyField,
+  ScheduleRow,
+  PolicySubject,
+} from './draft';
 
 interface Props {
   shown: ShownPolicy;
-  subject: Subject;
-  draft: Draft;
-  problems: Checked['problems'];
+  subject: PolicySubject;
+  draft: PolicyDraft;
+  problems: DraftValidation['problems'];
   /** Why the form is read-only, if it is. */
   locked: string | undefined;
   /**
    * @param part the part of the form that was changed
    * @param focus the selector of the control to focus
    */
-  onChange: (draft: Draft, part: string, focus?: string) => void;
+  onChange: (draft: PolicyDraft, part: string, focus?: string) => void;
   /** Renders the effect of the change, if this part was changed last. */
   effectAt: (part: string) => ComponentChild;
 }
 
 /** A platform has only the first group. */
-const GROUPS: readonly [title: string, lines: Line[], hint?: string][] = [
+const GROUPS: readonly [title: string, lines: PolicyField[], hint?: string][] = [
   ['How many backups to keep', ['manualCount', 'maxBackups']],
   ['When to make backups', ['timeZone', 'at', 'jitter', 'mode', 'retries']],
   [
@@ -39,9 +52,9 @@ const GROUPS: readonly [title: string, lines: Line[], hint?: string][] = [
   ],
 ];
 
-export function Fields(props: Props) {
+export function PolicyFields(props: Props) {
   const { shown, subject, draft, locked, onChange, effectAt } = props;
-  const isVault = subject.whose === 'vault';
+  const isVault = subject.storage === 'vault';
   const lead = leadText(subject, draft);
   const preset = ({ title, hint, rows }: (typeof PRESETS)[number]) => {
     const fill = () => {
@@ -64,34 +77,37 @@ export function Fields(props: Props) {
       {effectAt('presets')}
       <fieldset>
         <legend>Schedules</legend>
-        <Schedules {...props} />
+        <ScheduleFields {...props} />
         {effectAt('schedules')}
       </fieldset>
       {(isVault ? GROUPS : GROUPS.slice(0, 1)).map(([title, lines, hint]) => (
         <fieldset>
           <legend>{title}</legend>
           {hint && <p class="muted">{hint}</p>}
-          {lines.map((line) => [<LineField {...props} line={line} />, effectAt(line)])}
+          {lines.map((line) => [<PolicyFieldInput {...props} line={line} />, effectAt(line)])}
         </fieldset>
       ))}
     </>
   );
 }
 
-function leadText({ isDefault, policy, inherited }: Subject, { rows }: Draft): string | undefined {
+function leadText(
+  { isDefault, policy, inherited }: PolicySubject,
+  { rows }: PolicyDraft,
+): string | undefined {
   if (isDefault) return 'Default policy of the platform: unknown, because it is not reported.';
-  if (policy) return `Current policy: ${policyText(policy)}`;
+  if (policy) return `Current policy: ${retentionPolicyText(policy)}`;
   if (inherited ?? rows) return undefined;
   return 'No automatic backups yet. Start with a preset, or add a schedule.';
 }
 
-function LineField(props: Props & { line: Line }) {
+function PolicyFieldInput(props: Props & { line: PolicyField }) {
   const { line, shown, subject, draft, problems, locked } = props;
   const value = draft.lines[line] ?? '';
   const onChange = (text: string) =>
     props.onChange({ ...draft, lines: { ...draft.lines, [line]: text.trim() } }, line);
-  const describedBy = subject.whose === 'vault' ? `source-${line}` : 'locked';
-  const field = { name: line, label: LINES[line][0], value, describedBy, onChange };
+  const describedBy = subject.storage === 'vault' ? `source-${line}` : 'locked';
+  const field = { name: line, label: POLICY_FIELDS[line][0], value, describedBy, onChange };
   const isFixed = !!(locked ?? shown.busy);
   const modes = [{ id: '', title: '(default)' }, ...(shown.modes ?? [])];
   const options = modes.map(({ id, title }) => ({ value: id, label: title }));
@@ -105,7 +121,7 @@ function LineField(props: Props & { line: Line }) {
         <TextField {...field} inputMode={inputMode} readOnly={isFixed} problem={problems[line]} />
       )}
       <span class="second" id={`source-${line}`}>
-        {subject.whose === 'vault' && sourceText(line, draft, shown)}
+        {subject.storage === 'vault' && valueSourceText(line, draft, shown)}
       </span>
     </div>
   );
@@ -114,14 +130,14 @@ function LineField(props: Props & { line: Line }) {
 const NOT_ALLOWED =
   'The configuration file has schedules for this cluster, but this platform does not allow that.';
 
-function Schedules({ shown, subject, draft, problems, locked, onChange, effectAt }: Props) {
-  const { whose, inherited } = subject;
+function ScheduleFields({ shown, subject, draft, problems, locked, onChange, effectAt }: Props) {
+  const { storage, inherited } = subject;
   const defaults = inherited?.schedules;
   const usesDefaults = defaults !== undefined && draft.rows === undefined;
-  const rows = draft.rows ?? draftOf({ own: inherited, whose }).rows ?? [];
+  const rows = draft.rows ?? toDraft({ own: inherited, storage }).rows ?? [];
   const canEdit = locked === undefined && !usesDefaults;
   const readOnly = !canEdit || !!shown.busy;
-  const button = (id: string, title: string, next: Draft['rows'], focus: string) => {
+  const button = (id: string, title: string, next: PolicyDraft['rows'], focus: string) => {
     const onClick = () => onChange({ ...draft, rows: next }, 'schedules', focus);
     return <Button id={id} title={title} disabled={!!shown.busy} onClick={onClick} />;
   };
@@ -135,13 +151,13 @@ function Schedules({ shown, subject, draft, problems, locked, onChange, effectAt
     );
   }
   const units = Object.entries(UNIT_NAMES)
-    .filter(([unit]) => whose === 'vault' || !'sm'.includes(unit))
+    .filter(([unit]) => storage === 'vault' || !'sm'.includes(unit))
     .map(([value, name]) => ({ value, label: `${name}s` }));
-  const rowFields = (row: Row, at: number) => {
+  const rowFields = (row: ScheduleRow, at: number) => {
     const id = `schedule-${at}`;
-    const set = (name: keyof Row) => (text: string) =>
+    const set = (name: keyof ScheduleRow) => (text: string) =>
       onChange({ ...draft, rows: rows.with(at, { ...row, [name]: text.trim() }) }, id);
-    const field = (name: keyof Row, label: string, part: string) => (
+    const field = (name: keyof ScheduleRow, label: string, part: string) => (
       <TextField
         label={label}
         value={row[name]}
@@ -153,11 +169,11 @@ function Schedules({ shown, subject, draft, problems, locked, onChange, effectAt
       />
     );
     const remove = () => {
-      const left = rows.toSpliced(at, 1);
+      const remaining = rows.toSpliced(at, 1);
       // An empty list is written only if it replaces other schedules.
-      const isUnset = left.length === 0 && whose === 'vault' && !defaults;
-      const focus = `#schedule-${Math.min(at, left.length - 1)} button, #add-schedule`;
-      onChange({ ...draft, rows: isUnset ? undefined : left }, 'schedules', focus);
+      const isUnset = remaining.length === 0 && storage === 'vault' && !defaults;
+      const focus = `#schedule-${Math.min(at, remaining.length - 1)} button, #add-schedule`;
+      onChange({ ...draft, rows: isUnset ? undefined : remaining }, 'schedules', focus);
     };
     const options = row.unit ? units : [{ value: '', label: '(choose)' }, ...units];
     const unit = { value: row.unit, options, onChange: set('unit') };
@@ -178,12 +194,17 @@ function Schedules({ shown, subject, draft, problems, locked, onChange, effectAt
       {rows.map(rowFields)}
       {rows.length === 0 && <p class="muted">No schedule: backups are not made automatically.</p>}
       {canEdit &&
-        button('add-schedule', 'Add Schedule', withRow(rows), `#schedule-${rows.length} input`)}
+        button(
+          'add-schedule',
+          'Add Schedule',
+          withNextSchedule(rows),
+          `#schedule-${rows.length} input`,
+        )}
       {defaults && (
         <p class="second" id="source-schedules">
           {usesDefaults
             ? 'These schedules are the defaults of the configuration file.'
-            : `Set for this cluster. File: ${policyText({ schedules: defaults })}`}
+            : `Set for this cluster. File: ${retentionPolicyText({ schedules: defaults })}`}
         </p>
       )}
       {usesDefaults && button('own', 'Set Schedules for This Cluster', rows, '#follow')}

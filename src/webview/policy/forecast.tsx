@@ -1,22 +1,27 @@
 import { useMemo, useState } from 'preact/hooks';
 import type { ShownPolicy } from '../../app/messages/policyMessages';
 import type { EditedPolicy } from '../../core/config/policyText';
-import { byGroup, forecast, present } from '../../core/retention/forecast';
+import { byGroup, forecastBackups, presentAt } from '../../core/retention/forecast';
 import { forecastVault, storageAt } from '../../core/retention/forecastVault';
 import { addInterval } from '../../core/retention/interval';
-import { retentionOf } from '../../core/retention/settings';
-import { listed } from '../../core/sheet';
-import { backupsTable, datesTable, momentText, summary } from '../../sheets/retention';
+import { retentionPolicyOf } from '../../core/retention/settings';
+import { applicableEntries } from '../../core/sheet';
+import {
+  backupsOnDateTable,
+  forecastDatesTable,
+  dateTimeText,
+  forecastSummaryText,
+} from '../../sheets/retention';
 import { bytesText } from '../../text/figures';
 import { Region, Select } from '../components/controls';
 import { TableView } from '../components/table';
-import type { Subject } from './draft';
-import { chartText, lanesOf, stretchOf, tickText, ticksOf } from './timeline';
-import type { Lane, Span, Stretch } from './timeline';
+import type { PolicySubject } from './draft';
+import { chartText, lanesOf, timeRangeOf, tickText, ticksOf } from './timeline';
+import type { Lane, Span, TimeRange } from './timeline';
 
 interface Props {
   shown: ShownPolicy;
-  subject: Subject;
+  subject: PolicySubject;
   from: Date;
   spans: Span[];
   /** By title: the current policy, then the edited one. */
@@ -25,8 +30,9 @@ interface Props {
   isStale: boolean;
 }
 
-const TOO_DENSE = 'The forecast does not support schedules with more than one backup per minute.';
-const UNKNOWN =
+const TOO_DENSE_TEXT =
+  'The forecast does not support schedules with more than one backup per minute.';
+const NO_FORECAST_TEXT =
   'There is no forecast, because the platform does not report how long it keeps backups. Enter a policy to see its effect.';
 
 /** Shows which backups will exist on each date. */
@@ -38,7 +44,8 @@ export function Forecast(props: Props) {
   const names = [...byGroup(subject.existing ?? []).keys()];
   const [chosen, setGroup] = useState<string>();
   const group = names.find((name) => name === chosen) ?? names[0] ?? '';
-  if (!span || policies.size === 0) return <section>{span ? UNKNOWN : TOO_DENSE}</section>;
+  if (!span || policies.size === 0)
+    return <section>{span ? NO_FORECAST_TEXT : TOO_DENSE_TEXT}</section>;
   const lengths = spans.map(({ id, name }) => ({ value: id, label: `Next ${name}` }));
   const groups = names.map((value) => ({ value, label: value || '(not named)' }));
   return (
@@ -58,13 +65,13 @@ export function Forecast(props: Props) {
 function noteText({ shown, subject, policies, isStale }: Props): string {
   const zone = [...policies.values()].at(-1)?.timeZone ?? 'UTC';
   const local = new Intl.DateTimeFormat().resolvedOptions().timeZone;
-  return listed([
+  return applicableEntries([
     (subject.existing ?? shown.backups)
       ? 'Existing backups, and those that the schedules will make. Future backups made by hand are not included.'
       : 'Existing backups could not be read, so only future backups are shown.',
     shown.platform?.settings && 'The platform’s own retention is not included.',
     isStale && 'Some fields are not valid: the last valid values are shown.',
-    subject.whose === 'vault' &&
+    subject.storage === 'vault' &&
       zone !== local &&
       `Times are in your time zone (${local}). The days of the policy are in ${zone}.`,
   ]).join(' ');
@@ -73,16 +80,17 @@ function noteText({ shown, subject, policies, isStale }: Props): string {
 /** A chart for each policy, a date that can be moved, and the backups on that date. */
 function Timeline(props: Props & { span: Span; group: string }) {
   const { shown, subject, from, policies, span, group } = props;
-  const stretch = stretchOf(from, span);
-  const { until } = stretch;
+  const range = timeRangeOf(from, span);
+  const { until } = range;
   const versionOf = ([title, policy]: [string, EditedPolicy]) => {
     const { backups: inVault = [], key = '' } = shown;
     const vault = shown.settings ? undefined : forecastVault(policy, inVault, from, until, { key });
     const onPlatform = byGroup(subject.existing ?? []).get(group) ?? [];
-    const backups = vault?.backups ?? forecast(retentionOf(policy), onPlatform, from, until);
+    const backups =
+      vault?.backups ?? forecastBackups(retentionPolicyOf(policy), onPlatform, from, until);
     const sizeText = (at: Date) =>
       vault?.size.count ? `Total size: ${bytesText(storageAt(vault.backups, at))}.` : '';
-    return { title, backups, sizeText, lanes: lanesOf(backups, retentionOf(policy), stretch) };
+    return { title, backups, sizeText, lanes: lanesOf(backups, retentionPolicyOf(policy), range) };
   };
   const versions = useMemo(() => [...policies].map(versionOf), [policies, group]);
   const [position, setPosition] = useState(0);
@@ -96,9 +104,15 @@ function Timeline(props: Props & { span: Span; group: string }) {
     moveTo(position + steps);
   };
   const at = new Date(from.getTime() + position * span.step);
-  const [now = [], after] = versions.map(({ backups }) => present(backups, at));
-  const spoken = listed([now, after]).map((backups) => summary(backups, at));
-  const table = backupsTable('Backups on this date', now, at, { after, end: until, maxRows: 60 });
+  const [now = [], after] = versions.map(({ backups }) => presentAt(backups, at));
+  const summaries = applicableEntries([now, after]).map((backups) =>
+    forecastSummaryText(backups, at),
+  );
+  const table = backupsOnDateTable('Backups on this date', now, at, {
+    after,
+    end: until,
+    maxRows: 60,
+  });
   const months = Array.from({ length: 13 }, (_, number) =>
     addInterval(from, { number, unit: 'M' }),
   );
@@ -108,7 +122,10 @@ function Timeline(props: Props & { span: Span; group: string }) {
       {versions.map(({ title, lanes }) => (
         <figure>
           <figcaption>{title}</figcaption>
-          <Chart {...{ title, lanes, stretch, span, at }} onMove={(share) => moveTo(share * max)} />
+          <Chart
+            {...{ title, lanes, stretch: range, span, at }}
+            onMove={(share) => moveTo(share * max)}
+          />
         </figure>
       ))}
       <input
@@ -118,7 +135,7 @@ function Timeline(props: Props & { span: Span; group: string }) {
         max={max}
         value={position}
         aria-label="Date"
-        aria-valuetext={`${momentText(at)}: ${spoken.join('; with the change: ')}`}
+        aria-valuetext={`${dateTimeText(at)}: ${summaries.join('; with the change: ')}`}
         onInput={(event) => moveTo(event.currentTarget.valueAsNumber)}
         onKeyDown={onKeyDown}
       />
@@ -127,10 +144,10 @@ function Timeline(props: Props & { span: Span; group: string }) {
         date, use the slider, its arrow and page keys, or the chart.
       </p>
       <div id="at">
-        <h3>{momentText(at)}</h3>
+        <h3>{dateTimeText(at)}</h3>
         {versions.map(({ title, sizeText }, index) => (
           <p>
-            <strong>{title}:</strong> {spoken[index]}. {sizeText(at)}
+            <strong>{title}:</strong> {summaries[index]}. {sizeText(at)}
           </p>
         ))}
       </div>
@@ -139,7 +156,7 @@ function Timeline(props: Props & { span: Span; group: string }) {
         <summary>Show as a table, month by month</summary>
         {showsMonths &&
           versions.map(({ title, backups }) => (
-            <TableView key={title} table={datesTable(title, backups, dates)} />
+            <TableView key={title} table={forecastDatesTable(title, backups, dates)} />
           ))}
       </details>
     </>
@@ -147,34 +164,34 @@ function Timeline(props: Props & { span: Span; group: string }) {
 }
 
 /** Heights in pixels. */
-const [TITLE, MAX_LANE, MAX_LINE, GAP, AXIS] = [18, 84, 9, 8, 20];
+const [TITLE_PX, MAX_LANE_PX, MAX_LINE_PX, GAP_PX, AXIS_PX] = [18, 84, 9, 8, 20];
 /** Percent of the width, so that a short-lived backup is still visible. */
-const MIN_BAR = 0.3;
+const MIN_BAR_PERCENT = 0.3;
 
 /** Backups as bars over time. Horizontal positions are percentages, so it fits any width. */
 function Chart(props: {
   title: string;
   lanes: Lane[];
-  stretch: Stretch;
+  stretch: TimeRange;
   span: Span;
   at: Date;
   onMove: (share: number) => void;
 }) {
-  const { title, lanes, stretch, span, at, onMove } = props;
-  const start = stretch.from.getTime();
+  const { title, lanes, stretch: range, span, at, onMove } = props;
+  const start = range.from.getTime();
   const x = (time: number | Date) =>
-    (100 * (Number(time) - start)) / (stretch.until.getTime() - start);
-  const heightOf = ({ lines }: Lane) => Math.min(MAX_LANE, MAX_LINE * lines);
+    (100 * (Number(time) - start)) / (range.until.getTime() - start);
+  const heightOf = ({ lines }: Lane) => Math.min(MAX_LANE_PX, MAX_LINE_PX * lines);
   const topOf = (index: number) =>
-    lanes.slice(0, index).reduce((y, lane) => y + TITLE + heightOf(lane) + GAP, 0);
+    lanes.slice(0, index).reduce((y, lane) => y + TITLE_PX + heightOf(lane) + GAP_PX, 0);
   const drawLane = (lane: Lane, index: number) => {
     const [y, height] = [topOf(index), heightOf(lane)];
     const path = (existing: boolean) =>
       lane.bars
         .filter((bar) => bar.existing === existing)
         .map(({ from, to, line }) => {
-          const left = Math.min(x(from), 100 - MIN_BAR);
-          return `M${left} ${line + 0.5}H${Math.max(x(to) - 0.05, left + MIN_BAR)}`;
+          const left = Math.min(x(from), 100 - MIN_BAR_PERCENT);
+          return `M${left} ${line + 0.5}H${Math.max(x(to) - 0.05, left + MIN_BAR_PERCENT)}`;
         });
     return (
       <g data-lane={lane.id}>
@@ -182,7 +199,7 @@ function Chart(props: {
           {lane.title}
         </text>
         <svg
-          y={y + TITLE}
+          y={y + TITLE_PX}
           height={height}
           viewBox={`0 0 100 ${lane.lines}`}
           preserveAspectRatio="none"
@@ -212,12 +229,12 @@ function Chart(props: {
     <svg
       class="chart"
       role="img"
-      aria-label={chartText(title, lanes, stretch)}
-      height={bottom + AXIS}
+      aria-label={chartText(title, lanes, range)}
+      height={bottom + AXIS_PX}
       onPointerDown={drag}
       onPointerMove={drag}
     >
-      {ticksOf(stretch, span.id).map((tick, index) => (
+      {ticksOf(range, span.id).map((tick, index) => (
         <g class={isMinor(tick, index) ? 'tick minor' : 'tick'}>
           <line {...lineAt(tick)} />
           <text x={`${x(tick)}%`} y={bottom + 14}>

@@ -1,4 +1,4 @@
-import { announce, post, startPage, useMessages, useSaved } from '../components/page';
+import { announce, post, startPage, useMessages, useSavedState } from '../components/page';
 import './policy.css';
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import type { PolicyRequest, ShownPolicy } from '../../app/messages/policyMessages';
@@ -7,19 +7,24 @@ import { defined } from '../../core/defined';
 import { effectivePolicy } from '../../core/policy/effective';
 import type { Action } from '../../core/sheet';
 import { planNotices } from '../../sheets/planLines';
-import { formSheet } from '../../sheets/policy';
-import { effectText, outlookOf, outlookSection, prunedTable } from '../../sheets/policyOutlook';
+import { policyFormSheet } from '../../sheets/policy';
+import {
+  policyChangeText,
+  forecastPolicy,
+  forecastSection,
+  prunedTable,
+} from '../../sheets/policyOutlook';
 import { Age, Button, Icon, Region } from '../components/controls';
 import { Actions, SectionView, SheetView } from '../components/sheet';
 import { TableView } from '../components/table';
-import { check, draftOf, isUnchanged, parseDraft, subjectsOf } from './draft';
-import type { Draft, Subject } from './draft';
-import { Fields } from './fields';
+import { validateDraft, toDraft, isUnchanged, parseDraft, subjectsOf } from './draft';
+import type { PolicyDraft, PolicySubject } from './draft';
+import { PolicyFields } from './fields';
 import { Forecast } from './forecast';
-import { spansFor, stretchOf } from './timeline';
+import { spansFor, timeRangeOf } from './timeline';
 
 /** The forecast waits for a pause in typing. */
-const PAUSE_MS = 150;
+const DEBOUNCE_MS = 150;
 
 const send: (request: PolicyRequest) => void = post;
 const onAction = ({ id, on }: Action) => post({ type: id, ...defined({ on }) });
@@ -27,8 +32,8 @@ const onAction = ({ id, on }: Action) => post({ type: id, ...defined({ on }) });
 /** The form for a cluster's policy, and for a platform's retention with a tab for each kind of environment. */
 function PolicyPage() {
   const [shown, setShown] = useState<ShownPolicy>();
-  const [drafts, setDrafts] = useSaved<Partial<Record<string, Draft>>>('drafts', {});
-  const [tab, setTab] = useSaved('tab', '');
+  const [drafts, setDrafts] = useSavedState<Partial<Record<string, PolicyDraft>>>('drafts', {});
+  const [tab, setTab] = useSavedState('tab', '');
   const [focus, setFocus] = useState<{ on: string | undefined }>();
   useLayoutEffect(() => {
     const element = focus?.on ? document.querySelector<HTMLElement>(focus.on) : null;
@@ -36,30 +41,32 @@ function PolicyPage() {
     element?.focus();
   }, [focus]);
   useMessages(({ shown: next }: { shown: ShownPolicy }) => {
-    const kept = { ...drafts };
-    if (!shown && next.draft) kept['cluster'] ??= parseDraft(next.draft);
+    const nextDrafts = { ...drafts };
+    if (!shown && next.draft) nextDrafts['cluster'] ??= parseDraft(next.draft);
     for (const subject of subjectsOf(next)) {
-      const draft = kept[subject.id];
+      const draft = nextDrafts[subject.id];
       if (!draft || (next.saved !== subject.id && !isUnchanged(draft, subject))) continue;
-      kept[subject.id] = undefined;
+      nextDrafts[subject.id] = undefined;
       send({ type: 'keep', draft: '' });
     }
-    if (!kept['cluster']) delete next.draft;
+    if (!nextDrafts['cluster']) delete next.draft;
     if (next.review && next.review.number !== shown?.review?.number) {
       setTab(next.review.kind);
       setFocus({ on: '#review-title' });
     } else if (!next.review && shown?.review) {
-      setFocus({ on: kept['cluster'] && !next.busy ? '#review-change' : topOf(next) });
+      setFocus({
+        on: nextDrafts['cluster'] && !next.busy ? '#review-change' : fallbackFocusSelector(next),
+      });
     }
-    setDrafts(kept);
+    setDrafts(nextDrafts);
     setShown(next);
   });
   if (!shown) return null;
   const subjects = subjectsOf(shown);
   const subject = subjects.find(({ id }) => id === tab) ?? subjects[0];
-  if (!subject) return <SheetView sheet={formSheet(shown)} onAction={onAction} />;
+  if (!subject) return <SheetView sheet={policyFormSheet(shown)} onAction={onAction} />;
 
-  const onChange = (input: Draft, on?: string) => {
+  const onChange = (input: PolicyDraft, on?: string) => {
     const draft = isUnchanged(input, subject) ? undefined : input;
     setDrafts({ ...drafts, [subject.id]: draft });
     send({ type: 'keep', draft: draft ? JSON.stringify(draft) : '' });
@@ -70,7 +77,7 @@ function PolicyPage() {
   };
   const select = (index: number) => {
     setTab(subjects.at(index % subjects.length)?.id ?? '');
-    setFocus({ on: topOf(shown) });
+    setFocus({ on: fallbackFocusSelector(shown) });
     if (shown.review) send({ type: 'back' });
   };
   const onKeyDown = (event: KeyboardEvent) => {
@@ -82,7 +89,7 @@ function PolicyPage() {
   };
   const panel = { role: 'tabpanel', id: 'panel', 'aria-labelledby': `tab-${subject.id}` } as const;
   return (
-    <SheetView sheet={formSheet(shown)} onAction={onAction}>
+    <SheetView sheet={policyFormSheet(shown)} onAction={onAction}>
       {shown.settings && (
         <div role="tablist" aria-label="Kinds of environments" onKeyDown={onKeyDown}>
           {subjects.map(({ id, title }, index) => (
@@ -108,29 +115,30 @@ function PolicyPage() {
 }
 
 /** Selector of the control that gets the focus when the focused one disappears. */
-const topOf = ({ settings }: ShownPolicy) => (settings ? '[aria-selected=true]' : '#refresh');
+const fallbackFocusSelector = ({ settings }: ShownPolicy) =>
+  settings ? '[aria-selected=true]' : '#refresh';
 
 function Form(props: {
   shown: ShownPolicy;
-  subject: Subject;
+  subject: PolicySubject;
   /** Undefined if nothing is changed. */
-  input: Draft | undefined;
-  onChange: (draft: Draft, focus?: string) => void;
+  input: PolicyDraft | undefined;
+  onChange: (draft: PolicyDraft, focus?: string) => void;
 }) {
   const { shown, subject, input } = props;
   const { review, settings, busy, at = '' } = shown;
-  const draft = input ?? draftOf(subject);
-  const { problems, warnings, edited } = check(draft, subject);
+  const draft = input ?? toDraft(subject);
+  const { problems, warnings, edited } = validateDraft(draft, subject);
   const [lastPart, setLastPart] = useState('schedules');
   const [lastValid, setLastValid] = useState(input && edited);
   useEffect(() => {
     if (!input) setLastValid(undefined);
-    const timer = setTimeout(() => setLastValid(input && (edited ?? lastValid)), PAUSE_MS);
+    const timer = setTimeout(() => setLastValid(input && (edited ?? lastValid)), DEBOUNCE_MS);
     return () => clearTimeout(timer);
   }, [input, at]);
   const previewed = input && lastValid;
   const { effect, view } = useMemo(
-    () => preview(shown, subject, previewed, !edited),
+    () => buildPreview(shown, subject, previewed, !edited),
     [shown, previewed, !edited],
   );
   const effectAt = (part: string) =>
@@ -139,12 +147,12 @@ function Form(props: {
         {edited && effect}
       </p>
     );
-  const onChange = (next: Draft, part: string, focus?: string) => {
+  const onChange = (next: PolicyDraft, part: string, focus?: string) => {
     setLastPart(part);
     props.onChange(next, focus);
   };
   const undo = () => {
-    props.onChange(draftOf(subject), topOf(shown));
+    props.onChange(toDraft(subject), fallbackFocusSelector(shown));
     announce('Your changes were undone.');
   };
   const locked = settings?.editable === true ? undefined : settings?.editable;
@@ -157,7 +165,7 @@ function Form(props: {
         <Review {...review} title={subject.title} busy={!!busy} />
       ) : (
         <Region id="policy" title={title} aside={['Read ', <Age time={at} />]}>
-          <Fields {...{ shown, subject, draft, problems, locked, onChange, effectAt }} />
+          <PolicyFields {...{ shown, subject, draft, problems, locked, onChange, effectAt }} />
           <div class={input ? 'draft changed' : 'draft'} hidden={locked !== undefined}>
             {input &&
               warnings.map((text) => (
@@ -197,9 +205,9 @@ function statusText(invalid: number): string {
 }
 
 /** Previews the effects of the current policy and of the edited one. */
-function preview(
+function buildPreview(
   shown: ShownPolicy,
-  subject: Subject,
+  subject: PolicySubject,
   own: EditedPolicy | undefined,
   isStale: boolean,
 ) {
@@ -214,19 +222,19 @@ function preview(
   if (canDraw(current) && !subject.isDefault) policies.set('Current policy', current ?? {});
   if (changed) policies.set('With the change', changed);
   const forecast = <Forecast {...{ shown, subject, from, spans, policies, isStale }} />;
-  if (subject.whose === 'platform') return { view: forecast };
-  const range = spans[0] && { ...stretchOf(from, spans[0]), name: spans[0].name };
-  const before = outlookOf(shown, current, from, canDraw(current) ? range : undefined);
-  const after = changed && outlookOf(shown, changed, from, range);
+  if (subject.storage === 'platform') return { view: forecast };
+  const range = spans[0] && { ...timeRangeOf(from, spans[0]), name: spans[0].name };
+  const before = forecastPolicy(shown, current, from, canDraw(current) ? range : undefined);
+  const after = changed && forecastPolicy(shown, changed, from, range);
   const pruned = prunedTable(shown, before, after);
   const view = (
     <>
-      <SectionView {...outlookSection(shown, before, after)} />
+      <SectionView {...forecastSection(shown, before, after)} />
       {pruned.rows.length > 0 && <TableView table={pruned} />}
       {forecast}
     </>
   );
-  return { view, effect: after && effectText(shown, before, after) };
+  return { view, effect: after && policyChangeText(shown, before, after) };
 }
 
 type ReviewProps = NonNullable<ShownPolicy['review']> & {

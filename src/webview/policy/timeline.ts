@@ -1,22 +1,28 @@
 import type { EditedPolicy } from '../../core/config/policyText';
 import type { ForecastBackup } from '../../core/retention/course';
-import { addInterval, rhythmText } from '../../core/retention/interval';
+import { addInterval, formatIntervalText } from '../../core/retention/interval';
 import type { Interval } from '../../core/retention/interval';
-import { soundSchedules } from '../../core/retention/rule';
+import { validSchedules } from '../../core/retention/rule';
 import type { RetentionPolicy } from '../../core/retention/settings';
-import { capitalized, momentText } from '../../sheets/retention';
+import { capitalized, dateTimeText } from '../../sheets/retention';
 import { counted } from '../../text/figures';
 
-const HOUR = 3_600_000;
+const HOUR_MS = 3_600_000;
 /** Enough for one backup per minute for a week. */
 const MAX_BARS = 10_500;
 
 /** The lengths of a forecast. The slider moves by `step` milliseconds, and a page key by `page` steps. */
 export const SPANS = [
-  { id: 'year', name: 'year', length: { number: 1, unit: 'y' }, step: 24 * HOUR, page: 30 },
-  { id: 'quarter', name: '3 months', length: { number: 3, unit: 'M' }, step: 24 * HOUR, page: 7 },
-  { id: 'month', name: 'month', length: { number: 1, unit: 'M' }, step: 6 * HOUR, page: 28 },
-  { id: 'week', name: 'week', length: { number: 1, unit: 'w' }, step: HOUR, page: 24 },
+  { id: 'year', name: 'year', length: { number: 1, unit: 'y' }, step: 24 * HOUR_MS, page: 30 },
+  {
+    id: 'quarter',
+    name: '3 months',
+    length: { number: 3, unit: 'M' },
+    step: 24 * HOUR_MS,
+    page: 7,
+  },
+  { id: 'month', name: 'month', length: { number: 1, unit: 'M' }, step: 6 * HOUR_MS, page: 28 },
+  { id: 'week', name: 'week', length: { number: 1, unit: 'w' }, step: HOUR_MS, page: 24 },
 ] as const;
 
 export type Span = (typeof SPANS)[number];
@@ -25,17 +31,19 @@ export type Span = (typeof SPANS)[number];
 export function spansFor(policies: readonly (EditedPolicy | undefined)[], from: Date): Span[] {
   const ms = (interval: Interval) => addInterval(from, interval).getTime() - from.getTime();
   const schedules = policies.flatMap((policy) => policy?.schedules ?? []);
-  const lengths = soundSchedules({ schedules }, 'vault').map(({ rhythm }) => ms(rhythm));
+  const lengths = validSchedules({ schedules }, 'vault').map(({ parsedInterval }) =>
+    ms(parsedInterval),
+  );
   return SPANS.filter(({ length }) => ms(length) / Math.min(...lengths) <= MAX_BARS);
 }
 
 /** The time range that is drawn. */
-export interface Stretch {
+export interface TimeRange {
   from: Date;
   until: Date;
 }
 
-export function stretchOf(from: Date, { length }: Span): Stretch {
+export function timeRangeOf(from: Date, { length }: Span): TimeRange {
   return { from, until: addInterval(from, length) };
 }
 
@@ -45,26 +53,26 @@ export type Lane = ReturnType<typeof lanesOf>[number];
 export function lanesOf(
   backups: readonly ForecastBackup[],
   policy: RetentionPolicy,
-  stretch: Stretch,
+  range: TimeRange,
 ) {
   const kept = (count?: number) => (count === undefined ? '' : `, the newest ${count} kept`);
   const titles = new Map<string, string>();
   for (const { interval, count } of policy.schedules) {
-    titles.set(interval, capitalized(rhythmText(interval)) + kept(count));
+    titles.set(interval, capitalized(formatIntervalText(interval)) + kept(count));
   }
   titles.set('manual', `By hand${kept(policy.manualCount)}`);
   titles.set('pin', 'Pinned, kept permanently');
   titles.set('aside', 'Set aside: damaged, missing or dated in the future');
   titles.set('none', 'Automatic, kept by no schedule');
-  const rules = backups.map(lastRuleOf).map((rule) => (titles.has(rule) ? rule : 'none'));
+  const rules = backups.map(longestKeepingRule).map((rule) => (titles.has(rule) ? rule : 'none'));
   return [...titles].flatMap(([id, title], index) => {
-    const own = backups.filter((_, at) => rules[at] === id);
-    const isShown = own.length > 0 || index < policy.schedules.length;
-    return isShown ? { id, title, ...barsOf(own, stretch) } : [];
+    const laneBackups = backups.filter((_, at) => rules[at] === id);
+    const isShown = laneBackups.length > 0 || index < policy.schedules.length;
+    return isShown ? { id, title, ...barsOf(laneBackups, range) } : [];
   });
 }
 
-function lastRuleOf({ automated, heldBy, holds }: ForecastBackup): string {
+function longestKeepingRule({ automated, heldBy, holds }: ForecastBackup): string {
   if (heldBy.includes('pin')) return 'pin';
   if (heldBy.some((by) => ['damaged', 'missing', 'future'].includes(by))) return 'aside';
   if (!automated) return 'manual';
@@ -74,11 +82,11 @@ function lastRuleOf({ automated, heldBy, holds }: ForecastBackup): string {
 }
 
 /** Backups that exist at the same time get separate lines. Times are milliseconds since 1970. */
-function barsOf(backups: readonly ForecastBackup[], stretch: Stretch) {
+function barsOf(backups: readonly ForecastBackup[], range: TimeRange) {
   const freeFrom: number[] = [];
   const bars = backups.map(({ made, until, existing }) => {
-    const from = Math.max(made.getTime(), stretch.from.getTime());
-    const to = Math.min(until?.getTime() ?? Infinity, stretch.until.getTime());
+    const from = Math.max(made.getTime(), range.from.getTime());
+    const to = Math.min(until?.getTime() ?? Infinity, range.until.getTime());
     const free = freeFrom.findIndex((time) => time <= from);
     const line = free < 0 ? freeFrom.length : free;
     freeFrom[line] = to;
@@ -88,18 +96,22 @@ function barsOf(backups: readonly ForecastBackup[], stretch: Stretch) {
 }
 
 /** The chart in words, for screen readers. */
-export function chartText(name: string, lanes: readonly Lane[], { from, until }: Stretch): string {
+export function chartText(
+  name: string,
+  lanes: readonly Lane[],
+  { from, until }: TimeRange,
+): string {
   const texts = lanes.map(({ title, bars: { length }, lines }) =>
     length
       ? `${title}: ${counted(length, 'backup')}, at most ${lines} at a time.`
       : `${title}: none.`,
   );
-  const range = `from ${momentText(from)} to ${momentText(until)}`;
+  const range = `from ${dateTimeText(from)} to ${dateTimeText(until)}`;
   return `${name}: which backups there are ${range}. ${texts.join(' ') || 'None.'}`;
 }
 
 /** Returns the axis ticks: months, Mondays or days, each at midnight in the user's time zone. */
-export function ticksOf({ from, until }: Stretch, span: Span['id']): Date[] {
+export function ticksOf({ from, until }: TimeRange, span: Span['id']): Date[] {
   const ticks: Date[] = [];
   const tick = new Date(from);
   tick.setHours(0, 0, 0, 0);

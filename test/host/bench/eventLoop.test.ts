@@ -10,7 +10,7 @@ import * as vscode from 'vscode';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import type { Services } from '../../../src/vscode/services';
-import { ofMainThread } from '../../bench/measure';
+import { mainThreadCpuMs } from '../../bench/measure';
 import { activatedServices, configure, workspaceFolder } from '../../support/host/services';
 
 // Measures inside the extension host. The benchmark that starts this test reads its output file.
@@ -18,22 +18,22 @@ import { activatedServices, configure, workspaceFolder } from '../../support/hos
 const { BENCH_FILE: file = '', BENCH_OUT: out = '' } = process.env;
 
 /** Times what the editor itself counts as activation: loading the script, and the call of `activate`. */
-function watchActivation(told: (ms: number) => void): () => void {
+function watchActivation(onActivated: (ms: number) => void): () => void {
   const loader = Module as unknown as {
     _load: (request: string, ...rest: unknown[]) => { activate: (c: unknown) => unknown };
   };
   const load = loader._load;
   loader._load = (request, ...rest) => {
-    const start = ofMainThread();
+    const start = mainThreadCpuMs();
     const loaded = load(request, ...rest);
     if (!request.endsWith(join('dist', 'extension.js'))) return loaded;
-    const loading = ofMainThread() - start;
+    const loading = mainThreadCpuMs() - start;
     return {
       ...loaded,
       activate: (context) => {
-        const called = ofMainThread();
+        const called = mainThreadCpuMs();
         const result = loaded.activate(context);
-        told(loading + ofMainThread() - called);
+        onActivated(loading + mainThreadCpuMs() - called);
         return result;
       },
     };

@@ -12,13 +12,13 @@ import type { Manifest } from '../../../src/core/model';
 import { editorUi } from '../../../src/vscode/ui';
 import {
   activatedServices,
-  answering,
+  scriptedUi,
   configure,
   unconfigure,
   until,
   workspaceFolder,
 } from '../../support/host/services';
-import { layDown } from '../../support/host/vaultBackups';
+import { writeSampleBackup } from '../../support/host/vaultBackups';
 import { PAGE_SIZE } from '../../../src/vscode/tree/nodes';
 
 describe('Clusters in the editor', function () {
@@ -46,7 +46,12 @@ describe('Clusters in the editor', function () {
     services = await activatedServices();
     consul = await startConsul();
     await consul.request('PUT', '/v1/kv/app/a', { body: 'value' });
-    tree = new ClusterTree(services.store, services.contents, services.hosted, services.standings);
+    tree = new ClusterTree(
+      services.store,
+      services.contents,
+      services.hosted,
+      services.policyStatus,
+    );
   });
   after(async () => {
     tree.dispose();
@@ -59,7 +64,7 @@ describe('Clusters in the editor', function () {
   });
 
   const backUp = async (label: string): Promise<Manifest> => {
-    const ui = answering({ picks: ['Label', 'Back Up Now'], inputs: [label] });
+    const ui = scriptedUi({ picks: ['Label', 'Back Up Now'], inputs: [label] });
     services.ui = ui;
     const [cluster] = services.store.entries;
     assert.ok(cluster);
@@ -71,7 +76,7 @@ describe('Clusters in the editor', function () {
   };
 
   it('are added with a token that goes to the secret storage and never to the file', async () => {
-    const ui = answering({
+    const ui = scriptedUi({
       picks: ['Consul', 'Enter a token', 'None', /workspace/],
       inputs: [consul.address, 'the-token-itself', 'added'],
     });
@@ -102,7 +107,7 @@ describe('Clusters in the editor', function () {
 
   it('are tried as soon as their address is known, and what was typed is there again', async () => {
     const prefilled: unknown[] = [];
-    const ui = answering({
+    const ui = scriptedUi({
       picks: ['HashiCorp Consul', 'Change Address', 'No token', 'None', /workspace/],
       inputs: ['unix:///nobody/consul.sock', consul.address, 'tried'],
     });
@@ -178,26 +183,26 @@ describe('Clusters in the editor', function () {
       return { entry: cluster, backup: cluster.backups.find((b) => b.manifest.id === manifest.id) };
     };
 
-    let ui = answering({});
+    let ui = scriptedUi({});
     services.ui = ui;
     await vscode.commands.executeCommand(commands.verifyBackup, node());
     assert.match(ui.told.join(), /is intact: checksums match/);
 
-    services.ui = answering({ inputs: ['renamed'] });
+    services.ui = scriptedUi({ inputs: ['renamed'] });
     await vscode.commands.executeCommand(commands.labelBackup, node());
     assert.equal(node().backup?.manifest.label, 'renamed');
 
     // A dry run ends after the plan, without questions or changes.
     await consul.request('PUT', '/v1/kv/late', { body: 'x' });
-    services.ui = answering({});
+    services.ui = scriptedUi({});
     await vscode.commands.executeCommand(commands.planRestore, node());
     assert.equal((await consul.request('GET', '/v1/kv/late')).status, 200);
     assert.equal(node().entry.backups.length, 1);
 
-    services.ui = answering({ confirm: false });
+    services.ui = scriptedUi({ confirm: false });
     await vscode.commands.executeCommand(commands.deleteBackup, node());
     assert.ok(node().backup);
-    ui = answering({ confirm: true });
+    ui = scriptedUi({ confirm: true });
     services.ui = ui;
     await vscode.commands.executeCommand(commands.deleteBackup, node());
     assert.match(ui.asked.join(), /Delete backup "renamed" of cluster "prod"\?/);
@@ -244,56 +249,56 @@ describe('Clusters in the editor', function () {
 
   describe('whose vault answers late', () => {
     /** A minimum: the watched configuration file may cause one more listing. */
-    let looks: number;
-    let letCome: () => void;
+    let listingCount: number;
+    let releaseListings: () => void;
     let undo: () => void;
 
     /** Delays the results of the first listings of the vault. */
-    async function holdBack(held: number): Promise<void> {
+    async function delayListings(held: number): Promise<void> {
       await configure(services, { clusters: { prod: entry() } });
       const [cluster] = services.store.entries;
       assert.ok(cluster);
       const open = await services.store.vaultOf(cluster);
       const list = open.list.bind(open);
-      const late = new Promise<void>((resolve) => (letCome = resolve));
-      looks = 0;
+      const late = new Promise<void>((resolve) => (releaseListings = resolve));
+      listingCount = 0;
       open.list = async (name) => {
         const found = await list(name);
-        looks += 1;
-        if (looks <= held) await late;
+        listingCount += 1;
+        if (listingCount <= held) await late;
         return found;
       };
       undo = () => (open.list = list);
     }
     afterEach(() => {
-      letCome();
+      releaseListings();
       undo();
     });
 
-    const lay = () => layDown(vault(), 'prod', { created: new Date(), check: 'ok' });
+    const lay = () => writeSampleBackup(vault(), 'prod', { created: new Date(), check: 'ok' });
     const shown = () => services.store.entries[0]?.backups.map(({ manifest }) => manifest.id);
 
     it('keep what the newest look found where an older one comes late', async () => {
-      await holdBack(1);
+      await delayListings(1);
       const older = services.store.refreshBackups();
-      await until('the older one has looked', () => looks >= 1);
+      await until('the older one has looked', () => listingCount >= 1);
       const { id } = await lay();
       await services.store.refreshBackups();
-      letCome();
+      releaseListings();
       await older;
       assert.deepEqual(shown(), [id]);
     });
 
     it('are listed again where their configuration was read meanwhile', async () => {
-      await holdBack(2);
+      await delayListings(2);
       let isListed = false;
       const asked = services.store.refreshBackups().then(() => (isListed = true));
-      await until('it has looked', () => looks >= 1);
+      await until('it has looked', () => listingCount >= 1);
       const reading = services.store.reload();
-      await until('the configuration is read, and the vault with it', () => looks >= 2);
+      await until('the configuration is read, and the vault with it', () => listingCount >= 2);
       const { id } = await lay();
       assert.equal(isListed, false);
-      letCome();
+      releaseListings();
       await asked;
       assert.deepEqual(shown(), [id]);
       await reading;
@@ -331,7 +336,7 @@ describe('Clusters in the editor', function () {
   it('encrypt with a passphrase that is entered twice at first, and open what it encrypted', async () => {
     const encryption = { passphrase: { secret: 'prod.passphrase' } };
     await configure(services, { clusters: { prod: entry({ encryption }) } });
-    const ui = answering({
+    const ui = scriptedUi({
       picks: ['Label', 'Back Up Now', 'Mode', 'Stale', 'Label', 'Back Up Now'],
       inputs: ['secret-one', 'correct horse battery', 'correct horse battery', 'secret-two'],
     });
@@ -346,7 +351,7 @@ describe('Clusters in the editor', function () {
       const bytes = await readFile(backup.path);
       assert.notEqual(bytes[0], 0x1f, 'gzip stands on disk in clear');
     }
-    const told = answering({});
+    const told = scriptedUi({});
     services.ui = told;
     await vscode.commands.executeCommand(commands.verifyBackup, {
       ...cluster(),

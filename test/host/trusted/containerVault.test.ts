@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Services } from '../../../src/vscode/services';
-import { keepOutsideContainer } from '../../../src/vscode/store/containerVault';
+import { ensureVaultSurvivesRebuild } from '../../../src/vscode/store/containerVault';
 import {
   activatedServices,
-  answering,
+  scriptedUi,
   configure,
   unconfigure,
   until,
   workspaceFolder,
 } from '../../support/host/services';
 import type { Answers } from '../../support/host/services';
-import { layDown } from '../../support/host/vaultBackups';
+import { writeSampleBackup } from '../../support/host/vaultBackups';
 
 describe('A cluster without a vault of its own, in a container', () => {
   let services: Services;
@@ -27,16 +27,23 @@ describe('A cluster without a vault of its own, in a container', () => {
   /** Only the project is on a mount. */
   async function ask(answers: Answers) {
     const { store, log } = services;
-    const ui = answering(answers);
+    const ui = scriptedUi(answers);
     const [entry] = store.entries;
     assert.ok(entry);
     const isDeleted = (folder: string) => Promise.resolve(!folder.startsWith(workspaceFolder()));
-    const { config, backups } = await keepOutsideContainer({ ui, store, log }, entry, isDeleted);
+    const { config, backups } = await ensureVaultSurvivesRebuild(
+      { ui, store, log },
+      entry,
+      isDeleted,
+    );
     return { vault: config.vault, backups, asked: ui.asked };
   }
 
   it('gets one in the project, with the backups that it has, and is not asked again', async () => {
-    await layDown(services.store.folders.vault, 'prod', { created: new Date(), check: 'ok' });
+    await writeSampleBackup(services.store.folders.vault, 'prod', {
+      created: new Date(),
+      check: 'ok',
+    });
     await until('its backup is known', () => services.store.entries[0]?.backups.length === 1);
     const vault = join(workspaceFolder(), '.cluster-backup');
     const first = await ask({ picks: ['workspace'] });

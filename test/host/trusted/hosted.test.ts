@@ -12,7 +12,7 @@ import { commands } from '../../../src/ids';
 import { openBackup } from '../../../src/vscode/commands/manageBackup';
 import { restoreBackup } from '../../../src/vscode/commands/restoreBackup';
 import { hostedPages } from '../../../src/vscode/panels/hostedPanel';
-import { receiveFromPage, shownOnPage } from '../../../src/vscode/panels/restorePlanPanel';
+import { handlePlanRequest, shownPlanOf } from '../../../src/vscode/panels/restorePlanPanel';
 import type { Services } from '../../../src/vscode/services';
 import { timeText } from '../../../src/vscode/text';
 import { ClusterTree } from '../../../src/vscode/tree/clusterTree';
@@ -21,7 +21,7 @@ import { editorUi } from '../../../src/vscode/ui';
 import type { Answers } from '../../support/host/services';
 import {
   activatedServices,
-  answering,
+  scriptedUi,
   configure,
   unconfigure,
   until,
@@ -33,7 +33,7 @@ type Fakes = { [M in keyof Operations]?: (params: Parameters<Operations[M]>[0]) 
 
 const hoursAgo = (hours: number) => new Date(Date.now() - hours * 3_600_000).toISOString();
 
-function kept(id: string, more: Partial<HostedBackup> = {}): HostedBackup {
+function hostedBackup(id: string, more: Partial<HostedBackup> = {}): HostedBackup {
   return {
     id,
     name: id,
@@ -49,17 +49,17 @@ function kept(id: string, more: Partial<HostedBackup> = {}): HostedBackup {
   };
 }
 
-const newest = kept('newest');
-const going = kept('going', {
+const newest = hostedBackup('newest');
+const going = hostedBackup('going', {
   created: hoursAgo(1),
   state: 'deleting',
   stateText: 'DELETING',
   restore: 'It is being deleted.',
   automated: true,
 });
-const feature = kept('feature-1', { group: 'feature/x', created: hoursAgo(30) });
+const feature = hostedBackup('feature-1', { group: 'feature/x', created: hoursAgo(30) });
 
-const broken = kept('nightly-1', {
+const broken = hostedBackup('nightly-1', {
   group: undefined as never,
   state: 'failed',
   stateText: 'STATUS_ERROR',
@@ -86,7 +86,7 @@ const target = (value: string) => ({
   options: ['main', 'feature/x'].map((id) => ({ value: id, label: id })),
 });
 
-function planned(more: Partial<HostedRestorePlan> = {}): HostedRestorePlan {
+function restorePlan(more: Partial<HostedRestorePlan> = {}): HostedRestorePlan {
   const { choices = {} } = more;
   const to = choices.answers?.['target'] ?? 'main';
   return {
@@ -133,7 +133,8 @@ describe('Backups on a platform, in the editor', function () {
       listHosted: () => ({ backups: [going, newest, feature], warnings: [] }),
       planBackup: () => ({ items: [] }),
       backup: () => ({ hosted: newest }),
-      planRestore: ({ choices, safetyBackup }) => planned({ choices: choices ?? {}, safetyBackup }),
+      planRestore: ({ choices, safetyBackup }) =>
+        restorePlan({ choices: choices ?? {}, safetyBackup }),
       restore: () => ({ checks: [], hosted: newest, safetyBackup: 'before-1' }),
       planHostedRemove: () => ({
         backup: newest,
@@ -147,7 +148,12 @@ describe('Backups on a platform, in the editor', function () {
       called.push({ method, params });
       return new Promise<never>((resolve) => resolve(fake(params) as never));
     }) as Services['client']['call'];
-    tree = new ClusterTree(services.store, services.contents, services.hosted, services.standings);
+    tree = new ClusterTree(
+      services.store,
+      services.contents,
+      services.hosted,
+      services.policyStatus,
+    );
     // Each test uses a new cluster, so that nothing is cached from the previous one.
     const which = ++clusters;
     process.env['UPSUN_CLI_TOKEN'] = 'of the test';
@@ -205,7 +211,7 @@ describe('Backups on a platform, in the editor', function () {
   const label = (node: ClusterTreeNode | undefined) => item(node).label as string;
   const ran = (method: string) => called.filter((one) => one.method === method);
   const run = async (command: string, answers: Answers, argument?: unknown) => {
-    const ui = answering(answers);
+    const ui = scriptedUi(answers);
     services.ui = ui;
     await vscode.commands.executeCommand(command, argument);
     return ui;
@@ -298,7 +304,9 @@ describe('Backups on a platform, in the editor', function () {
     });
 
     it('come in pages where there are very many', async () => {
-      const many = Array.from({ length: 450 }, (_, i) => kept(`b${i}`, { created: hoursAgo(i) }));
+      const many = Array.from({ length: 450 }, (_, i) =>
+        hostedBackup(`b${i}`, { created: hoursAgo(i) }),
+      );
       fakes.listHosted = () => ({ backups: many, warnings: [] });
       const [, main] = await listed();
       const rows = tree.getChildren(main);
@@ -386,12 +394,12 @@ describe('Backups on a platform, in the editor', function () {
   describe('are restored', () => {
     // Does not use the editor's command, because a test can't reach the pages of the bundled code.
     const begin = (answers: Answers, dryRun = false) => {
-      const ui = answering(answers);
+      const ui = scriptedUi(answers);
       services.ui = ui;
       const done = restoreBackup(services, { entry: entry(), hosted: newest }, { dryRun });
       return { ui, done };
     };
-    const page = () => shownOnPage('shop');
+    const page = () => shownPlanOf('shop');
 
     it('by the plan that the page shows, with its answers, after one more question', async () => {
       const { ui, done } = begin({ confirm: true });
@@ -399,11 +407,11 @@ describe('Backups on a platform, in the editor', function () {
       assert.equal(page()?.system, 'Upsun / Platform.sh');
       assert.match(page()?.covers ?? '', /Git does not change/);
       const choices = { answers: { target: 'feature/x' } };
-      receiveFromPage('shop', { type: 'choose', edit: 1, choices, safetyBackup: false });
+      handlePlanRequest('shop', { type: 'choose', edit: 1, choices, safetyBackup: false });
       await until('the other plan', () => page()?.state === 'planned' && page()?.edit === 1);
       const { params: wish } = ran('planRestore').at(-1) ?? {};
       assert.deepEqual([wish?.['choices'], wish?.['safetyBackup']], [choices, false]);
-      receiveFromPage('shop', { type: 'restore', edit: 1 });
+      handlePlanRequest('shop', { type: 'restore', edit: 1 });
       await done;
       const asked = ui.asked.join('\n');
       assert.match(asked, /Restore newest on the platform of cluster "shop"\?/);
@@ -418,10 +426,10 @@ describe('Backups on a platform, in the editor', function () {
     it('not where it is not confirmed, and can be chosen on', async () => {
       const { done } = begin({ confirm: false });
       await until('the page', () => page()?.state === 'planned');
-      receiveFromPage('shop', { type: 'restore', edit: 0 });
+      handlePlanRequest('shop', { type: 'restore', edit: 0 });
       await until('the page again', () => page()?.outcome === undefined);
       assert.deepEqual(ran('restore'), []);
-      receiveFromPage('shop', { type: 'close' });
+      handlePlanRequest('shop', { type: 'close' });
       await done;
     });
 
@@ -429,20 +437,20 @@ describe('Backups on a platform, in the editor', function () {
       fakes.restore = () => Promise.reject(coreErrors.unexpected({ message: 'It broke.' }));
       const { ui, done } = begin({ confirm: true });
       await until('the page', () => page()?.state === 'planned');
-      receiveFromPage('shop', { type: 'restore', edit: 0 });
+      handlePlanRequest('shop', { type: 'restore', edit: 0 });
       await until('the failure', () => page()?.outcome?.kind === 'failed');
       assert.match(page()?.outcome?.message ?? '', /It broke\./);
       assert.match(ui.told.join(), /It broke\./);
-      receiveFromPage('shop', { type: 'replan' });
+      handlePlanRequest('shop', { type: 'replan' });
       await until('the plan anew', () => page()?.outcome === undefined && page()?.edit === 1);
-      receiveFromPage('shop', { type: 'close' });
+      handlePlanRequest('shop', { type: 'close' });
       await done;
     });
 
     it('only in words for a dry run', async () => {
       await begin({}, true).done;
       assert.equal(page()?.dryRun, true);
-      receiveFromPage('shop', { type: 'restore', edit: 0 });
+      handlePlanRequest('shop', { type: 'restore', edit: 0 });
       assert.deepEqual(ran('restore'), []);
     });
 
@@ -455,7 +463,7 @@ describe('Backups on a platform, in the editor', function () {
         id: 'newest',
         group: 'main',
       });
-      services.ui = answering({ picks: ['shop', time(going)] });
+      services.ui = scriptedUi({ picks: ['shop', time(going)] });
       const chosen = restoreBackup(services, undefined, { dryRun: true });
       await assert.rejects(chosen, new RegExp(`${time(going)} is not among .*${time(newest)}`));
     });
@@ -464,7 +472,7 @@ describe('Backups on a platform, in the editor', function () {
   describe('are rehearsed', () => {
     beforeEach(() => {
       fakes.planHostedRehearsal = () =>
-        planned({
+        restorePlan({
           rehearsedIn: 'rehearsal-1',
           items: [{ severity: 'warning', code: 'x.costs', title: 'rehearsal-1 may cost money' }],
         });
@@ -560,7 +568,7 @@ describe('Backups on a platform, in the editor', function () {
       const masters = entry('masters');
       const [backup] = masters.backups;
       assert.ok(backup);
-      const ui = answering({ confirm: true });
+      const ui = scriptedUi({ confirm: true });
       services.ui = ui;
       const rows = [
         { entry: masters, backup },
@@ -598,7 +606,7 @@ describe('Backups on a platform, in the editor', function () {
       page()?.options.receive({ type: 'refresh' });
       await until('that it is gone', () => shown()?.gone === true);
       assert.equal(shown()?.hosted.id, 'newest');
-      services.ui = answering({});
+      services.ui = scriptedUi({});
       page()?.options.receive({ type: 'copyId' });
       await until('the id', async () => (await vscode.env.clipboard.readText()) === 'newest');
     });

@@ -11,7 +11,7 @@ import {
   unconfigure,
   workspaceFolder,
 } from '../../support/host/services';
-import { layDown } from '../../support/host/vaultBackups';
+import { writeSampleBackup } from '../../support/host/vaultBackups';
 
 describe('An incomplete backup in the editor', () => {
   let services: Services;
@@ -26,7 +26,7 @@ describe('An incomplete backup in the editor', () => {
 
   it('has a state of its own instead of the green check, and names what it lacks', async () => {
     const incomplete = ['volume/node1/data'];
-    await layDown(vault(), 'prod', { created: new Date(), check: 'ok', incomplete });
+    await writeSampleBackup(vault(), 'prod', { created: new Date(), check: 'ok', incomplete });
     await configure(services, {
       clusters: {
         prod: { system: 'consul', address: 'unix:///nobody/consul.sock', vault: './vault' },

@@ -2,16 +2,20 @@ import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
-import { chooseForThing, compareBackup, openThing } from '../../../src/vscode/commands/lookInside';
+import {
+  showObjectActions,
+  compareBackup,
+  openObject,
+} from '../../../src/vscode/commands/lookInside';
 import { BackupDocument } from '../../../src/vscode/editors/backupDocument';
-import { receiveFromPage, shownOnPage } from '../../../src/vscode/panels/restorePlanPanel';
+import { handlePlanRequest, shownPlanOf } from '../../../src/vscode/panels/restorePlanPanel';
 import type { Services } from '../../../src/vscode/services';
 import { ClusterTree } from '../../../src/vscode/tree/clusterTree';
 import { editorUi } from '../../../src/vscode/ui';
 import { commands } from '../../../src/ids';
 import {
   activatedServices,
-  answering,
+  scriptedUi,
   configure,
   unconfigure,
   until,
@@ -31,7 +35,7 @@ describe('Looking inside a backup', function () {
     await put('app/old', 'gone soon');
     const prod = { system: 'consul', address: consul.address, vault: './vault' };
     await configure(services, { clusters: { prod } });
-    services.ui = answering({ picks: ['Label', 'Back Up Now'], inputs: ['before'] });
+    services.ui = scriptedUi({ picks: ['Label', 'Back Up Now'], inputs: ['before'] });
     await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
     await put('app/config', '{"a":2}');
     await consul.request('DELETE', '/v1/kv/app/old');
@@ -53,7 +57,9 @@ describe('Looking inside a backup', function () {
   };
   const argument = () => ({ entry: entry(), backup: entry().backups.at(-1) });
   /** Opens the backup's document while the callback runs. */
-  const inside = async (run: (document: BackupDocument) => Promise<unknown>): Promise<void> => {
+  const withDocument = async (
+    run: (document: BackupDocument) => Promise<unknown>,
+  ): Promise<void> => {
     const path = entry().backups.at(-1)?.path ?? '';
     const document = new BackupDocument(vscode.Uri.file(path), services, 'consul');
     await document.read();
@@ -65,10 +71,10 @@ describe('Looking inside a backup', function () {
   };
   /** Chooses an action for an object or folder of the backup. */
   const choose = (path: string, ...picks: NonNullable<Answers['picks']>) =>
-    inside((document) => {
-      services.ui = answering({ picks, confirm: true });
+    withDocument((document) => {
+      services.ui = scriptedUi({ picks, confirm: true });
       const thing = { path, isFolder: path.endsWith('/') };
-      return chooseForThing(services, document, thing);
+      return showObjectActions(services, document, thing);
     });
 
   it('opens the page of a backup, where all of it is listed', async () => {
@@ -79,7 +85,7 @@ describe('Looking inside a backup', function () {
   });
 
   it('shows a value as a text, laid out', async () => {
-    await inside((document) => openThing(services, document, 'kv/app/config'));
+    await withDocument((document) => openObject(services, document, 'kv/app/config'));
     const document = vscode.window.activeTextEditor?.document;
     assert.equal(document?.getText(), '{\n  "a": 1\n}');
     assert.equal(document.languageId, 'json');
@@ -93,7 +99,7 @@ describe('Looking inside a backup', function () {
   });
 
   it('shows what has changed since, thing by thing', async () => {
-    const ui = answering({ picks: ['prod now'] });
+    const ui = scriptedUi({ picks: ['prod now'] });
     services.ui = ui;
     await compareBackup(services, argument() as never);
     await until(
@@ -105,7 +111,7 @@ describe('Looking inside a backup', function () {
   });
 
   it('tells the history of a thing, each version beside the one before', async () => {
-    services.ui = answering({ picks: ['Label', 'Back Up Now'], inputs: ['after'] });
+    services.ui = scriptedUi({ picks: ['Label', 'Back Up Now'], inputs: ['after'] });
     await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
     await choose('kv/app/config', 'Show History across Backups', 'changed');
     const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
@@ -119,8 +125,8 @@ describe('Looking inside a backup', function () {
   });
 
   it('is told in the row of a backup: what changed since the one before', async () => {
-    const { store, contents, hosted, standings, changes } = services;
-    const tree = new ClusterTree(store, contents, hosted, standings, changes);
+    const { store, contents, hosted, policyStatus, changes } = services;
+    const tree = new ClusterTree(store, contents, hosted, policyStatus, changes);
     try {
       const row = () => {
         const [cluster] = tree.getChildren();
@@ -146,14 +152,14 @@ describe('Looking inside a backup', function () {
 
   it('restores only what was chosen', async () => {
     const done = choose('kv/app/old', 'Restore Only This…');
-    await until('the plan', () => shownOnPage('prod')?.state === 'planned');
-    const { plan } = shownOnPage('prod') ?? {};
+    await until('the plan', () => shownPlanOf('prod')?.state === 'planned');
+    const { plan } = shownPlanOf('prod') ?? {};
     assert.ok(plan?.changes !== undefined);
     assert.deepEqual(
       plan.changes.map(({ id, action }) => `${id} ${action}`),
       ['kv/app/old create'],
     );
-    receiveFromPage('prod', { type: 'restore', edit: 0 });
+    handlePlanRequest('prod', { type: 'restore', edit: 0 });
     await done;
     const { body } = await consul.request('GET', '/v1/kv/app/old?raw');
     assert.equal(String(body), 'gone soon');
@@ -163,12 +169,12 @@ describe('Looking inside a backup', function () {
 
   it('plans another restore of the same backup from the page of a plan', async () => {
     const first = choose('kv/app/config', 'Restore Only This…');
-    const planned = (id: string) => () => shownOnPage('prod')?.plan.changes?.[0]?.id === id;
+    const planned = (id: string) => () => shownPlanOf('prod')?.plan.changes?.[0]?.id === id;
     await until('the plan', planned('kv/app/config'));
     const only = [{ kind: 'kv', name: 'app/old' }];
-    receiveFromPage('prod', { type: 'afterwards', only });
+    handlePlanRequest('prod', { type: 'afterwards', only });
     await until('the other plan', planned('kv/app/old'));
     await first;
-    receiveFromPage('prod', { type: 'close' });
+    handlePlanRequest('prod', { type: 'close' });
   });
 });

@@ -3,17 +3,17 @@ import { join } from 'node:path';
 import * as vscode from 'vscode';
 import type { Activity } from '../../../src/core/operations/activity';
 import { activityOwner } from '../../../src/app/state/activityOwner';
-import { Notices } from '../../../src/vscode/notices';
+import { ProblemNotifier } from '../../../src/vscode/notices';
 import type { Services } from '../../../src/vscode/services';
 import {
   activatedServices,
-  answering,
+  scriptedUi,
   configure,
   unconfigure,
   until,
   workspaceFolder,
 } from '../../support/host/services';
-import { layDown } from '../../support/host/vaultBackups';
+import { writeSampleBackup } from '../../support/host/vaultBackups';
 
 const HOUR = 3_600_000;
 const origin = { kind: 'schedule', schedule: '1h' } as const;
@@ -25,10 +25,14 @@ describe('Notices in a window', () => {
   let name: string;
   let focused: boolean;
   let memory: Map<string, unknown>;
-  const made: Notices[] = [];
+  const made: ProblemNotifier[] = [];
   const vault = () => join(workspaceFolder(), 'vault');
   const lay = (hours: number, check: 'ok' | 'damaged' = 'ok') =>
-    layDown(vault(), name, { created: new Date(Date.now() - hours * HOUR), origin, check });
+    writeSampleBackup(vault(), name, {
+      created: new Date(Date.now() - hours * HOUR),
+      origin,
+      check,
+    });
   const cluster = {
     system: 'consul',
     address: 'unix:///nobody/consul.sock',
@@ -53,20 +57,20 @@ describe('Notices in a window', () => {
 
   /** Creates the notifications of one window, and a mock user. Windows share the memento. */
   const open = (presses: string[] = [], settleMs = 0) => {
-    const ui = answering({ presses });
+    const ui = scriptedUi({ presses });
     const memento = {
       get: (key: string, fallback: unknown) => memory.get(key) ?? fallback,
       update: (key: string, value: unknown) => Promise.resolve(memory.set(key, value)),
       keys: () => [...memory.keys()],
     } as unknown as vscode.Memento;
-    const { store, standings, runs } = services;
-    const mine = { store, standings, runs, ui };
-    const notices = new Notices(mine, memento, { settleMs, isFocused: () => focused });
+    const { store, policyStatus, runs } = services;
+    const mine = { store, policyStatus, runs, ui };
+    const notices = new ProblemNotifier(mine, memento, { settleMs, isFocused: () => focused });
     made.push(notices);
     return { ui, notices };
   };
   const ended = async (end: Pick<Activity, 'state' | 'error'>) => {
-    const writer = await services.journal.start({
+    const writer = await services.activityLog.start({
       kind: 'backup',
       cluster: name,
       by: activityOwner('agent'),
@@ -83,7 +87,9 @@ describe('Notices in a window', () => {
     next: 'Check that it runs.',
   } as const;
   const codes = () =>
-    services.store.entries.flatMap((e) => services.standings.of(e).lines.map(({ code }) => code));
+    services.store.entries.flatMap((e) =>
+      services.policyStatus.of(e).lines.map(({ code }) => code),
+    );
 
   it('tell of a failed run once, with its log, and are silent when all is well again', async () => {
     await lay(0);
@@ -95,14 +101,14 @@ describe('Notices in a window', () => {
     await until('its log is shown', () =>
       vscode.window.activeTextEditor?.document.getText().includes('The cluster was asked.'),
     );
-    const first = services.runs.of(name)?.id;
+    const first = services.runs.lastFinished(name)?.id;
     const other = open();
-    notices.look();
-    other.notices.look();
+    notices.check();
+    other.notices.check();
     assert.equal(ui.told.length + other.ui.told.length, 1);
     await ended({ state: 'failed', error });
-    await until('the next try is known', () => services.runs.of(name)?.id !== first);
-    notices.look();
+    await until('the next try is known', () => services.runs.lastFinished(name)?.id !== first);
+    notices.check();
     assert.equal(ui.told.length + other.ui.told.length, 1, 'each try is told');
     // The status bar shows the failure too, until the next successful run.
     await until('it stands badly', () => codes().includes('failed'));
@@ -121,14 +127,14 @@ describe('Notices in a window', () => {
     await configure(services, { clusters: { [name]: cluster } });
     const { ui, notices } = open();
     await ended({ state: 'cancelled' });
-    const writer = await services.journal.start({
+    const writer = await services.activityLog.start({
       kind: 'backup',
       cluster: name,
       by: activityOwner('editor'),
     });
     await writer.finish({ state: 'failed', error });
     await services.runs.refresh();
-    notices.look();
+    notices.check();
     assert.deepEqual(ui.told, []);
   });
 
@@ -138,10 +144,10 @@ describe('Notices in a window', () => {
     await configure(services, { clusters: { [name]: cluster } });
     const { ui, notices } = open();
     await until('it is damaged', () => codes().includes('damaged'));
-    notices.look();
+    notices.check();
     assert.deepEqual(ui.told, []);
     focused = true;
-    notices.look();
+    notices.check();
     assert.match(ui.told.join(), /damaged.*\[Show Cluster\]/);
     assert.deepEqual(memory.get('notices.told'), [`damaged:${damaged.id}`]);
   });
@@ -151,10 +157,10 @@ describe('Notices in a window', () => {
     await configure(services, { clusters: { [name]: cluster } });
     await until('it is missed', () => codes().includes('missed'));
     const patient = open([], 3_600_000);
-    patient.notices.look();
+    patient.notices.check();
     assert.deepEqual(patient.ui.told, []);
     const { ui, notices } = open([], 2_000);
-    notices.look();
+    notices.check();
     assert.deepEqual(ui.told, []);
     await until('it is told without anything that happens', () => ui.told.length === 1);
     assert.match(ui.told.join(), /The backup scheduled for .* was not made/);
@@ -163,12 +169,12 @@ describe('Notices in a window', () => {
   it('tell of many together', async () => {
     const names = ['a', 'b', 'c'].map((letter) => `${name}${letter}`);
     for (const one of names) {
-      await layDown(vault(), one, { created: new Date(), origin, check: 'damaged' });
+      await writeSampleBackup(vault(), one, { created: new Date(), origin, check: 'damaged' });
     }
     await configure(services, { clusters: Object.fromEntries(names.map((n) => [n, cluster])) });
     await until('all are damaged', () => codes().filter((c) => c === 'damaged').length === 3);
     const { ui, notices } = open();
-    notices.look();
+    notices.check();
     assert.equal(ui.told.length, 1);
     assert.match(ui.told.join(), /3 backup problems need attention/);
   });

@@ -3,11 +3,11 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
 import { commands } from '../../../src/ids';
-import { forgetfulness } from '../../../src/vscode/secretStorage';
+import { checkSecretPersistence } from '../../../src/vscode/secretStorage';
 import type { Services } from '../../../src/vscode/services';
 import {
   activatedServices,
-  answering,
+  scriptedUi,
   configure,
   until,
   workspaceFolder,
@@ -32,7 +32,7 @@ describe('Passphrases in the editor', () => {
     (await services.store.resolve(entry(), services.secrets.stored)).decryption;
 
   it('are entered again until both are the same', async () => {
-    const ui = answering({
+    const ui = scriptedUi({
       inputs: ['one passphrase', 'noe passphrase', 'one passphrase', 'one passphrase'],
     });
     services.ui = ui;
@@ -42,13 +42,13 @@ describe('Passphrases in the editor', () => {
   });
 
   it('are changed, and the former one is kept for reading', async () => {
-    const ui = answering({ inputs: ['another passphrase', 'another passphrase'] });
+    const ui = scriptedUi({ inputs: ['another passphrase', 'another passphrase'] });
     services.ui = ui;
     await vscode.commands.executeCommand(commands.changePassphrase, { entry: entry() });
     assert.match(ui.told.join(), /The new passphrase is stored\. New backups of kept/);
     assert.deepEqual(await decryption(), {
       passphrase: 'another passphrase',
-      formerPassphrases: ['one passphrase'],
+      previousPassphrases: ['one passphrase'],
     });
   });
 
@@ -65,7 +65,10 @@ describe('Passphrases in the editor', () => {
     const secrets = () => memory() as unknown as vscode.SecretStorage;
     const kept = secrets();
     const start = (of: vscode.SecretStorage, browser: boolean) =>
-      forgetfulness({ secrets: of, globalState } as unknown as vscode.ExtensionContext, browser);
+      checkSecretPersistence(
+        { secrets: of, globalState } as unknown as vscode.ExtensionContext,
+        browser,
+      );
     assert.match((await start(kept, true)) ?? '', /may forget/);
     assert.equal(await start(kept, true), undefined);
     assert.match((await start(secrets(), false)) ?? '', /does not store secrets permanently/);

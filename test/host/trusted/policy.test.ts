@@ -8,14 +8,14 @@ import { ClusterTree } from '../../../src/vscode/tree/clusterTree';
 import { editorUi } from '../../../src/vscode/ui';
 import {
   activatedServices,
-  answering,
+  scriptedUi,
   configure,
   unconfigure,
   until,
   workspaceFolder,
 } from '../../support/host/services';
-import { layDown } from '../../support/host/vaultBackups';
-import type { LaidDown } from '../../support/host/vaultBackups';
+import { writeSampleBackup } from '../../support/host/vaultBackups';
+import type { SampleBackupOptions } from '../../support/host/vaultBackups';
 
 const HOUR = 3_600_000;
 const schedule = { kind: 'schedule', schedule: '1h' } as const;
@@ -25,8 +25,8 @@ describe('A policy in the editor', () => {
   let tree: ClusterTree;
   const vault = () => join(workspaceFolder(), 'vault');
   const ago = (hours: number) => new Date(Date.now() - hours * HOUR);
-  const lay = (of: Partial<LaidDown> & { hours: number }) =>
-    layDown(vault(), 'prod', { created: ago(of.hours), check: 'ok', ...of });
+  const lay = (of: Partial<SampleBackupOptions> & { hours: number }) =>
+    writeSampleBackup(vault(), 'prod', { created: ago(of.hours), check: 'ok', ...of });
   // Nothing listens at this address: the status of backups must not depend on the cluster.
   const cluster = (policy?: unknown) => ({
     system: 'consul',
@@ -49,7 +49,12 @@ describe('A policy in the editor', () => {
 
   before(async () => {
     services = await activatedServices();
-    tree = new ClusterTree(services.store, services.contents, services.hosted, services.standings);
+    tree = new ClusterTree(
+      services.store,
+      services.contents,
+      services.hosted,
+      services.policyStatus,
+    );
   });
   after(() => tree.dispose());
   afterEach(async () => {
@@ -92,7 +97,7 @@ describe('A policy in the editor', () => {
       await lay({ hours: 5, origin: schedule });
       const policy = { schedules: [{ interval: '1h', count: 3 }] };
       await configure(services, { clusters: { prod: cluster(policy) } });
-      const codes = () => services.standings.of(entry()).lines.map(({ code }) => code);
+      const codes = () => services.policyStatus.of(entry()).lines.map(({ code }) => code);
       await until('it is missed', () => codes().includes('missed'));
       await lay({ hours: 0, origin: schedule });
       await until('it is well', () => !codes().includes('missed'));
@@ -133,7 +138,7 @@ describe('A policy in the editor', () => {
       assert.match(String(item().description), /will be deleted at the next prune/);
       assert.match(item().contextValue ?? '', /\+unpinned/);
 
-      let ui = answering({});
+      let ui = scriptedUi({});
       services.ui = ui;
       await vscode.commands.executeCommand(commands.pinBackup, row(old.id));
       assert.match(ui.told.join(), /is pinned\. No policy will delete it/);
@@ -143,7 +148,7 @@ describe('A policy in the editor', () => {
       assert.equal((item().iconPath as vscode.ThemeIcon).id, 'pinned');
       assert.match(tooltip(item()), /Kept/);
 
-      ui = answering({});
+      ui = scriptedUi({});
       services.ui = ui;
       await vscode.commands.executeCommand(commands.unpinBackup, row(old.id));
       assert.match(ui.told.join(), /no longer pinned\. .*polic/);
@@ -162,18 +167,18 @@ describe('A policy in the editor', () => {
       ];
       await configure(services, { clusters: { prod: cluster({ manualCount: 1 }) } });
       // Nothing is deleted without confirmation.
-      let ui = answering({ ticks: [undefined], decisions: [undefined] });
+      let ui = scriptedUi({ ticks: [undefined], decisions: [undefined] });
       services.ui = ui;
       await vscode.commands.executeCommand(commands.pruneCluster, { entry: entry() });
       assert.match(ui.asked.join(), /Delete 2 backups of cluster "prod"\?[^]* \(\d.* k?B\)/);
       assert.deepEqual(ids(), [c.id, b.id, a.id]);
       // Unticked backups are kept.
-      ui = answering({ ticks: [['first']], decisions: ['Delete 1 Backup'] });
+      ui = scriptedUi({ ticks: [['first']], decisions: ['Delete 1 Backup'] });
       services.ui = ui;
       await vscode.commands.executeCommand(commands.pruneCluster, { entry: entry() });
       assert.match(ui.told.join(), /Deleted 1 backup of cluster "prod"/);
       assert.deepEqual(ids(), [c.id, b.id]);
-      const [activity] = await services.journal.list();
+      const [activity] = await services.activityLog.list();
       assert.equal(activity?.kind, 'prune');
       assert.equal(activity.scheduled, undefined);
     });
@@ -182,7 +187,7 @@ describe('A policy in the editor', () => {
       await lay({ hours: 50, label: 'first' });
       await lay({ hours: 1 });
       await configure(services, { clusters: { prod: cluster({ manualCount: 1 }) } });
-      services.ui = answering({ ticks: [undefined], decisions: ['Show Plan'] });
+      services.ui = scriptedUi({ ticks: [undefined], decisions: ['Show Plan'] });
       await vscode.commands.executeCommand(commands.pruneCluster, { entry: entry() });
       const shown = vscode.window.activeTextEditor?.document.getText() ?? '';
       assert.match(shown, /1 of 2 backups/);
@@ -196,7 +201,7 @@ describe('A policy in the editor', () => {
       await lay({ hours: 49 });
       await lay({ hours: 1, check: 'damaged' });
       await configure(services, { clusters: { prod: cluster({ manualCount: 0 }) } });
-      const ui = answering({});
+      const ui = scriptedUi({});
       services.ui = ui;
       await vscode.commands.executeCommand(commands.pruneCluster, { entry: entry() });
       assert.match(ui.told.join(), /Pruning of cluster "prod" is paused.*damaged.*\[Show Plan\]/);
@@ -205,7 +210,7 @@ describe('A policy in the editor', () => {
 
     it('tells where there is no policy', async () => {
       await configure(services, { clusters: { prod: cluster() } });
-      const ui = answering({});
+      const ui = scriptedUi({});
       services.ui = ui;
       await vscode.commands.executeCommand(commands.pruneCluster, { entry: entry() });
       assert.match(ui.told.join(), /no policy/);

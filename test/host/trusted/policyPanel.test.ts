@@ -9,7 +9,7 @@ import type { Services } from '../../../src/vscode/services';
 import { editorUi } from '../../../src/vscode/ui';
 import {
   activatedServices,
-  answering,
+  scriptedUi,
   unconfigure,
   until,
   workspaceFolder,
@@ -73,7 +73,7 @@ describe('The panel of a cluster’s policy', () => {
   const tabs = () => vscode.window.tabGroups.all.flatMap((group) => group.tabs);
 
   it('is opened by its command, and shows who says what', async () => {
-    services.ui = answering({ picks: ['prod'] });
+    services.ui = scriptedUi({ picks: ['prod'] });
     await vscode.commands.executeCommand(commands.editPolicy);
     await until('the page', () => tabs().some(({ label }) => label === 'Policy: prod'));
     const { shown } = await open();

@@ -10,7 +10,7 @@ import { editorUi } from '../../../src/vscode/ui';
 import { commands } from '../../../src/ids';
 import {
   activatedServices,
-  answering,
+  scriptedUi,
   configure,
   unconfigure,
   until,
@@ -38,7 +38,7 @@ describe('Copies and the recovery sheet in the editor', function () {
   });
 
   it('copies a backup that was made by hand, and shows where the copy lies', async () => {
-    services.ui = answering({ picks: ['Back Up Now'] });
+    services.ui = scriptedUi({ picks: ['Back Up Now'] });
     const [entry] = services.store.entries;
     await vscode.commands.executeCommand(commands.createBackup, { entry });
     await until(
@@ -57,7 +57,7 @@ describe('Copies and the recovery sheet in the editor', function () {
       const entry = () => services.store.entries[0];
       await until('the copies', () => entry()?.copiesAt === elsewhere());
       assert.equal(entry()?.backups.length, 1);
-      const ui = answering({});
+      const ui = scriptedUi({});
       services.ui = ui;
       const [backup] = entry()?.backups ?? [];
       await vscode.commands.executeCommand(commands.verifyBackup, { entry: entry(), backup });
@@ -87,7 +87,7 @@ describe('Copies and the recovery sheet in the editor', function () {
         [{ entry }, []],
         [undefined, ['prod', /./]],
       ] as const) {
-        const ui = answering({ picks: [...picks] });
+        const ui = scriptedUi({ picks: [...picks] });
         services.ui = ui;
         await vscode.commands.executeCommand(commands.rehearseRestore, argument);
         assert.match(ui.told.join(), /can be restored: the rehearsal took 1 minute/);
@@ -100,7 +100,7 @@ describe('Copies and the recovery sheet in the editor', function () {
 
   it('saves a sheet with the commands that restore each cluster', async () => {
     const file = vscode.Uri.file(join(elsewhere(), 'sheet.md'));
-    services.ui = { ...answering({}), saveFile: () => Promise.resolve(file) };
+    services.ui = { ...scriptedUi({}), saveFile: () => Promise.resolve(file) };
     await vscode.commands.executeCommand(commands.saveRecoverySheet);
     const text = await readFile(file.fsPath, 'utf8');
     assert.match(text, /## prod[\s\S]*consul snapshot restore/);
@@ -128,7 +128,7 @@ describe('Copies and the recovery sheet in the editor', function () {
     assert.match(shown(entry), /Rehearsal.*none yet/);
     assert.match(shown({ ...entry, backups }), /rehearsal succeeded, took 2 minutes/);
     const definition = { ...entry.definition };
-    delete definition.scratch;
+    delete definition.loadRehearsal;
     assert.match(shown({ ...entry, definition }), /t be rehearsed here/);
   });
 
@@ -137,7 +137,7 @@ describe('Copies and the recovery sheet in the editor', function () {
     const typo = { system: 'consul', address: consul.address, vault: './vault', encryption };
     const backUp = async (passphrase: string, answer?: string) => {
       process.env['CLUSTER_BACKUP_SECRET_TYPO'] = passphrase;
-      const ui = answering({ picks: ['Back Up Now'] });
+      const ui = scriptedUi({ picks: ['Back Up Now'] });
       services.ui = {
         ...ui,
         decide: ({ message, buttons }) =>

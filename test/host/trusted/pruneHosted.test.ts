@@ -6,12 +6,12 @@ import type { ClusterEntry } from '../../../src/vscode/store/clusterStore';
 import { ClusterTree } from '../../../src/vscode/tree/clusterTree';
 import type { ClusterTreeNode } from '../../../src/vscode/tree/nodes';
 import { editorUi } from '../../../src/vscode/ui';
-import type { DcosStandIn } from '../../standins/dcos/contract';
-import { startDcosStandIn } from '../../standins/dcos/server';
+import type { DcosMock } from '../../standins/dcos/contract';
+import { startDcosMock } from '../../standins/dcos/server';
 import type { Answers } from '../../support/host/services';
 import {
   activatedServices,
-  answering,
+  scriptedUi,
   configure,
   unconfigure,
   until,
@@ -25,19 +25,24 @@ describe('Prune… of backups on a platform', function () {
   this.timeout(120_000);
   let services: Services;
   let tree: ClusterTree;
-  let dcos: DcosStandIn;
+  let dcos: DcosMock;
 
   before(async () => {
     services = await activatedServices();
-    tree = new ClusterTree(services.store, services.contents, services.hosted, services.standings);
+    tree = new ClusterTree(
+      services.store,
+      services.contents,
+      services.hosted,
+      services.policyStatus,
+    );
   });
   after(() => tree.dispose());
 
   beforeEach(async () => {
-    dcos = await startDcosStandIn();
+    dcos = await startDcosMock();
     process.env[PASSWORD] = dcos.admin.password;
-    dcos.keep('by-hand', { timestamp: day(1) });
-    for (const n of [2, 3, 4]) dcos.keep(auto(n), { timestamp: day(n) });
+    dcos.addBackup('by-hand', { timestamp: day(1) });
+    for (const n of [2, 3, 4]) dcos.addBackup(auto(n), { timestamp: day(n) });
   });
   afterEach(async () => {
     services.ui = editorUi;
@@ -71,7 +76,7 @@ describe('Prune… of backups on a platform', function () {
   const context = (name?: string) =>
     tree.getTreeItem({ kind: 'cluster', entry: entry(name) }).contextValue ?? '';
   const prune = async (answers: Answers, name?: string) => {
-    const ui = answering(answers);
+    const ui = scriptedUi(answers);
     services.ui = ui;
     await vscode.commands.executeCommand(commands.pruneCluster, { entry: entry(name) });
     return ui;
@@ -108,7 +113,7 @@ describe('Prune… of backups on a platform', function () {
     assert.deepEqual(there(), [auto(3), auto(4), 'by-hand']);
     assert.equal(deletions(), 1);
     await until('the tree', () => rows().join() === [auto(3), auto(4), 'by-hand'].join());
-    const [activity] = await services.journal.list();
+    const [activity] = await services.activityLog.list();
     assert.deepEqual(
       [activity?.kind, activity?.state, activity?.scheduled],
       ['prune', 'done', undefined],
@@ -162,9 +167,9 @@ describe('Prune… of backups on a platform', function () {
     const { row: text = '', spoken = '', shown = '' } = row(auto(2)) ?? {};
     assert.doesNotMatch(text + spoken + shown, /will be deleted|Deleted at|Kept/);
     // A policy for the vault does not apply to backups on the platform.
-    dcos = await startDcosStandIn();
+    dcos = await startDcosMock();
     process.env[PASSWORD] = dcos.admin.password;
-    dcos.keep(auto(2), { timestamp: day(2) });
+    dcos.addBackup(auto(2), { timestamp: day(2) });
     await configure(services, {
       clusters: { prod: master({ policy: { ...policy, mode: 'export' } }) },
     });

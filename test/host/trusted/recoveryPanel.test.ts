@@ -6,12 +6,12 @@ import type { Recovery } from '../../../src/core/recovery';
 import { showRecovery } from '../../../src/vscode/panels/recoveryPanel';
 import type { Services } from '../../../src/vscode/services';
 import type { ClusterEntry } from '../../../src/vscode/store/clusterStore';
-import { activatedServices, answering, until } from '../../support/host/services';
+import { activatedServices, scriptedUi, until } from '../../support/host/services';
 import type { Answers } from '../../support/host/services';
 
 const KEY = 'SWMKEY-1-secret';
 
-function walk(state: Recovery['state']): Recovery {
+function recoveryIn(state: Recovery['state']): Recovery {
   return {
     summary: `it is ${state}`,
     state,
@@ -66,18 +66,18 @@ describe('The panel of the walk back from lost quorum', () => {
   afterEach(() => vscode.commands.executeCommand('workbench.action.closeAllEditors'));
 
   /** The extension's services, with scripted answers and mock clusters. */
-  function scripted(answers: Answers) {
-    const ui = answering(answers);
+  function mockServices(answers: Answers) {
+    const ui = scriptedUi(answers);
     const call = (method: string, params: Call['params']) => {
       calls.push({ method, params });
       if (fails !== undefined && method === 'recover') return Promise.reject(fails);
       const taken = calls.some((c) => c.method === 'recover');
-      return Promise.resolve(walk(taken ? 'healthy' : 'lost'));
+      return Promise.resolve(recoveryIn(taken ? 'healthy' : 'lost'));
     };
     const store = {
       resolve: () => Promise.resolve({}),
       refreshHealth: () => Promise.resolve(),
-      listAfter: (operation: Promise<unknown>) => operation,
+      refreshAfter: (operation: Promise<unknown>) => operation,
     };
     const mine = { ...services, ui, client: { call }, store } as unknown as Services;
     return { mine, ui };
@@ -95,7 +95,7 @@ describe('The panel of the walk back from lost quorum', () => {
       .filter((tab) => tab.label === `Recover: ${name}`);
 
   it('reads the walk when it opens, once a cluster, and again when asked', async () => {
-    const { mine } = scripted({});
+    const { mine } = mockServices({});
     const of = entry();
     const panel = await showRecovery(mine, of);
     await until('a tab', () => tabs(of.key).length === 1);
@@ -110,7 +110,7 @@ describe('The panel of the walk back from lost quorum', () => {
   });
 
   it('asks for secrets itself, confirms with what is lost, and shows what came of it', async () => {
-    const { mine, ui } = scripted({ inputs: [KEY], confirm: true });
+    const { mine, ui } = mockServices({ inputs: [KEY], confirm: true });
     const panel = await showRecovery(mine, entry());
     await panel.receive({ type: 'answer', on: '0.openKey.engine', value: 'a' });
     await panel.receive({ type: 'take', on: 'openKey' });
@@ -125,7 +125,7 @@ describe('The panel of the walk back from lost quorum', () => {
 
   it('changes nothing when the person gives up', async () => {
     for (const answers of [{ inputs: [undefined] }, { inputs: [KEY], confirm: false }]) {
-      const { mine } = scripted(answers);
+      const { mine } = mockServices(answers);
       const panel = await showRecovery(mine, entry());
       await panel.receive({ type: 'take', on: 'openKey' });
       assert.ok(calls.every((c) => c.method === 'recovery'));
@@ -135,7 +135,7 @@ describe('The panel of the walk back from lost quorum', () => {
   });
 
   it('keeps the message of what failed beside the walk as it is then', async () => {
-    const { mine } = scripted({});
+    const { mine } = mockServices({});
     const panel = await showRecovery(mine, entry());
     fails = coreErrors.unsupported({ message: 'It did not work.' });
     await panel.receive({ type: 'take', on: 'look' });
@@ -149,7 +149,7 @@ describe('The panel of the walk back from lost quorum', () => {
   });
 
   it('copies a command', async () => {
-    const { mine } = scripted({});
+    const { mine } = mockServices({});
     const panel = await showRecovery(mine, entry());
     await panel.receive({ type: 'copy', on: 'head -1 key' });
     assert.equal(await vscode.env.clipboard.readText(), 'head -1 key');

@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
 import type { RestorePlan } from '../../../src/core/plan';
-import { askPayload } from '../../../src/vscode/commands/askQuestion';
+import { askSecretValue } from '../../../src/vscode/commands/askQuestion';
 import {
-  receiveFromPage,
+  handlePlanRequest,
   showRestorePlan,
-  shownOnPage,
+  shownPlanOf,
 } from '../../../src/vscode/panels/restorePlanPanel';
 import type { PlanPageOptions } from '../../../src/vscode/panels/restorePlanPanel';
-import { answering } from '../../support/host/services';
+import { scriptedUi } from '../../support/host/services';
 import { change, itemisedPlan } from '../../support/plans';
 import { projectFolder } from '../../support/snapshots/fixtures';
 
@@ -53,33 +53,33 @@ describe('The panel of a restore plan', () => {
 
   it('only tells a dry run', async () => {
     const page = showRestorePlan(services, plan('dry'), { ...only, dryRun: true });
-    assert.equal(await page.decision(), undefined);
+    assert.equal(await page.waitForConfirmation(), undefined);
     await eventually(() => tabs('dry').length === 1);
-    assert.match(shownOnPage('dry')?.answers?.['initSwarm'] ?? '', /new swarm/);
-    receiveFromPage('dry', { type: 'restore', edit: 0 });
-    assert.equal(shownOnPage('dry')?.outcome, undefined);
+    assert.match(shownPlanOf('dry')?.answers?.['initSwarm'] ?? '', /new swarm/);
+    handlePlanRequest('dry', { type: 'restore', edit: 0 });
+    assert.equal(shownPlanOf('dry')?.outcome, undefined);
   });
 
   it('answers when it is closed', async () => {
     const page = showRestorePlan(services, plan('one'), only);
-    const answer = page.decision();
+    const answer = page.waitForConfirmation();
     await eventually(() => tabs('one').length === 1);
     await vscode.window.tabGroups.close(tabs('one'));
     assert.equal(await answer, undefined);
     // After the page is closed, updates are ignored and no decision is awaited.
     page.setOutcome({ kind: 'done' });
-    assert.equal(await page.decision(), undefined);
+    assert.equal(await page.waitForConfirmation(), undefined);
   });
 
   it('is one a cluster: a new plan takes the place of the former', async () => {
     const first = showRestorePlan(services, plan('two'), only);
-    const answer = first.decision();
+    const answer = first.waitForConfirmation();
     const second = showRestorePlan(services, plan('two'), only);
     assert.equal(await answer, undefined);
     await eventually(() => tabs('two').length === 1);
     first.setOutcome({ kind: 'done' });
-    assert.equal(shownOnPage('two')?.outcome, undefined);
-    const closing = second.decision();
+    assert.equal(shownPlanOf('two')?.outcome, undefined);
+    const closing = second.waitForConfirmation();
     await vscode.window.tabGroups.close(tabs('two'));
     assert.equal(await closing, undefined);
   });
@@ -92,42 +92,42 @@ describe('The panel of a restore plan', () => {
         assert.deepEqual(Object.keys(payloads), ['secret/web_key']);
         return Promise.resolve({ ...planned, choices });
       },
-      askPayload: (asked, from) => {
+      askSecretValue: (asked, from) => {
         assert.deepEqual([asked.id, from], ['secret/web_key', 'text']);
         return Promise.resolve('c2VjcmV0');
       },
     });
-    const answer = page.decision();
-    receiveFromPage('three', { type: 'give', id: 'secret/web_key', from: 'text' });
-    await eventually(() => shownOnPage('three')?.state === 'busy');
+    const answer = page.waitForConfirmation();
+    handlePlanRequest('three', { type: 'give', id: 'secret/web_key', from: 'text' });
+    await eventually(() => shownPlanOf('three')?.state === 'busy');
     const choices = { except: ['service/x'] };
-    receiveFromPage('three', { type: 'choose', edit: 2, choices });
+    handlePlanRequest('three', { type: 'choose', edit: 2, choices });
     // Ignored, because it refers to the previous choices.
-    receiveFromPage('three', { type: 'restore', edit: 0 });
-    await eventually(() => shownOnPage('three')?.state === 'planned');
-    receiveFromPage('three', { type: 'restore', edit: 1 });
-    assert.equal(shownOnPage('three')?.outcome, undefined);
-    assert.ok(!JSON.stringify(shownOnPage('three')).includes('c2VjcmV0'));
-    receiveFromPage('three', { type: 'restore', edit: 2 });
+    handlePlanRequest('three', { type: 'restore', edit: 0 });
+    await eventually(() => shownPlanOf('three')?.state === 'planned');
+    handlePlanRequest('three', { type: 'restore', edit: 1 });
+    assert.equal(shownPlanOf('three')?.outcome, undefined);
+    assert.ok(!JSON.stringify(shownPlanOf('three')).includes('c2VjcmV0'));
+    handlePlanRequest('three', { type: 'restore', edit: 2 });
     assert.deepEqual(await answer, {
       plan: { ...planned, choices },
       payloads: { 'secret/web_key': 'c2VjcmV0' },
     });
-    assert.equal(shownOnPage('three')?.outcome?.kind, 'asked');
+    assert.equal(shownPlanOf('three')?.outcome?.kind, 'asked');
     page.setOutcome(undefined);
-    assert.equal(shownOnPage('three')?.outcome, undefined);
+    assert.equal(shownPlanOf('three')?.outcome, undefined);
   });
 
   it('asks for nothing that the plan does not ask for', async () => {
     showRestorePlan(services, itemised('four'), {
       ...only,
       replan: () => assert.fail('planned'),
-      askPayload: () => assert.fail('asked'),
+      askSecretValue: () => assert.fail('asked'),
     });
-    receiveFromPage('four', { type: 'give', id: 'service/web_api', from: 'file' });
-    receiveFromPage('four', { type: 'give', id: 'nothing', from: 'file' });
+    handlePlanRequest('four', { type: 'give', id: 'service/web_api', from: 'file' });
+    handlePlanRequest('four', { type: 'give', id: 'nothing', from: 'file' });
     await new Promise((done) => setTimeout(done, 500));
-    assert.equal(shownOnPage('four')?.state, 'planned');
+    assert.equal(shownPlanOf('four')?.state, 'planned');
   });
 });
 
@@ -139,10 +139,10 @@ describe('Asking for what a backup can not hold', () => {
   const fromFile = async (bytes: Buffer | undefined) => {
     const path = join(folder, 'key');
     if (bytes !== undefined) await writeFile(path, bytes);
-    const ui = answering({});
+    const ui = scriptedUi({});
     const uri = vscode.Uri.file(bytes === undefined ? join(folder, 'nowhere') : path);
     ui.openFile = () => Promise.resolve(uri);
-    return { payload: await askPayload({ ui }, ASKED, 'file'), told: ui.told };
+    return { payload: await askSecretValue({ ui }, ASKED, 'file'), told: ui.told };
   };
 
   it('takes a file byte for byte', async () => {
@@ -163,14 +163,17 @@ describe('Asking for what a backup can not hold', () => {
   });
 
   it('takes what is typed, unseen', async () => {
-    const ui = answering({});
+    const ui = scriptedUi({});
     ui.input = (options) => {
       assert.equal(options.password, true);
       return Promise.resolve('pass');
     };
-    assert.equal(await askPayload({ ui }, ASKED, 'text'), Buffer.from('pass').toString('base64'));
     assert.equal(
-      await askPayload({ ui: answering({ inputs: [undefined] }) }, ASKED, 'text'),
+      await askSecretValue({ ui }, ASKED, 'text'),
+      Buffer.from('pass').toString('base64'),
+    );
+    assert.equal(
+      await askSecretValue({ ui: scriptedUi({ inputs: [undefined] }) }, ASKED, 'text'),
       undefined,
     );
   });

@@ -12,7 +12,7 @@ import { clusterItem } from '../../../src/vscode/tree/clusterItem';
 import { editorUi } from '../../../src/vscode/ui';
 import {
   activatedServices,
-  answering,
+  scriptedUi,
   configure,
   unconfigure,
   until,
@@ -56,14 +56,14 @@ describe('The panel of a platform’s retention', () => {
 
   /** Opens the panel for a mock cluster, with scripted answers. */
   async function open(answers: Answers = {}) {
-    const ui = answering(answers);
+    const ui = scriptedUi(answers);
     const name = `shop${++count}`;
     const definition = systemById('upsun');
     const entry = { key: name, config: { name }, definition } as unknown as ClusterEntry;
     const store = {
       resolve: () => Promise.resolve({}),
       refreshHealth: () => Promise.resolve(),
-      listAfter: (operation: Promise<unknown>) => operation,
+      refreshAfter: (operation: Promise<unknown>) => operation,
     };
     const mine = { ...services, ui, client: { call }, store } as unknown as Services;
     const panel = await retentionPanels.show(mine, entry);
@@ -231,12 +231,12 @@ describe('The panel of a platform’s retention', () => {
         assert.match(value('shop') ?? '', /\+retention(\+|$)/);
         assert.doesNotMatch(value('plain') ?? '', /retention/);
 
-        services.ui = answering({ picks: ['shop'] });
+        services.ui = scriptedUi({ picks: ['shop'] });
         await vscode.commands.executeCommand(commands.editRetention);
         await until('the page', () => tabs().some(({ label }) => label === 'Retention: shop'));
         assert.ok(methods().includes('retention'));
 
-        const ui = answering({});
+        const ui = scriptedUi({});
         services.ui = ui;
         await vscode.commands.executeCommand(commands.editRetention, { entry: entryOf('plain') });
         await until('the refusal', () => ui.told.length > 0);

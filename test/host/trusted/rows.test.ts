@@ -5,17 +5,17 @@ import * as vscode from 'vscode';
 import { commands, settings } from '../../../src/ids';
 import type { Services } from '../../../src/vscode/services';
 import type { ClusterEntry } from '../../../src/vscode/store/clusterStore';
-import { dropFiles } from '../../../src/vscode/tree/dropFiles';
+import { createDropController } from '../../../src/vscode/tree/dropFiles';
 import { editorUi } from '../../../src/vscode/ui';
 import {
   activatedServices,
-  answering,
+  scriptedUi,
   configure,
   unconfigure,
   until,
   workspaceFolder,
 } from '../../support/host/services';
-import { layDown } from '../../support/host/vaultBackups';
+import { writeSampleBackup } from '../../support/host/vaultBackups';
 
 const HOUR = 3_600_000;
 const nobody = { system: 'consul', address: 'unix:///nobody/consul.sock', vault: './vault' };
@@ -24,7 +24,7 @@ describe('Rows of the Clusters view', () => {
   let services: Services;
   const file = () => join(workspaceFolder(), 'cluster-backup.jsonc');
   const lay = (hours: number, cluster = 'prod') =>
-    layDown(join(workspaceFolder(), 'vault'), cluster, {
+    writeSampleBackup(join(workspaceFolder(), 'vault'), cluster, {
       created: new Date(Date.now() - hours * HOUR),
     });
   const entry = (name = 'prod'): ClusterEntry => {
@@ -47,7 +47,7 @@ describe('Rows of the Clusters view', () => {
     for (const hours of [1, 2, 3]) await lay(hours);
     await configure(services, { clusters: { prod: nobody } });
     const [newest, older, oldest] = rows();
-    const ui = answering({ confirm: true });
+    const ui = scriptedUi({ confirm: true });
     services.ui = ui;
     await vscode.commands.executeCommand(commands.deleteBackup, older, [older, oldest]);
     assert.deepEqual(ui.asked, ['Delete 2 backups?']);
@@ -60,7 +60,7 @@ describe('Rows of the Clusters view', () => {
   it('are verified together, and each that is damaged is told', async () => {
     for (const hours of [1, 2]) await lay(hours);
     await configure(services, { clusters: { prod: nobody } });
-    const ui = answering({});
+    const ui = scriptedUi({});
     services.ui = ui;
     const all = rows();
     await vscode.commands.executeCommand(commands.verifyBackup, all[0], all);
@@ -73,7 +73,7 @@ describe('Rows of the Clusters view', () => {
     const text = `{\n  // Ask first.\n  "clusters": {\n    "prod": ${cluster}, // the old one\n    /* new */\n    "test": ${cluster}\n  }\n}\n`;
     await writeFile(file(), text);
     await services.store.reload();
-    const ui = answering({ confirm: true, presses: ['Undo'] });
+    const ui = scriptedUi({ confirm: true, presses: ['Undo'] });
     services.ui = ui;
     let removed = '';
     const watched = services.store.onDidChange(() => {
@@ -98,9 +98,9 @@ describe('Rows of the Clusters view', () => {
       data.set('text/uri-list', new vscode.DataTransferItem(uri.toString()));
       const { token } = new vscode.CancellationTokenSource();
       const target = { kind: 'cluster', entry: entry() } as const;
-      await dropFiles(() => services).handleDrop?.(target, data, token);
+      await createDropController(() => services).handleDrop?.(target, data, token);
     };
-    let ui = answering({ picks: ['Import into Vault'] });
+    let ui = scriptedUi({ picks: ['Import into Vault'] });
     services.ui = ui;
     await drop('from a friend.snap');
     assert.match(
@@ -111,7 +111,7 @@ describe('Rows of the Clusters view', () => {
       rows().map(({ backup }) => backup.manifest.file),
       ['from a friend.snap'],
     );
-    ui = answering({});
+    ui = scriptedUi({});
     services.ui = ui;
     await drop('shop.swarm.tar');
     assert.match(ui.told.join(), /is not a backup that "prod" \(HashiCorp Consul\) can use/);
@@ -120,7 +120,7 @@ describe('Rows of the Clusters view', () => {
   it('of the Activity view are about the clusters of this window', async () => {
     await configure(services, { clusters: { prod: nobody } });
     for (const cluster of ['prod', 'of-another-workspace']) {
-      const writer = await services.journal.start({ kind: 'verify', cluster, by: 'test' });
+      const writer = await services.activityLog.start({ kind: 'verify', cluster, by: 'test' });
       await writer.finish({ state: 'done' });
     }
     const shown = await services.activities.getChildren();
@@ -129,7 +129,7 @@ describe('Rows of the Clusters view', () => {
     // Another folder may have a cluster of that name.
     for (const from of ['/srv/blog', workspaceFolder()]) {
       const activity = { kind: 'verify', cluster: 'prod', by: 'test', from } as const;
-      await (await services.journal.start(activity)).finish({ state: 'done' });
+      await (await services.activityLog.start(activity)).finish({ state: 'done' });
     }
     const rows = (await services.activities.getChildren()).slice(0, 2);
     assert.deepEqual(rows.map((row) => services.activities.getTreeItem(row).label).sort(), [
@@ -141,10 +141,10 @@ describe('Rows of the Clusters view', () => {
   it('say that nobody runs the schedules, until this editor does', async () => {
     const policy = { schedules: [{ interval: '1h', count: 3 }] };
     await configure(services, { clusters: { prod: { ...nobody, policy } } });
-    const codes = () => services.standings.of(entry()).lines.map(({ code }) => code);
+    const codes = () => services.policyStatus.of(entry()).lines.map(({ code }) => code);
     await until('it is said', () => codes().includes('notRunning'));
     assert.match(services.statusBar.item.text, /Schedules aren’t running|prod/);
-    const ui = answering({});
+    const ui = scriptedUi({});
     services.ui = ui;
     try {
       await vscode.commands.executeCommand(commands.startSchedules);

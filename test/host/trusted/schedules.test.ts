@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
-import { policyBackup } from '../../../src/core/policy/policyBackup';
-import { dueOf } from '../../../src/core/schedule/planned';
+import { toPolicyBackup } from '../../../src/core/policy/policyBackup';
+import { backupDueOf } from '../../../src/core/schedule/planned';
 import { settings } from '../../../src/ids';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
@@ -9,7 +9,7 @@ import type { Services } from '../../../src/vscode/services';
 import { editorUi } from '../../../src/vscode/ui';
 import {
   activatedServices,
-  answering,
+  scriptedUi,
   configure,
   unconfigure,
   until,
@@ -41,7 +41,7 @@ describe('Schedules that the editor runs itself', function () {
       ({ manifest }) => manifest.origin.kind === 'schedule',
     );
   const missedTwo = () => {
-    const due = dueOf({ schedules: EACH }, '', made().map(policyBackup), new Date());
+    const due = backupDueOf({ schedules: EACH }, '', made().map(toPolicyBackup), new Date());
     return due?.missedSince !== undefined && due.since > due.missedSince;
   };
 
@@ -73,7 +73,7 @@ describe('Schedules that the editor runs itself', function () {
     );
     assert.ok(made().length <= 3, String(made().length));
     assert.ok(made().every(({ manifest }) => manifest.origin.schedule === '3s'));
-    const activities = await services.journal.list();
+    const activities = await services.activityLog.list();
     const scheduled = activities.filter((a) => a.cluster === 'timed' && a.scheduled === true);
     assert.ok(scheduled.some(({ kind }) => kind === 'backup'));
     assert.ok(scheduled.some(({ kind }) => kind === 'prune'));
@@ -82,14 +82,14 @@ describe('Schedules that the editor runs itself', function () {
     await turn(false);
     await until('the agent has ended', () => !services.schedules.isRunning, LONG);
     assert.equal(services.schedules.state, undefined);
-    const ended = await services.journal.list();
+    const ended = await services.activityLog.list();
     assert.deepEqual(
       ended.filter(({ state }) => state === 'running'),
       [],
     );
     // A running schedule would have started and logged a backup at the first of these times.
     await until('two planned moments have gone by without a backup', missedTwo, LONG);
-    const later = await services.journal.list();
+    const later = await services.activityLog.list();
     assert.deepEqual(
       later.map(({ id }) => id),
       ended.map(({ id }) => id),
@@ -98,7 +98,7 @@ describe('Schedules that the editor runs itself', function () {
 
   it('ask nobody: a secret that is missing is told once, with a button to enter it', async () => {
     const encryption = { passphrase: { secret: `timed.${Date.now()}` } };
-    const ui = answering({
+    const ui = scriptedUi({
       presses: ['Enter Secret…'],
       inputs: ['correct horse battery', 'correct horse battery'],
     });

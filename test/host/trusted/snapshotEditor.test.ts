@@ -9,10 +9,10 @@ import { connectPanel } from '../../../src/vscode/editors/backupPanel';
 import { pageHtml, pageOptions } from '../../../src/vscode/panels/webviewPage';
 import type { Services } from '../../../src/vscode/services';
 import { editorUi } from '../../../src/vscode/ui';
-import { activatedServices, answering, until } from '../../support/host/services';
+import { activatedServices, scriptedUi, until } from '../../support/host/services';
 import { fixture, projectFolder } from '../../support/snapshots/fixtures';
 import { encryptBytes, passphrase } from '../../unit/openpgp/fixtures';
-import { listed } from '../../../src/core/sheet';
+import { applicableEntries } from '../../../src/core/sheet';
 
 const SNAPSHOT = 'consul-1.10-mixed.snap';
 const TOP: RowsQuery = {
@@ -51,13 +51,13 @@ describe('The editor of backups', () => {
     return document;
   }
 
-  function shown({ shown: { state } }: BackupDocument) {
+  function shown({ stateMessage: { state } }: BackupDocument) {
     assert.ok(state.kind === 'shown', `the state is ${JSON.stringify(state)}`);
     return state.shown;
   }
 
   const idOf = (document: BackupDocument) =>
-    listed(shown(document).sheet.facts).find(([name]) => name === 'Snapshot')?.[1];
+    applicableEntries(shown(document).sheet.facts).find(([name]) => name === 'Snapshot')?.[1];
 
   it('opens snapshot files by itself', async () => {
     await vscode.commands.executeCommand('vscode.open', await file(fixture(SNAPSHOT)));
@@ -88,7 +88,7 @@ describe('The editor of backups', () => {
     const document = open(await file(fixture(SNAPSHOT)));
     await document.read();
     assert.equal(shown(document).verification.result, 'ok');
-    const { entries } = await document.rows(TOP);
+    const { entries } = await document.loadRows(TOP);
     assert.deepEqual(
       entries.map(({ path, things }) => [path, things]),
       [
@@ -96,7 +96,7 @@ describe('The editor of backups', () => {
         ['kv/app/config/', 1],
       ],
     );
-    const found = await document.rows({ ...TOP, text: 'CONFIG' });
+    const found = await document.loadRows({ ...TOP, text: 'CONFIG' });
     assert.deepEqual(
       found.entries.map(({ by }) => by),
       ['path'],
@@ -111,36 +111,36 @@ describe('The editor of backups', () => {
     assert.equal(verification.result, 'damaged');
     assert.ok(error !== undefined && !('detail' in error));
     assert.ok(
-      listed(sheet.tables).some(({ rows }) => rows.length > 0),
+      applicableEntries(sheet.tables).some(({ rows }) => rows.length > 0),
       'what can still be read is there',
     );
-    assert.equal((await document.rows(TOP)).entries.length, 2, 'also inside');
+    assert.equal((await document.loadRows(TOP)).entries.length, 2, 'also inside');
   });
 
   it('looks inside once more, unseen, when its process has gone', async () => {
     const document = open(await file(fixture(SNAPSHOT)));
     await document.read();
-    const before = await document.rows(TOP);
+    const before = await document.loadRows(TOP);
     await services.client.dispose();
-    const after = await Promise.all([document.rows(TOP), document.rows(TOP)]);
+    const after = await Promise.all([document.loadRows(TOP), document.loadRows(TOP)]);
     assert.deepEqual(after, [before, before]);
-    assert.equal(document.shown.state.kind, 'shown');
+    assert.equal(document.stateMessage.state.kind, 'shown');
   });
 
   it('asks for the passphrase again when it was wrong, and stays locked when given up', async () => {
     const document = open(await file(await encryptBytes(fixture(SNAPSHOT)), `${SNAPSHOT}.gpg`));
     await document.read();
     const locked = { kind: 'locked', by: 'passphrase' };
-    assert.deepEqual(document.shown.state, { ...locked, wrong: false });
-    const ui = answering({ inputs: ['wrong', undefined] });
+    assert.deepEqual(document.stateMessage.state, { ...locked, wrong: false });
+    const ui = scriptedUi({ inputs: ['wrong', undefined] });
     services.ui = ui;
     await document.unlock();
     assert.match(ui.asked.join('\n'), /^Enter the passphrase.*\nThat passphrase was wrong/);
-    assert.deepEqual(document.shown.state, { ...locked, wrong: true });
-    services.ui = answering({ inputs: [passphrase] });
+    assert.deepEqual(document.stateMessage.state, { ...locked, wrong: true });
+    services.ui = scriptedUi({ inputs: [passphrase] });
     await document.unlock();
     assert.equal(shown(document).encryption.kind, 'passphrase');
-    assert.equal((await document.rows(TOP)).entries.length, 2);
+    assert.equal((await document.loadRows(TOP)).entries.length, 2);
   });
 
   it('can be cancelled, and read after all', async () => {
@@ -148,7 +148,7 @@ describe('The editor of backups', () => {
     const reading = document.read();
     document.cancel();
     await reading;
-    assert.equal(document.shown.state.kind, 'cancelled');
+    assert.equal(document.stateMessage.state.kind, 'cancelled');
     await document.read();
     shown(document);
   });
@@ -157,19 +157,19 @@ describe('The editor of backups', () => {
     const uri = await file(fixture(SNAPSHOT));
     const document = open(uri);
     await document.read();
-    assert.equal(document.shown.file, 'same');
+    assert.equal(document.stateMessage.file, 'same');
     // A watch that has just begun may miss a change.
     await until('the change to be noticed', async () => {
       await writeFile(uri.fsPath, fixture('consul-1.8-minimal.snap'));
-      return document.shown.file === 'changed';
+      return document.stateMessage.file === 'changed';
     });
     assert.equal(idOf(document), '2-3272-1795273087137');
-    await assert.rejects(document.rows(TOP), /has changed/);
+    await assert.rejects(document.loadRows(TOP), /has changed/);
     await document.read();
-    assert.equal(document.shown.file, 'same');
+    assert.equal(document.stateMessage.file, 'same');
     assert.equal(idOf(document), '2-7-1795271154595');
     await rm(uri.fsPath);
-    await until('its end to be noticed', () => document.shown.file === 'deleted');
+    await until('its end to be noticed', () => document.stateMessage.file === 'deleted');
   });
 
   it('tells what a check finds now', async () => {
@@ -177,7 +177,7 @@ describe('The editor of backups', () => {
     const document = open(uri);
     await document.read();
     const { at } = shown(document).verification;
-    const ui = answering({});
+    const ui = scriptedUi({});
     services.ui = ui;
     await document.verify();
     assert.match(ui.told.join(), /is intact/);
@@ -191,7 +191,7 @@ describe('The editor of backups', () => {
   it('says why a file can’t be read', async () => {
     const document = open(vscode.Uri.file(join(folder, 'none.snap')));
     await document.read();
-    const { state } = document.shown;
+    const { state } = document.stateMessage;
     assert.ok(state.kind === 'failed');
     assert.match(state.error.message, /none\.snap/);
   });

@@ -2,7 +2,11 @@ import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
 import { commands } from '../../../src/ids';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { definitionText, forgetText, openArchived } from '../../../src/vscode/definitionTexts';
+import {
+  provideDefinitionText,
+  forgetText,
+  openBackupText,
+} from '../../../src/vscode/definitionTexts';
 import { BackupDocument } from '../../../src/vscode/editors/backupDocument';
 import type { Services } from '../../../src/vscode/services';
 import { ClusterTree } from '../../../src/vscode/tree/clusterTree';
@@ -10,7 +14,7 @@ import type { ClusterTreeNode, SheetNode } from '../../../src/vscode/tree/nodes'
 import { editorUi } from '../../../src/vscode/ui';
 import {
   activatedServices,
-  answering,
+  scriptedUi,
   configure,
   unconfigure,
   until,
@@ -35,7 +39,12 @@ describe('A swarm in the editor', function () {
   after(() => shop.stop());
 
   beforeEach(async () => {
-    tree = new ClusterTree(services.store, services.contents, services.hosted, services.standings);
+    tree = new ClusterTree(
+      services.store,
+      services.contents,
+      services.hosted,
+      services.policyStatus,
+    );
     await configure(services, {
       clusters: { prod: { system: 'swarm', host: engine.host, vault: './vault' } },
     });
@@ -60,7 +69,7 @@ describe('A swarm in the editor', function () {
   const groups = (): SheetNode[] =>
     tree.getChildren(cluster()).filter((node): node is SheetNode => node.kind === 'group');
   /** Expands a group as a user would, and waits for its objects. */
-  const opened = async (id: string): Promise<ItemNode[]> => {
+  const expandGroup = async (id: string): Promise<ItemNode[]> => {
     const group = groups().find((one) => one.menu === `group+${id}`);
     assert.ok(group, `no group ${id}`);
     const items = () =>
@@ -69,12 +78,12 @@ describe('A swarm in the editor', function () {
     return items();
   };
   const item = async (group: string, name: string): Promise<ItemNode> => {
-    const found = (await opened(group)).find((node) => node.item.name === name);
+    const found = (await expandGroup(group)).find((node) => node.item.name === name);
     assert.ok(found, `no ${name} in ${group}`);
     return found;
   };
   const backUpStack = async (): Promise<string> => {
-    const ui = answering({ picks: ['Label', 'Back Up Now'], inputs: ['the-shop'] });
+    const ui = scriptedUi({ picks: ['Label', 'Back Up Now'], inputs: ['the-shop'] });
     services.ui = ui;
     await vscode.commands.executeCommand(commands.backUpItem, await item('stacks', 'shop'));
     assert.match(ui.told.join(), /Backed up stack shop of prod: .*verified/);
@@ -98,7 +107,7 @@ describe('A swarm in the editor', function () {
     assert.ok(nodes);
     const [loading] = tree.getChildren(nodes);
     assert.ok(loading?.kind === 'loading');
-    const [node] = await opened('nodes');
+    const [node] = await expandGroup('nodes');
     assert.ok(node);
     const shownNode = tree.getTreeItem(node);
     assert.equal(shownNode.label, 'node1');
@@ -108,13 +117,13 @@ describe('A swarm in the editor', function () {
   });
 
   it('asks again with each look at its health, while a group is open', async () => {
-    await opened('volumes');
+    await expandGroup('volumes');
     await engine.docker('volume', 'create', 'late');
     await services.store.refreshHealth(entry());
     await until('the new volume', async () =>
-      (await opened('volumes')).some(({ item: { name } }) => name === 'late'),
+      (await expandGroup('volumes')).some(({ item: { name } }) => name === 'late'),
     );
-    for (const group of groups()) tree.closed(group);
+    for (const group of groups()) tree.onCollapsed(group);
     // First waits for requests that were made while a group was expanded.
     await services.contents.refresh(entry());
     await engine.docker('volume', 'rm', 'late');
@@ -170,14 +179,14 @@ describe('A swarm in the editor', function () {
   });
 
   it('lets its parts be chosen, with the usual ones ticked', async () => {
-    const ui = answering({ picks: ['Parts', 'Back Up Now'], ticks: [['Definitions']] });
+    const ui = scriptedUi({ picks: ['Parts', 'Back Up Now'], ticks: [['Definitions']] });
     services.ui = ui;
     await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
     assert.deepEqual(entry().backups[0]?.manifest.scope?.parts, ['definitions']);
     assert.match(ui.told.join(), /Backed up prod/);
     assert.match(ui.told.join(), /value of 1 secret/, 'what is not in it is told at once');
 
-    services.ui = answering({ picks: ['Parts', 'Back Up Now'], ticks: [undefined] });
+    services.ui = scriptedUi({ picks: ['Parts', 'Back Up Now'], ticks: [undefined] });
     await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
     assert.equal(entry().backups[0]?.manifest.scope?.parts, undefined);
   });
@@ -188,18 +197,18 @@ describe('A swarm in the editor', function () {
       clusters: { prod: { system: 'swarm', host: engine.host, vault: './vault', encryption } },
     });
     const passphrase = 'correct horse battery';
-    const ui = answering({ picks: ['Back Up Now'], inputs: [passphrase, passphrase] });
+    const ui = scriptedUi({ picks: ['Back Up Now'], inputs: [passphrase, passphrase] });
     services.ui = ui;
     await vscode.commands.executeCommand(commands.backUpItem, await item('volumes', 'shop_data'));
     const path = entry().backups[0]?.path ?? '';
     assert.match(path, /\.swarm\.tar\.gpg$/, ui.told.join());
     const document = new BackupDocument(vscode.Uri.file(path), services, 'swarm');
     await document.read();
-    const { state } = document.shown;
+    const { state } = document.stateMessage;
     assert.ok(state.kind === 'shown', 'what the cluster has opens it');
     assert.equal(state.shown.encryption.kind, 'passphrase');
     document.dispose();
-    const told = answering({});
+    const told = scriptedUi({});
     services.ui = told;
     await vscode.commands.executeCommand(commands.verifyFile, vscode.Uri.file(path));
     assert.match(told.told.join(), /is intact: checksums match, .* 453 files/);
@@ -215,12 +224,12 @@ describe('A swarm in the editor', function () {
     afterEach(() => document.dispose());
 
     it('show what is in them, and a volume’s files page by page', async () => {
-      const { state } = document.shown;
+      const { state } = document.stateMessage;
       assert.ok(state.kind === 'shown', JSON.stringify(state));
       assert.equal(state.shown.verification.result, 'ok');
       const volume = 'volume/node1/shop_data/';
       const sort = { by: 'name', descending: false } as const;
-      const top = await document.rows({ folder: volume, text: '', sort });
+      const top = await document.loadRows({ folder: volume, text: '', sort });
       assert.deepEqual(
         top.entries.map(({ path, kind, things }) => [path.slice(volume.length), things ?? kind]),
         [
@@ -231,18 +240,21 @@ describe('A swarm in the editor', function () {
         ],
       );
       const logs = { folder: `${volume}logs/`, text: '', sort };
-      const { entries, next } = await document.rows(logs);
+      const { entries, next } = await document.loadRows(logs);
       assert.equal(entries.length, 200);
       assert.ok(next);
-      assert.match((await document.rows({ ...logs, from: next })).entries[0]?.path ?? '', /-200\./);
-      const found = await document.rows({ folder: volume, text: 'FIRST', sort });
+      assert.match(
+        (await document.loadRows({ ...logs, from: next })).entries[0]?.path ?? '',
+        /-200\./,
+      );
+      const found = await document.loadRows({ folder: volume, text: 'FIRST', sort });
       assert.deepEqual(
         found.entries.map(({ path }) => path),
         [`${volume}orders/2026/first.json`],
       );
       assert.ok(found.files, 'what is in files is not looked into yet');
       const inFiles = { folder: volume, text: 'hello', sort, files: true } as const;
-      const { entries: holding, left } = await document.rows(inFiles);
+      const { entries: holding, left } = await document.loadRows(inFiles);
       assert.deepEqual(
         holding.map(({ path, by }) => `${by} ${path}`),
         [`value ${volume}readme.txt`],
@@ -251,7 +263,7 @@ describe('A swarm in the editor', function () {
     });
 
     it('open a definition as JSON and a stack as Compose, in documents of their own', async () => {
-      await openArchived(services, document, 'service/shop_web', 'json');
+      await openBackupText(services, document, 'service/shop_web', 'json');
       const json = vscode.window.activeTextEditor?.document;
       assert.equal(json?.languageId, 'json');
       assert.match(json.fileName, /shop_web \(backup of \d+ \w+ \d\d:\d\d\)\.json$/);
@@ -259,7 +271,7 @@ describe('A swarm in the editor', function () {
         (JSON.parse(json.getText()) as { Spec: { Name: string } }).Spec.Name,
         'shop_web',
       );
-      await openArchived(services, document, 'shop', 'compose');
+      await openBackupText(services, document, 'shop', 'compose');
       const yaml = vscode.window.activeTextEditor?.document;
       assert.equal(yaml?.languageId, 'yaml');
       assert.match(yaml.getText(), /image: "?shell:1"?$/m);
@@ -269,13 +281,13 @@ describe('A swarm in the editor', function () {
     });
 
     it('read a definition’s document anew when the window was opened again', async () => {
-      await openArchived(services, document, 'config/shop_site', 'json');
+      await openBackupText(services, document, 'config/shop_site', 'json');
       const uri = vscode.window.activeTextEditor?.document.uri;
       assert.ok(uri);
       const text = vscode.window.activeTextEditor?.document.getText();
       forgetText(uri);
       document.dispose();
-      assert.equal(await definitionText(services, uri), text);
+      assert.equal(await provideDefinitionText(services, uri), text);
     });
 
     it('compare with what the cluster has now', async () => {
@@ -291,7 +303,7 @@ describe('A swarm in the editor', function () {
         const stack = await item('stacks', 'shop');
         const one = tree.getChildren(stack).find((n) => n.kind === 'item' && n.item?.name === name);
         assert.ok(one?.kind === 'item', name);
-        services.ui = answering({ picks: ['the-shop'] });
+        services.ui = scriptedUi({ picks: ['the-shop'] });
         await vscode.commands.executeCommand(commands.compareDefinition, one);
         return sides();
       };

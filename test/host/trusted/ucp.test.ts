@@ -13,7 +13,7 @@ import type { ClusterTreeNode } from '../../../src/vscode/tree/nodes';
 import { editorUi } from '../../../src/vscode/ui';
 import {
   activatedServices,
-  answering,
+  scriptedUi,
   configure,
   unconfigure,
   until,
@@ -91,7 +91,12 @@ describe('UCP and MKE in the editor', function () {
       called.push({ method, cluster: cluster.connected.name, params });
       return new Promise<never>((resolve) => resolve(fake(params) as never));
     }) as Services['client']['call'];
-    tree = new ClusterTree(services.store, services.contents, services.hosted, services.standings);
+    tree = new ClusterTree(
+      services.store,
+      services.contents,
+      services.hosted,
+      services.policyStatus,
+    );
     await configure(services, {
       clusters: {
         prod: {
@@ -126,7 +131,7 @@ describe('UCP and MKE in the editor', function () {
   };
   const ran = (method: string) =>
     called.filter((one) => one.method === method).map(({ cluster }) => cluster);
-  const backUp = async (ui: ReturnType<typeof answering>): Promise<void> => {
+  const backUp = async (ui: ReturnType<typeof scriptedUi>): Promise<void> => {
     services.ui = ui;
     await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
   };
@@ -172,7 +177,7 @@ describe('UCP and MKE in the editor', function () {
     });
 
     it('is fetched into the vault, and what can’t be is refused with the reason', async () => {
-      const ui = answering({ inputs: ['from-manager'] });
+      const ui = scriptedUi({ inputs: ['from-manager'] });
       services.ui = ui;
       await vscode.commands.executeCommand(commands.fetchHosted, { entry: entry(), hosted: ready });
       assert.match(ui.told.join(), /nightly\.tar to the vault of prod: 2\.05 kB, .*verified/);
@@ -180,7 +185,7 @@ describe('UCP and MKE in the editor', function () {
       assert.equal(run?.params['id'], 'b7e1');
       assert.equal(run.params['label'], 'from-manager');
 
-      const no = answering({});
+      const no = scriptedUi({});
       services.ui = no;
       await vscode.commands.executeCommand(commands.fetchHosted, {
         entry: entry(),
@@ -195,7 +200,7 @@ describe('UCP and MKE in the editor', function () {
         if (decryption?.passphrase === 'of the product') return backup(cluster.connected.name);
         throw coreErrors.needsPassphrase({ message: 'Encrypted.' });
       };
-      const ui = answering({ inputs: ['', 'of the product'] });
+      const ui = scriptedUi({ inputs: ['', 'of the product'] });
       services.ui = ui;
       await vscode.commands.executeCommand(commands.fetchHosted, { entry: entry(), hosted: ready });
       assert.match(ui.told.join(), /Downloaded nightly\.tar/);
@@ -203,7 +208,7 @@ describe('UCP and MKE in the editor', function () {
     });
 
     it('gives its id from the palette as well', async () => {
-      services.ui = answering({ picks: ['prod', 'broken.tar'] });
+      services.ui = scriptedUi({ picks: ['prod', 'broken.tar'] });
       await vscode.commands.executeCommand(commands.copyHostedId);
       assert.equal(await vscode.env.clipboard.readText(), 'b7e2');
     });
@@ -211,7 +216,7 @@ describe('UCP and MKE in the editor', function () {
 
   describe('its backup', () => {
     it('starts without a question where nothing is warned of, and offers the swarm afterwards', async () => {
-      const ui = answering({ picks: ['Back Up Now'] });
+      const ui = scriptedUi({ picks: ['Back Up Now'] });
       await backUp(ui);
       assert.deepEqual(ran('backup'), ['prod']);
       assert.match(ui.told.join(), /Backed up prod: .* \[Open\] \[Back Up the Swarm Too\]/);
@@ -219,11 +224,11 @@ describe('UCP and MKE in the editor', function () {
 
     it('warns first, and is left alone when the person says no', async () => {
       fakes.planBackup = () => stops;
-      const ui = answering({ picks: ['Back Up Now'], decisions: [undefined] });
+      const ui = scriptedUi({ picks: ['Back Up Now'], decisions: [undefined] });
       await backUp(ui);
       assert.deepEqual(ran('backup'), []);
       assert.match(ui.asked.join(), /Back Up prod\?\nWarning: UCP stops on manager1\./);
-      const again = answering({ picks: ['Back Up Now'], decisions: ['Back Up'] });
+      const again = scriptedUi({ picks: ['Back Up Now'], decisions: ['Back Up'] });
       await backUp(again);
       assert.deepEqual(ran('backup'), ['prod']);
       assert.doesNotMatch(again.told.join(), /\[Back Up the Swarm Too\]/, 'it was offered before');
@@ -232,7 +237,7 @@ describe('UCP and MKE in the editor', function () {
     it('is stopped by what stands in its way, with words', async () => {
       const busy = { severity: 'blocker', code: 'ucp.busy', title: 'Another one runs' } as const;
       fakes.planBackup = () => ({ items: [busy] });
-      const ui = answering({ picks: ['Back Up Now'] });
+      const ui = scriptedUi({ picks: ['Back Up Now'] });
       await backUp(ui);
       assert.deepEqual(ran('backup'), []);
       assert.match(ui.told.join(), /Another one runs\..*editor\.backupBlocked/);
@@ -244,8 +249,8 @@ describe('UCP and MKE in the editor', function () {
         { name: 'manager2', description: 'leader' },
       ];
       fakes.planBackup = ({ on = 'manager1' }) => ({ ...calm, on, candidates });
-      await backUp(answering({ picks: ['Back Up Now'] }));
-      await backUp(answering({ picks: ['Manager', /^manager2$/, 'Back Up Now'] }));
+      await backUp(scriptedUi({ picks: ['Back Up Now'] }));
+      await backUp(scriptedUi({ picks: ['Manager', /^manager2$/, 'Back Up Now'] }));
       const on = (method: string) =>
         called.filter((c) => c.method === method).map(({ params }) => params['on']);
       assert.deepEqual(on('backup'), ['manager1', 'manager2']);
@@ -262,7 +267,7 @@ describe('UCP and MKE in the editor', function () {
       };
       const node = itemNode(entry(), 'managers', item);
       assert.match(tree.getTreeItem(node).contextValue ?? '', /^item\+(.*\+)?takesBackup(\+|$)/);
-      services.ui = answering({ picks: ['Back Up Now'] });
+      services.ui = scriptedUi({ picks: ['Back Up Now'] });
       await vscode.commands.executeCommand(commands.backUpHere, node);
       const [run] = called.filter((c) => c.method === 'backup');
       assert.equal(run?.params['on'], 'manager2');
@@ -270,7 +275,7 @@ describe('UCP and MKE in the editor', function () {
     });
 
     it('over the API stays on the manager, and is offered to be fetched', async () => {
-      const ui = answering({
+      const ui = scriptedUi({
         picks: ['Mode', 'HTTP API', 'Back Up Now'],
         inputs: [''],
         presses: ['Download to Vault'],
@@ -290,7 +295,7 @@ describe('UCP and MKE in the editor', function () {
     });
 
     it('gets an entry of its own where it has none, and comes first', async () => {
-      const ui = answering({
+      const ui = scriptedUi({
         ...both,
         picks: ['Label', 'Back Up Now'],
         inputs: ['weekly', 'prod-swarm'],
@@ -311,12 +316,12 @@ describe('UCP and MKE in the editor', function () {
         ['weekly', 'weekly'],
       );
       // The second time, the swarm's entry already exists.
-      await backUp(answering(both));
+      await backUp(scriptedUi(both));
       assert.deepEqual(ran('backup').slice(2), ['prod-swarm', 'prod']);
     });
 
     it('is not begun, nor the other, where the person gives no name', async () => {
-      await backUp(answering({ ...both, inputs: [undefined] }));
+      await backUp(scriptedUi({ ...both, inputs: [undefined] }));
       assert.deepEqual(ran('backup'), []);
     });
 
@@ -325,7 +330,7 @@ describe('UCP and MKE in the editor', function () {
         if (connected.system === 'swarm') throw coreErrors.unexpected({ message: 'No quorum.' });
         return { backup: backup(connected.name) };
       };
-      const ui = answering({ ...both, inputs: ['prod-swarm'] });
+      const ui = scriptedUi({ ...both, inputs: ['prod-swarm'] });
       await backUp(ui);
       assert.deepEqual(ran('backup'), ['prod-swarm', 'prod']);
       assert.match(ui.told.join(), /No quorum\./);
@@ -335,7 +340,7 @@ describe('UCP and MKE in the editor', function () {
     it('is backed up from the notification', async () => {
       fakes.planBackup = () => calm;
       const presses = ['Back Up the Swarm Too'];
-      await backUp(answering({ picks: ['Back Up Now'], inputs: ['prod-swarm'], presses }));
+      await backUp(scriptedUi({ picks: ['Back Up Now'], inputs: ['prod-swarm'], presses }));
       await until('the swarm’s backup', () => ran('backup').length === 2);
       assert.deepEqual(ran('backup'), ['prod', 'prod-swarm']);
     });

@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Services } from '../../../src/vscode/services';
-import { newVaultFor } from '../../../src/vscode/commands/runBackup';
+import { confirmNewVault } from '../../../src/vscode/commands/runBackup';
 import { ClusterTree } from '../../../src/vscode/tree/clusterTree';
 import {
   activatedServices,
-  answering,
+  scriptedUi,
   configure,
   unconfigure,
   until,
   workspaceFolder,
 } from '../../support/host/services';
-import { layDown } from '../../support/host/vaultBackups';
+import { writeSampleBackup } from '../../support/host/vaultBackups';
 
 describe('A vault that is empty and had backups', () => {
   let services: Services;
@@ -21,9 +21,9 @@ describe('A vault that is empty and had backups', () => {
 
   before(async () => {
     services = await activatedServices();
-    const { store, contents, hosted, standings } = services;
-    tree = new ClusterTree(store, contents, hosted, standings);
-    await layDown(vault(), 'prod', { created: new Date(), check: 'ok' });
+    const { store, contents, hosted, policyStatus } = services;
+    tree = new ClusterTree(store, contents, hosted, policyStatus);
+    await writeSampleBackup(vault(), 'prod', { created: new Date(), check: 'ok' });
     const address = 'unix:///nobody/consul.sock';
     await configure(services, {
       clusters: { prod: { system: 'consul', address, vault: './vault' } },
@@ -56,9 +56,9 @@ describe('A vault that is empty and had backups', () => {
   it('is begun anew only by who was told what that means', async () => {
     const [entry] = services.store.entries;
     assert.ok(entry);
-    const no = answering({ confirm: false });
-    await assert.rejects(newVaultFor({ ui: no }, entry), { code: 'core.cancelled' });
+    const no = scriptedUi({ confirm: false });
+    await assert.rejects(confirmNewVault({ ui: no }, entry), { code: 'core.cancelled' });
     assert.match(no.asked.join(), /is missing: a disk or a share may not be mounted/);
-    assert.equal(await newVaultFor({ ui: answering({ confirm: true }) }, entry), true);
+    assert.equal(await confirmNewVault({ ui: scriptedUi({ confirm: true }) }, entry), true);
   });
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import * as vscode from 'vscode';
 import { commands } from '../../../src/ids';
 import { editorUi } from '../../../src/vscode/ui';
-import { activatedServices, answering, until, workspaceFolder } from '../../support/host/services';
+import { activatedServices, scriptedUi, until, workspaceFolder } from '../../support/host/services';
 import { fixture } from '../../support/snapshots/fixtures';
 
 describe('An untrusted workspace', () => {
@@ -19,14 +19,14 @@ describe('An untrusted workspace', () => {
     assert.deepEqual(services.store.entries, []);
     const quiet = new Set<string>([commands.showLog, commands.showActivityLog]);
     for (const command of Object.values(commands).filter((id) => !quiet.has(id))) {
-      const ui = answering({});
+      const ui = scriptedUi({});
       services.ui = ui;
       await vscode.commands.executeCommand(command);
       assert.match(ui.told.join(), /not trusted.*\[editor\.untrusted\]/, command);
       assert.deepEqual(ui.asked, [], command);
     }
     services.ui = editorUi;
-    assert.deepEqual(await services.journal.list(), []);
+    assert.deepEqual(await services.activityLog.list(), []);
     assert.equal(services.statusBar.shown, false);
   });
 

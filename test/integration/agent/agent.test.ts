@@ -5,17 +5,17 @@ import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { makeEngineCertificates } from '../../../src/sandbox/parts/dockerTls';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { silent } from '../../../src/sandbox/parts/log';
+import { noLog } from '../../../src/sandbox/parts/log';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { startFaultProxy } from '../../support/faultProxy';
 import type { FaultProxy } from '../../support/faultProxy';
-import { shapes } from '../cli/shapes';
-import { Workplace } from '../cli/support';
-import { listed } from './listed';
-import { PATIENCE, startAgent } from './runningAgent';
+import { outputSchemas } from '../cli/shapes';
+import { CliWorkspace } from '../cli/support';
+import { backupListSchema } from './listed';
+import { AGENT_WAIT, startAgent } from './runningAgent';
 import type { RunningAgent } from './runningAgent';
-import { startReceiver } from './receiver';
-import type { Receiver } from './receiver';
+import { startWebhookReceiver } from './receiver';
+import type { WebhookReceiver } from './receiver';
 
 const SECRET = 'T0-very-secret';
 
@@ -23,9 +23,9 @@ describe('The agent as a process', function () {
   this.timeout(400_000);
   let consul: RunningConsul;
   let proxy: FaultProxy;
-  let receiver: Receiver;
+  let receiver: WebhookReceiver;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
   let agent: RunningAgent | undefined;
   let places = 0;
 
@@ -41,8 +41,8 @@ describe('The agent as a process', function () {
   });
   beforeEach(async () => {
     proxy.inject(undefined);
-    receiver = await startReceiver();
-    at = new Workplace(join(folder.path, String(++places)));
+    receiver = await startWebhookReceiver();
+    at = new CliWorkspace(join(folder.path, String(++places)));
   });
   afterEach(async () => {
     await agent?.end('SIGKILL');
@@ -64,7 +64,7 @@ describe('The agent as a process', function () {
   });
   const noted = async () =>
     (await readFile(join(at.folder, 'noted'), 'utf8').catch(() => '')).split('\n').filter(Boolean);
-  const backups = async () => listed.parse(await at.json(['list'])).backups;
+  const backups = async () => backupListSchema.parse(await at.json(['list'])).backups;
 
   it('makes backups by itself, with hooks in their order, prunes, and tells its numbers', async () => {
     await configure({
@@ -86,17 +86,17 @@ describe('The agent as a process', function () {
     await waitFor(
       'something to be pruned',
       async () => ((await agent?.metric('pruned_total')) ?? 0) > 0 || undefined,
-      PATIENCE,
+      AGENT_WAIT,
     );
     const runs = await agent.metric('runs_total', '{cluster="prod",result="done"}');
     assert.ok(runs !== undefined && runs >= 4, String(runs));
     assert.equal(await agent.metric('failures_in_a_row'), 0);
     const success = await agent.metric('last_success_timestamp_seconds');
     assert.ok(success !== undefined && Math.abs(success - Date.now() / 1000) < 60);
-    const healthy = await agent.ask('/healthz');
+    const healthy = await agent.request('/healthz');
     assert.equal(healthy.status, 200);
     assert.ok('prod' in (JSON.parse(healthy.text) as { clusters: object }).clusters);
-    const { activities } = shapes.activities.parse(await at.json(['activities']));
+    const { activities } = outputSchemas.activities.parse(await at.json(['activities']));
     assert.ok(activities.length > 0);
     assert.ok(activities.every(({ by }) => by.endsWith('(agent)')));
     assert.ok(activities.some(({ kind, state }) => kind === 'backup' && state === 'done'));
@@ -104,14 +104,14 @@ describe('The agent as a process', function () {
       assert.deepEqual(origin, { kind: 'schedule', schedule: '2s' });
     }
     assert.equal(await agent.end(), 0);
-    assert.doesNotMatch(agent.said(), new RegExp(`${SECRET}|\\bstored\\b`));
-    assert.match(agent.said(), /node: hook first saw \S+•••/);
+    assert.doesNotMatch(agent.output(), new RegExp(`${SECRET}|\\bstored\\b`));
+    assert.match(agent.output(), /node: hook first saw \S+•••/);
   });
 
   it('tells of a failure and of its end, to whoever can be told, and never the address', async () => {
     await configure({});
-    const tls = await makeEngineCertificates(at.folder, ['IP:127.0.0.1'], silent);
-    const untrusted = await startReceiver({
+    const tls = await makeEngineCertificates(at.folder, ['IP:127.0.0.1'], noLog);
+    const untrusted = await startWebhookReceiver({
       cert: await readFile(tls.server.certFile),
       key: await readFile(tls.server.keyFile),
     });
@@ -132,28 +132,30 @@ describe('The agent as a process', function () {
         CLUSTER_BACKUP_SECRET_CHAT: `${receiver.origin}/${SECRET}`,
       };
       agent = startAgent(at, { env });
-      await waitFor('a backup', async () => (await backups()).length > 0 || undefined, PATIENCE);
+      await waitFor('a backup', async () => (await backups()).length > 0 || undefined, AGENT_WAIT);
       await consul.stopServer(0);
       const failed = await receiver.event(`/${SECRET}`, 'failed');
       assert.match((failed['error'] as { code: string }).code, /^(http|consul)\./);
-      await agent.says(/notification "failed": The webhook at \S+ responded with status 500/);
-      await agent.says(
+      await agent.waitForOutput(
+        /notification "failed": The webhook at \S+ responded with status 500/,
+      );
+      await agent.waitForOutput(
         /notification "failed": The webhook at \S+ did not respond within 2 seconds/,
       );
-      await agent.says(/notification "failed": The webhook at \S+ redirects/);
-      await agent.says(
+      await agent.waitForOutput(/notification "failed": The webhook at \S+ redirects/);
+      await agent.waitForOutput(
         /notification "failed": The webhook at https:\S+ has a certificate that is not signed by a trusted CA/,
       );
       assert.ok(((await agent.metric('failures_in_a_row')) ?? 0) > 0);
-      assert.equal((await agent.ask('/healthz')).status, 200);
+      assert.equal((await agent.request('/healthz')).status, 200);
       await consul.startServer(0);
       await consul.waitForLeader();
       await receiver.event(`/${SECRET}`, 'recovered');
       assert.equal(await agent.metric('failures_in_a_row'), 0);
-      assert.equal(untrusted.told.length, 0);
-      assert.ok(receiver.told.every(({ path }) => path !== '/elsewhere'));
+      assert.equal(untrusted.received.length, 0);
+      assert.ok(receiver.received.every(({ path }) => path !== '/elsewhere'));
       assert.equal(await agent.end(), 0);
-      assert.doesNotMatch(agent.said(), new RegExp(SECRET));
+      assert.doesNotMatch(agent.output(), new RegExp(SECRET));
     } finally {
       await untrusted.close();
     }
@@ -161,8 +163,8 @@ describe('The agent as a process', function () {
 
   it('trusts a CA that its environment names', async () => {
     await configure({});
-    const tls = await makeEngineCertificates(at.folder, ['IP:127.0.0.1'], silent);
-    const trusted = await startReceiver({
+    const tls = await makeEngineCertificates(at.folder, ['IP:127.0.0.1'], noLog);
+    const trusted = await startWebhookReceiver({
       cert: await readFile(tls.server.certFile),
       key: await readFile(tls.server.keyFile),
     });
@@ -191,24 +193,24 @@ describe('The agent as a process', function () {
   it('follows its configuration: a cluster more, a mistake, a signal', async () => {
     await configure({ manualCount: 3 });
     agent = startAgent(at);
-    await agent.says(/prod: no schedules/);
+    await agent.waitForOutput(/prod: no schedules/);
     await configure(everySeconds(2));
-    await waitFor('a backup', async () => (await backups()).length > 0 || undefined, PATIENCE);
+    await waitFor('a backup', async () => (await backups()).length > 0 || undefined, AGENT_WAIT);
     await writeFile(at.config, '{ "clusters": [');
     agent.child.kill('SIGHUP');
-    await agent.says(/error The configuration can't be read: .*\[config\.invalid\]/);
+    await agent.waitForOutput(/error The configuration can't be read: .*\[config\.invalid\]/);
     const before = await agent.metric('runs_total', '{cluster="prod",result="done"}');
     await waitFor(
       'a further backup by what was read before',
       async () =>
         ((await agent?.metric('runs_total', '{cluster="prod",result="done"}')) ?? 0) >
           (before ?? 0) || undefined,
-      PATIENCE,
+      AGENT_WAIT,
     );
     await configure({ manualCount: 3 }, { other: { system: 'nonsense' } });
     agent.child.kill('SIGHUP');
-    await agent.says(/The configuration can be read again/);
-    await agent.says(/warn {2}\S+: Cluster "other" needs a valid "system"/);
+    await agent.waitForOutput(/The configuration can be read again/);
+    await agent.waitForOutput(/warn {2}\S+: Cluster "other" needs a valid "system"/);
     assert.equal(agent.child.exitCode, null);
   });
 
@@ -222,9 +224,9 @@ describe('The agent as a process', function () {
       },
     });
     agent = startAgent(at);
-    await agent.says(/warn {2}locked: .*token.*CLUSTER_BACKUP_SECRET_LOCKED_TOKEN/);
-    await agent.says(/warn {2}locked: .*webhook.*Set CHAT/);
-    await waitFor('a backup', async () => (await backups()).length > 0 || undefined, PATIENCE);
+    await agent.waitForOutput(/warn {2}locked: .*token.*CLUSTER_BACKUP_SECRET_LOCKED_TOKEN/);
+    await agent.waitForOutput(/warn {2}locked: .*webhook.*Set CHAT/);
+    await waitFor('a backup', async () => (await backups()).length > 0 || undefined, AGENT_WAIT);
   });
 
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
@@ -238,14 +240,14 @@ describe('The agent as a process', function () {
       await waitFor(
         'a partial file',
         async () => (await at.vaultFiles()).some((name) => name.includes('.partial')) || undefined,
-        PATIENCE,
+        AGENT_WAIT,
       );
       assert.equal(await agent.metric('running'), 1);
       assert.equal(await agent.end(signal), 0);
       assert.deepEqual(await at.vaultFiles(), []);
       proxy.inject(undefined);
       assert.equal((await at.run(['create', 'prod'])).code, 0, 'no lock may be left');
-      const { activities } = shapes.activities.parse(await at.json(['activities']));
+      const { activities } = outputSchemas.activities.parse(await at.json(['activities']));
       assert.ok(activities.some(({ state }) => state === 'cancelled'));
     });
   }
@@ -253,7 +255,7 @@ describe('The agent as a process', function () {
   it('ends with what to do where its address is in use, and without a configuration', async () => {
     await configure({ manualCount: 3 });
     agent = startAgent(at);
-    const [, address = ''] = await agent.says(/Metrics and health: http:\/\/(\S+)/);
+    const [, address = ''] = await agent.waitForOutput(/Metrics and health: http:\/\/(\S+)/);
     const second = await at.run(['agent', '--listen', address]);
     assert.equal(second.code, 1);
     assert.match(second.err, /\[agent\.addressInUse\]\nNext: .*--no-listen/);
@@ -272,15 +274,17 @@ describe('The agent as a process', function () {
     const WARNING = /warn {2}Anyone who can reach this address can read the states and names/;
     await configure({ manualCount: 3 });
     agent = startAgent(at, { args: ['--listen', '0.0.0.0:0'] });
-    const [, port = ''] = await agent.says(/Metrics and health: http:\/\/0\.0\.0\.0:(\d+)/);
-    await agent.says(WARNING);
+    const [, port = ''] = await agent.waitForOutput(
+      /Metrics and health: http:\/\/0\.0\.0\.0:(\d+)/,
+    );
+    await agent.waitForOutput(WARNING);
     // When listening on all interfaces, the agent accepts any host name.
     const reply = await fetch(`http://127.0.0.1:${port}/healthz`);
     assert.equal(reply.status, 200);
     assert.equal(await agent.end(), 0);
     agent = startAgent(at);
     // This line is printed after the warning would have been.
-    await agent.says(/prod: no schedules/);
-    assert.doesNotMatch(agent.said(), WARNING);
+    await agent.waitForOutput(/prod: no schedules/);
+    assert.doesNotMatch(agent.output(), WARNING);
   });
 });

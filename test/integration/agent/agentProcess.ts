@@ -5,7 +5,7 @@ import { startProcess } from '../../../src/sandbox/parts/processes';
 import type { RunningProcess } from '../../../src/sandbox/parts/processes';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { CLI } from '../cli/support';
-import type { Workplace } from '../cli/support';
+import type { CliWorkspace } from '../cli/support';
 
 const HOOK_MS = 60_000;
 
@@ -13,7 +13,7 @@ const HOOK_MS = 60_000;
 export class AgentProcess {
   /** @param lines collects the output across restarts */
   static async start(
-    at: Workplace,
+    at: CliWorkspace,
     env: Record<string, string>,
     lines: string[] = [],
     wrap: readonly string[] = [],
@@ -27,7 +27,7 @@ export class AgentProcess {
       cwd: at.folder,
       env: at.environment(env),
       onLine: (line) => lines.push(line),
-      patienceMs: HOOK_MS,
+      stopTimeoutMs: HOOK_MS,
     });
     const agent = new AgentProcess(child, port, lines);
     await waitFor('the agent to answer', () => agent.isHealthy(), {

@@ -5,7 +5,7 @@ import { parse, stringify } from 'yaml';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { run } from '../../../src/sandbox/parts/processes';
 import { ensurePromtool } from '../../../src/sandbox/parts/promtool';
-import { Workplace } from '../cli/support';
+import { CliWorkspace } from '../cli/support';
 
 const START = 'cluster_backup_agent_start_timestamp_seconds';
 const TURN = 'cluster_backup_agent_last_turn_timestamp_seconds';
@@ -23,7 +23,7 @@ describe('The alert rules for Prometheus', function () {
   before(async () => {
     promtool = await ensurePromtool();
     folder = await temporaryFolder('alerts');
-    const at = new Workplace(folder.path);
+    const at = new CliWorkspace(folder.path);
     const policy = { schedules: [{ interval: '1h', count: 24 }] };
     await at.configure({
       prod: { system: 'consul', policy },

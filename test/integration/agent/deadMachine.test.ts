@@ -5,8 +5,8 @@ import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { Workplace } from '../cli/support';
-import { PATIENCE, startAgent } from './runningAgent';
+import { CliWorkspace } from '../cli/support';
+import { AGENT_WAIT, startAgent } from './runningAgent';
 import type { RunningAgent } from './runningAgent';
 
 const BEAT_MS = 1_000;
@@ -15,14 +15,14 @@ describe('The agent beside another machine’s, on one vault', function () {
   this.timeout(400_000);
   let consul: RunningConsul;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
   let agent: RunningAgent | undefined;
   let heart: NodeJS.Timeout | undefined;
 
   before(async () => {
     consul = await startConsul();
     folder = await temporaryFolder('dead-machine');
-    at = new Workplace(join(folder.path, 'place'));
+    at = new CliWorkspace(join(folder.path, 'place'));
   });
   after(async () => {
     clearInterval(heart);
@@ -49,7 +49,7 @@ describe('The agent beside another machine’s, on one vault', function () {
     await at.configure({ prod: { system: 'consul', address: consul.address, policy } });
     await lockFromElsewhere();
     agent = startAgent(at);
-    await agent.says(/prod: .*in use by elsewhere:4711/);
+    await agent.waitForOutput(/prod: .*in use by elsewhere:4711/);
     assert.deepEqual(
       (await at.vaultFiles()).filter((name) => name.endsWith('.manifest.json')),
       [],
@@ -60,7 +60,7 @@ describe('The agent beside another machine’s, on one vault', function () {
       'a backup once the other machine is silent',
       async () =>
         (await agent?.metric('runs_total', '{cluster="prod",result="done"}')) || undefined,
-      PATIENCE,
+      AGENT_WAIT,
     );
     assert.equal(made, 1);
     assert.equal((await agent.metric('runs_total', '{cluster="prod",result="failed"}')) ?? 0, 0);

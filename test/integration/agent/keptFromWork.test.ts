@@ -5,10 +5,10 @@ import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { Workplace } from '../cli/support';
-import { startReceiver } from './receiver';
-import type { Receiver } from './receiver';
-import { PATIENCE, startAgent } from './runningAgent';
+import { CliWorkspace } from '../cli/support';
+import { startWebhookReceiver } from './receiver';
+import type { WebhookReceiver } from './receiver';
+import { AGENT_WAIT, startAgent } from './runningAgent';
 import type { RunningAgent } from './runningAgent';
 
 const DIST = join(__dirname, '../../../../dist');
@@ -16,16 +16,16 @@ const DIST = join(__dirname, '../../../../dist');
 describe('The agent that is kept from its work', function () {
   this.timeout(400_000);
   let consul: RunningConsul;
-  let receiver: Receiver;
+  let receiver: WebhookReceiver;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let program: string;
-  let at: Workplace;
+  let at: CliWorkspace;
   let agent: RunningAgent;
 
   before(async () => {
     [consul, receiver, folder] = await Promise.all([
       startConsul(),
-      startReceiver(),
+      startWebhookReceiver(),
       temporaryFolder('kept-from-work'),
     ]);
     program = join(folder.path, 'extension-1.0.0');
@@ -33,10 +33,10 @@ describe('The agent that is kept from its work', function () {
     for (const part of ['cli.js', 'late.js', 'chunks']) {
       await cp(join(DIST, part), join(program, part), { recursive: true });
     }
-    at = new Workplace(join(folder.path, 'place'), { PASS: 'x y z' }, join(program, 'cli.js'));
+    at = new CliWorkspace(join(folder.path, 'place'), { PASS: 'x y z' }, join(program, 'cli.js'));
     await configure({ schedules: [] });
     agent = startAgent(at);
-    await agent.says(/prod: no schedules/);
+    await agent.waitForOutput(/prod: no schedules/);
     // Deletes the program before the first backup, as an update of the extension does.
     await rm(program, { recursive: true });
   });
@@ -58,7 +58,7 @@ describe('The agent that is kept from its work', function () {
     });
   const schedules = [{ interval: '1d', count: 7 }];
   const problems = async () => {
-    const { status, text } = await agent.ask('/healthz');
+    const { status, text } = await agent.request('/healthz');
     assert.equal(status, 200, 'a new one could do no better');
     return (JSON.parse(text) as { problems?: unknown[] }).problems ?? [];
   };
@@ -68,18 +68,18 @@ describe('The agent that is kept from its work', function () {
       async () =>
         (await problems()).some((one) => JSON.stringify(one) === JSON.stringify(expected)) ||
         undefined,
-      PATIENCE,
+      AGENT_WAIT,
     );
 
   it('backs up, encrypts and tells without its program’s folder, and tells that this has gone', async () => {
     await configure({ schedules });
-    await agent.says(/prod: made prod-\S+ \(\d+ bytes, id \w{26}\)/);
+    await agent.waitForOutput(/prod: made prod-\S+ \(\d+ bytes, id \w{26}\)/);
     const told = await receiver.event('/told', 'programGone');
     assert.equal((told['error'] as { code: string }).code, 'agent.programGone');
     await hasProblem({ code: 'agent.programGone' });
     assert.equal(await agent.metric('agent_problem', ''), 1);
     assert.equal(await agent.metric('runs_total', '{cluster="prod",result="done"}'), 1);
-    assert.doesNotMatch(agent.said(), /Cannot find module/);
+    assert.doesNotMatch(agent.output(), /Cannot find module/);
   });
 
   it('goes on by what it read before of an entry with a typo, and tells it', async () => {
@@ -103,7 +103,7 @@ describe('The agent that is kept from its work', function () {
     await waitFor(
       'the vault to be there again',
       async () => (await agent.metric('problem')) === 0 || undefined,
-      PATIENCE,
+      AGENT_WAIT,
     );
   });
 });

@@ -10,8 +10,8 @@ import { createEncryptor } from '../../../src/openpgp/encryptor';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import { writeBigSnapshot } from '../../support/snapshots/bigSnapshot';
-import { Workplace } from '../cli/support';
-import { PATIENCE, startAgent } from './runningAgent';
+import { CliWorkspace } from '../cli/support';
+import { AGENT_WAIT, startAgent } from './runningAgent';
 import type { RunningAgent } from './runningAgent';
 
 const PASSPHRASE = 'nine slow barges under the bridge';
@@ -21,7 +21,7 @@ const SHAPE = { keys: 100_000, valueBytes: 1024 };
 /** Megabytes per second. Makes the verification take seconds even on a fast machine. */
 const RATE = 10;
 /** Pause between two requests. */
-const PAUSE = 10;
+const PAUSE_MS = 10;
 
 describe('The agent while it checks a large backup', function () {
   this.timeout(400_000);
@@ -37,7 +37,7 @@ describe('The agent while it checks a large backup', function () {
   afterEach(() => agent?.end('SIGKILL'));
   after(() => folder.remove());
 
-  const store = async (at: Workplace, isEncrypted: boolean): Promise<void> => {
+  const store = async (at: CliWorkspace, isEncrypted: boolean): Promise<void> => {
     const vault = openFolderVault({ folder: at.vault, clock: { now: () => new Date() } });
     const [id, created] = [ulid(), new Date()];
     const ending = isEncrypted ? '.snap.gpg' : '.snap';
@@ -67,7 +67,9 @@ describe('The agent while it checks a large backup', function () {
 
   for (const isEncrypted of [false, true]) {
     it(`answers all along, ${isEncrypted ? 'an encrypted one' : 'a plain one'}`, async () => {
-      const at = new Workplace(join(folder.path, `place-${isEncrypted}`), { [SECRET]: PASSPHRASE });
+      const at = new CliWorkspace(join(folder.path, `place-${isEncrypted}`), {
+        [SECRET]: PASSPHRASE,
+      });
       await at.configure({
         prod: {
           system: 'consul',
@@ -84,20 +86,23 @@ describe('The agent while it checks a large backup', function () {
       const found = async () => (await vault.list('prod'))[0]?.manifest.verification;
       agent = startAgent(at);
       // Waits for the server first. Otherwise the retry delay could outlast the verification.
-      await agent.says(/Metrics and health/);
-      await waitFor('the check to begin', () => isRunning(agent), { ...PATIENCE, everyMs: PAUSE });
+      await agent.waitForOutput(/Metrics and health/);
+      await waitFor('the check to begin', () => isRunning(agent), {
+        ...AGENT_WAIT,
+        everyMs: PAUSE_MS,
+      });
 
       const began = performance.now();
       let answers = 0;
       let longest = 0;
       while ((await found()) === undefined) {
         const asked = performance.now();
-        const { status } = await agent.ask('/healthz');
+        const { status } = await agent.request('/healthz');
         assert.equal(status, 200);
         longest = Math.max(longest, performance.now() - asked);
         if (await isRunning(agent)) answers++;
-        assert.ok(performance.now() - began < PATIENCE.timeoutMs, 'the check takes for ever');
-        await delay(PAUSE);
+        assert.ok(performance.now() - began < AGENT_WAIT.timeoutMs, 'the check takes for ever');
+        await delay(PAUSE_MS);
       }
       const took = performance.now() - began;
       assert.equal((await found())?.result, 'ok');

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 
 /** The fields of the backup list that the agent's tests read. */
-export const listed = z.object({
+export const backupListSchema = z.object({
   backups: z.array(
     z.object({
       manifest: z.object({

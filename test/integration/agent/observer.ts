@@ -1,13 +1,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Backup } from '../../../src/core/model';
 import type { Vault } from '../../../src/core/ports';
-import { heldPlainly } from './plainModel';
-import type { Made } from './plainModel';
+import { keptByReference } from './plainModel';
+import type { ScheduledBackup } from './plainModel';
 
 /** Records every backup that appears in a vault, and detects deletions that the reference model forbids. */
-export class Observer {
+export class VaultObserver {
   readonly seen = new Map<string, Backup>();
-  readonly wrong: string[] = [];
+  readonly violations: string[] = [];
   private readonly ended = new AbortController();
   private watching: Promise<void> = Promise.resolve();
 
@@ -18,7 +18,7 @@ export class Observer {
   ) {}
 
   /** Scheduled backups, oldest first. */
-  scheduled(): Made[] {
+  scheduled(): ScheduledBackup[] {
     return [...this.seen.values()]
       .filter(({ manifest }) => manifest.origin.kind === 'schedule')
       .map(({ manifest: { id, created } }) => ({ id, created: Date.parse(created) }))
@@ -26,7 +26,7 @@ export class Observer {
   }
 
   held(): Set<string> {
-    return heldPlainly(this.scheduled(), this.schedules);
+    return keptByReference(this.scheduled(), this.schedules);
   }
 
   start(): void {
@@ -36,11 +36,11 @@ export class Observer {
   async stop(): Promise<void> {
     this.ended.abort();
     await this.watching;
-    await this.look();
+    await this.poll();
   }
 
   /** Lists the vault's current backups. */
-  async look(): Promise<Backup[]> {
+  async poll(): Promise<Backup[]> {
     for (let attempt = 1; ; attempt++) {
       const there = await this.vault.list(this.cluster);
       for (const backup of there) this.seen.set(backup.manifest.id, backup);
@@ -50,7 +50,7 @@ export class Observer {
       // One backup may have been added and another deleted during the listing. The next listing shows it.
       if (attempt < 5) await delay(100);
       else {
-        this.wrong.push(`${new Date().toISOString()}: ${gone.join(', ')} went, and is held`);
+        this.violations.push(`${new Date().toISOString()}: ${gone.join(', ')} went, and is held`);
         return there;
       }
     }
@@ -58,7 +58,7 @@ export class Observer {
 
   private async watch(): Promise<void> {
     while (!this.ended.signal.aborted) {
-      await this.look();
+      await this.poll();
       await delay(300, undefined, { signal: this.ended.signal }).catch(() => undefined);
     }
   }

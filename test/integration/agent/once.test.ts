@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { Workplace } from '../cli/support';
-import { listed } from './listed';
+import { CliWorkspace } from '../cli/support';
+import { backupListSchema } from './listed';
 
 describe('The agent with --once', function () {
   this.timeout(400_000);
   let consul: RunningConsul;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
   let places = 0;
 
   before(async () => {
@@ -23,12 +23,12 @@ describe('The agent with --once', function () {
     await folder.remove();
   });
   beforeEach(() => {
-    at = new Workplace(join(folder.path, String(++places)));
+    at = new CliWorkspace(join(folder.path, String(++places)));
   });
 
   const configure = (policy: Record<string, unknown>, more: Record<string, unknown> = {}) =>
     at.configure({ prod: { system: 'consul', address: consul.address, policy }, ...more });
-  const backups = async () => listed.parse(await at.json(['list'])).backups;
+  const backups = async () => backupListSchema.parse(await at.json(['list'])).backups;
   // A yearly schedule, so that no scheduled time falls between two runs.
   const once = (env: Record<string, string> = {}) => at.run(['agent', '--once', '--json'], env);
 

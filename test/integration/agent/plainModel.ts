@@ -1,18 +1,18 @@
 /** A scheduled backup in the reference model. */
-export interface Made {
+export interface ScheduledBackup {
   id: string;
   /** Milliseconds since 1970. */
   created: number;
 }
 
 /** Returns the IDs that a policy with intervals in seconds keeps. Shares no code with the product. */
-export function heldPlainly(
-  made: readonly Made[],
+export function keptByReference(
+  made: readonly ScheduledBackup[],
   schedules: readonly { seconds: number; count: number }[],
 ): Set<string> {
   const held = new Set<string>();
   for (const { seconds, count } of schedules) {
-    const newestOf = new Map<number, Made>();
+    const newestOf = new Map<number, ScheduledBackup>();
     for (const backup of made) {
       const interval = Math.floor(backup.created / 1000 / seconds);
       const before = newestOf.get(interval);

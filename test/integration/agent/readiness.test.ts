@@ -3,8 +3,8 @@ import { mkdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { Workplace } from '../cli/support';
-import { doctor, fix, reported } from './reported';
+import { CliWorkspace } from '../cli/support';
+import { runDoctor, runSuggestedFix, assertReported } from './reported';
 import { startAgent, type RunningAgent } from './runningAgent';
 import { run } from '../../../src/sandbox/parts/processes';
 import { openFolderVault } from '../../../src/vault/folderVault';
@@ -14,7 +14,7 @@ describe('doctor, metrics and /healthz', function () {
 
   it('report the same problems, and the printed commands fix them', async () => {
     const [consul, folder] = await Promise.all([startConsul(), temporaryFolder('readiness')]);
-    const at = new Workplace(folder.path, { PW: 'a long enough passphrase' });
+    const at = new CliWorkspace(folder.path, { PW: 'a long enough passphrase' });
     const copies = join(folder.path, 'copies');
     let agent: RunningAgent | undefined;
     try {
@@ -29,34 +29,34 @@ describe('doctor, metrics and /healthz', function () {
           copies: [copies],
         },
       });
-      assert.equal((await doctor(at))('schedules').runner, 'none');
+      assert.equal((await runDoctor(at))('schedules').runner, 'none');
       await at.run(['agent', '--once']);
-      const mistyped = await doctor(at, { PW: 'a mistyped passphrase' });
+      const mistyped = await runDoctor(at, { PW: 'a mistyped passphrase' });
       assert.equal(mistyped('schedules').runner, 'once');
       assert.equal(mistyped('restore').state, 'bad');
 
       agent = startAgent(at);
-      await agent.says(/next backup/);
-      const well = await reported(at, agent, { restore: 'ok', space: 'ok', copies: 'ok' });
+      await agent.waitForOutput(/next backup/);
+      const well = await assertReported(at, agent, { restore: 'ok', space: 'ok', copies: 'ok' });
       assert.equal(well('schedules').runner, 'agent');
       assert.ok(Number(await agent.metric('vault_free_bytes')) > 0);
 
       const [file = ''] = await at.vaultFiles();
       await rm(join(copies, 'prod'), { recursive: true });
-      await fix(at, (await reported(at, agent, { copies: 'warning' }))('copies'));
+      await runSuggestedFix(at, (await assertReported(at, agent, { copies: 'warning' }))('copies'));
       await truncate(join(at.vault, 'prod', file), 10);
       await writeFile(join(at.vault, 'prod', 'prod.snap.partial'), 'x');
-      const broken = await reported(at, agent, {
+      const broken = await assertReported(at, agent, {
         backups: 'bad',
         leftovers: 'warning',
         restore: 'ok',
       });
       assert.match(broken('restore').message, /copies/);
-      await fix(at, broken('leftovers'));
-      await reported(at, agent, { backups: 'ok', leftovers: 'ok', copies: 'ok' });
+      await runSuggestedFix(at, broken('leftovers'));
+      await assertReported(at, agent, { backups: 'ok', leftovers: 'ok', copies: 'ok' });
 
       await rm(at.vault, { recursive: true });
-      await reported(at, agent, { vault: 'bad', copies: 'ok', restore: 'ok' });
+      await assertReported(at, agent, { vault: 'bad', copies: 'ok', restore: 'ok' });
       assert.equal(await agent.end(), 0);
     } finally {
       await agent?.end('SIGKILL');
@@ -68,7 +68,7 @@ describe('doctor, metrics and /healthz', function () {
   it('report a wrong passphrase, a full disk, a failed rehearsal, old backups and damage', async () => {
     const [consul, folder] = await Promise.all([startConsul(), temporaryFolder('readiness')]);
     const passphrase = join(folder.path, 'passphrase');
-    const at = new Workplace(folder.path, { PW_FILE: passphrase });
+    const at = new CliWorkspace(folder.path, { PW_FILE: passphrase });
     await writeFile(passphrase, 'a long enough passphrase');
     await mkdir(at.vault, { recursive: true });
     await run('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'tmpfs', at.vault]);
@@ -90,9 +90,9 @@ describe('doctor, metrics and /healthz', function () {
       const filler = join(at.vault, '.filler');
       await assert.rejects(writeFile(filler, Buffer.alloc(2 ** 21)), /ENOSPC/);
       agent = startAgent(at);
-      await agent.says(/prod/);
+      await agent.waitForOutput(/prod/);
       const subjects = ['encryption', 'restore', 'space', 'rehearsal', 'backups', 'connection'];
-      const found = await reported(
+      const found = await assertReported(
         at,
         agent,
         Object.fromEntries(subjects.map((what) => [what, 'bad'])),
@@ -102,10 +102,10 @@ describe('doctor, metrics and /healthz', function () {
 
       await rm(filler);
       await writeFile(passphrase, 'a long enough passphrase');
-      assert.equal((await doctor(at))('restore').backup, manifest.id);
+      assert.equal((await runDoctor(at))('restore').backup, manifest.id);
       await writeFile(path, (await readFile(path)).fill(0, manifest.bytes - 50));
-      assert.match((await doctor(at))('backups').message, /SHA-256/);
-      await reported(at, agent, { restore: 'bad', space: 'ok' });
+      assert.match((await runDoctor(at))('backups').message, /SHA-256/);
+      await assertReported(at, agent, { restore: 'bad', space: 'ok' });
     } finally {
       await agent?.end('SIGKILL');
       await consul.stop();

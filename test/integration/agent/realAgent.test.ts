@@ -5,9 +5,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
 import { policyKey } from '../../../src/core/policy/effective';
 import { vaultOptions } from '../../../src/app/vaultOptions';
-import { policyBackup } from '../../../src/core/policy/policyBackup';
-import { decide } from '../../../src/core/retention/decide';
-import { dueOf } from '../../../src/core/schedule/planned';
+import { toPolicyBackup } from '../../../src/core/policy/policyBackup';
+import { decideRetention } from '../../../src/core/retention/decide';
+import { backupDueOf } from '../../../src/core/schedule/planned';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
@@ -15,17 +15,17 @@ import { waitFor } from '../../../src/sandbox/parts/wait';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import { startFaultProxy } from '../../support/faultProxy';
 import type { FaultProxy } from '../../support/faultProxy';
-import { Workplace } from '../cli/support';
+import { CliWorkspace } from '../cli/support';
 import { silentLog } from '../operations/support';
 import { AgentProcess } from './agentProcess';
-import { Observer } from './observer';
+import { VaultObserver } from './observer';
 
 /** The agent's total run time. Shorten it only while working on this test. */
 const SECONDS = Number(process.env.CLUSTER_BACKUP_TEST_AGENT_SECONDS ?? 300);
 /** Timeout for any step on a busy machine. */
-const PATIENCE = 60_000;
+const TIMEOUT_MS = 60_000;
 /** Time after an outage for the agent to start, clean up or retry. */
-const RECOVERY = 30_000;
+const RECOVERY_MS = 30_000;
 
 const TOKEN = '8d1f0e7c-6b5a-4f93-8e2d-1c0b9a8f7e6d';
 const PASSPHRASE = 'seven quiet herons over the weir';
@@ -64,18 +64,18 @@ describe('The real agent', function () {
   let consul: RunningConsul;
   let proxy: FaultProxy;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
   let env: Record<string, string>;
   let agent: AgentProcess | undefined;
   const lines: string[] = [];
   const ended = new AbortController();
-  let observer: Observer | undefined;
+  let observer: VaultObserver | undefined;
 
   before(async () => {
     consul = await startConsul({ acl: { masterToken: TOKEN } });
     proxy = await startFaultProxy(consul.address);
     folder = await temporaryFolder('real-agent');
-    at = new Workplace(join(folder.path, 'place'));
+    at = new CliWorkspace(join(folder.path, 'place'));
     await at.configure({
       prod: {
         system: 'consul',
@@ -106,7 +106,7 @@ describe('The real agent', function () {
     const until = (part: number) => delay(Math.max(0, began + part * SECONDS * 1000 - Date.now()));
     const outages: Outage[] = [];
     const vault = openFolderVault(vaultOptions(at.vault, silentLog));
-    const observed = new Observer(vault, 'prod', SCHEDULES);
+    const observed = new VaultObserver(vault, 'prod', SCHEDULES);
     observer = observed;
 
     const start = async () => (agent = await AgentProcess.start(at, env, lines));
@@ -130,7 +130,7 @@ describe('The real agent', function () {
         await waitFor(
           'a partial file',
           async () => (await at.vaultFiles()).some((n) => n.includes('.partial')) || undefined,
-          { timeoutMs: PATIENCE },
+          { timeoutMs: TIMEOUT_MS },
         );
         await agent?.kill();
         proxy.inject(undefined);
@@ -144,7 +144,7 @@ describe('The real agent', function () {
     const inTheMiddle: number[] = [];
 
     await until(0.1);
-    await byHand(at, env);
+    await backUpManually(at, env);
     await until(0.17 + Math.random() * 0.02);
     await restarted('killed');
     await until(0.28);
@@ -157,12 +157,12 @@ describe('The real agent', function () {
       agent?.signal('SIGCONT');
     });
     await until(0.58);
-    await byHand(at, env);
+    await backUpManually(at, env);
     await out('without Consul', async () => {
       await consul.stopServer(0);
       await delay(SECONDS * 67);
       await consul.startServer(0);
-      await consul.waitForLeader(PATIENCE);
+      await consul.waitForLeader(TIMEOUT_MS);
     });
     await until(0.74);
     inTheMiddle.push(Date.now());
@@ -175,15 +175,15 @@ describe('The real agent', function () {
     await waitFor(
       'nothing to be pruned or checked',
       async () => {
-        const backups = (await observed.look()).map(policyBackup);
-        const { decisions } = decide(POLICY, backups, new Date());
+        const backups = (await observed.poll()).map(toPolicyBackup);
+        const { decisions } = decideRetention(POLICY, backups, new Date());
         const metrics = await agent?.metrics();
         const overdue = metrics?.get('cluster_backup_checks_overdue{cluster="prod"}');
         const counted = metrics?.get('cluster_backup_backups{cluster="prod"}');
         const done = decisions.every(({ keep }) => keep);
         return (done && overdue === 0 && counted === backups.length) || undefined;
       },
-      { timeoutMs: 2 * PATIENCE, everyMs: 50 },
+      { timeoutMs: 2 * TIMEOUT_MS, everyMs: 50 },
     );
     await agent?.stop();
     const finish = Date.now();
@@ -195,8 +195,8 @@ describe('The real agent', function () {
 
     // Compares the vault with the product's decision and with the reference model.
     const there = await vault.list('prod');
-    assert.deepEqual(observed.wrong, []);
-    const { decisions } = decide(POLICY, there.map(policyBackup), new Date());
+    assert.deepEqual(observed.violations, []);
+    const { decisions } = decideRetention(POLICY, there.map(toPolicyBackup), new Date());
     const going = decisions.filter(({ keep }) => !keep).length;
     // If a backup was made during shutdown, pruning is left to the next agent.
     assert.ok(going <= 1, `${going} should have gone`);
@@ -219,11 +219,13 @@ describe('The real agent', function () {
     // Each scheduled time has one backup, except during outages of the agent or the cluster.
     const made = observed.scheduled();
     const key = policyKey({ vault: at.vault, name: 'prod' });
-    const moments = made.map(({ created }) => dueOf(POLICY, key, [], new Date(created))?.since);
+    const moments = made.map(
+      ({ created }) => backupDueOf(POLICY, key, [], new Date(created))?.since,
+    );
     assert.equal(new Set(moments.map(Number)).size, made.length, 'a moment has two backups');
     const gaps = gapsOf([...made.map(({ created }) => created), finish], began);
     const unexplained = gaps.filter(
-      ({ from, to }) => !outages.some((out) => from < out.to + RECOVERY && to > out.from),
+      ({ from, to }) => !outages.some((out) => from < out.to + RECOVERY_MS && to > out.from),
     );
     assert.deepEqual(unexplained.map(timesOf), [], 'a gap for no reason');
     const away = outages.reduce((sum, { from, to }) => sum + to - from, 0);
@@ -246,7 +248,7 @@ describe('The real agent', function () {
     for (const time of inTheMiddle) {
       assert.ok(
         interrupted.some(
-          ({ kind, started }) => kind === 'backup' && Date.parse(started) > time - PATIENCE,
+          ({ kind, started }) => kind === 'backup' && Date.parse(started) > time - TIMEOUT_MS,
         ),
         'a backup that was cut off says so',
       );
@@ -332,9 +334,9 @@ async function watchMetrics(agent: () => AgentProcess | undefined, signal: Abort
 let handmade = 0;
 
 /** Makes a manual backup, and retries while the agent has the lock. */
-async function byHand(at: Workplace, env: Record<string, string>): Promise<void> {
+async function backUpManually(at: CliWorkspace, env: Record<string, string>): Promise<void> {
   const label = `by-hand-${++handmade}`;
-  const deadline = Date.now() + PATIENCE;
+  const deadline = Date.now() + TIMEOUT_MS;
   for (;;) {
     const { code, err } = await at.run(['create', 'prod', '--label', label], env);
     if (code === 0) return;

@@ -4,17 +4,17 @@ import { createServer as createTlsServer } from 'node:https';
 import type { ServerOptions } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { PATIENCE } from './runningAgent';
+import { AGENT_WAIT } from './runningAgent';
 
-export interface Told {
+export interface ReceivedWebhook {
   path: string;
   body: Record<string, unknown>;
 }
 
 /** A server that webhooks are sent to. */
-export interface Receiver {
+export interface WebhookReceiver {
   origin: string;
-  told: Told[];
+  received: ReceivedWebhook[];
   /** Waits for an event of that kind at that path, and returns its body. */
   event(path: string, kind: string): Promise<Record<string, unknown>>;
   close(): Promise<void>;
@@ -26,8 +26,8 @@ export interface Receiver {
  *
  * @param tls certificate and key
  */
-export async function startReceiver(tls?: ServerOptions): Promise<Receiver> {
-  const told: Told[] = [];
+export async function startWebhookReceiver(tls?: ServerOptions): Promise<WebhookReceiver> {
+  const told: ReceivedWebhook[] = [];
   const listener: RequestListener = (request: IncomingMessage, response) => {
     let text = '';
     request.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
@@ -44,12 +44,12 @@ export async function startReceiver(tls?: ServerOptions): Promise<Receiver> {
   const { port } = server.address() as AddressInfo;
   return {
     origin: `${tls === undefined ? 'http' : 'https'}://127.0.0.1:${port}`,
-    told,
+    received: told,
     event: (path, kind) =>
       waitFor(
         `"${kind}" at ${path}`,
         () => told.find((one) => one.path === path && one.body['event'] === kind)?.body,
-        PATIENCE,
+        AGENT_WAIT,
       ),
     close: () =>
       new Promise((resolve) => {

@@ -3,20 +3,20 @@ import { request } from 'node:http';
 import { once } from 'node:events';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { parseMetrics } from '../../unit/agent/exposition';
-import type { Workplace } from '../cli/support';
+import type { CliWorkspace } from '../cli/support';
 
 /** Generous, because other tests run at the same time. */
-export const PATIENCE = { timeoutMs: 150_000 };
+export const AGENT_WAIT = { timeoutMs: 150_000 };
 
 /** A running `cluster-backup agent`. */
 export interface RunningAgent {
   child: ChildProcess;
   /** Returns the output so far. */
-  said(): string;
+  output(): string;
   /** Waits for a match on stderr. */
-  says(pattern: RegExp): Promise<RegExpExecArray>;
+  waitForOutput(pattern: RegExp): Promise<RegExpExecArray>;
   /** Sends an HTTP request to the agent. */
-  ask(path: string): Promise<{ status: number; text: string }>;
+  request(path: string): Promise<{ status: number; text: string }>;
   metric(name: string, labels?: string): Promise<number | undefined>;
   /** Stops the agent and returns its exit code. */
   end(signal?: NodeJS.Signals): Promise<number | null>;
@@ -24,7 +24,7 @@ export interface RunningAgent {
 
 /** Starts an agent for the workspace, listening on a free port. */
 export function startAgent(
-  at: Workplace,
+  at: CliWorkspace,
   options: { env?: Record<string, string>; args?: string[] } = {},
 ): RunningAgent {
   const args = ['agent', ...(options.args ?? ['--listen', '127.0.0.1:0'])];
@@ -34,16 +34,16 @@ export function startAgent(
   const ended = () => child.exitCode !== null || child.signalCode !== null;
   const says = (pattern: RegExp) =>
     waitFor(`the agent to say ${String(pattern)}`, () => pattern.exec(text) ?? undefined, {
-      ...PATIENCE,
+      ...AGENT_WAIT,
       giveUp: () => (ended() ? `it has ended:\n${text}` : undefined),
     }).catch((error: unknown) => {
       throw new Error(`${String(error)}\nIt said:\n${text}`);
     });
   const agent: RunningAgent = {
     child,
-    said: () => text,
-    says,
-    async ask(path) {
+    output: () => text,
+    waitForOutput: says,
+    async request(path) {
       const [, address = ''] = await says(/Metrics and health: (http:\S+)/);
       const sent = request(`${address}${path}`, { agent: false });
       sent.end();
@@ -53,7 +53,7 @@ export function startAgent(
       return { status: reply.statusCode ?? 0, text: body };
     },
     async metric(name, labels = '{cluster="prod"}') {
-      const { text: metrics } = await agent.ask('/metrics');
+      const { text: metrics } = await agent.request('/metrics');
       return parseMetrics(metrics).samples.get(`cluster_backup_${name}${labels}`);
     },
     async end(signal = 'SIGTERM') {

@@ -5,10 +5,10 @@ import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { Workplace } from '../cli/support';
-import { startReceiver } from './receiver';
-import type { Receiver } from './receiver';
-import { PATIENCE, startAgent } from './runningAgent';
+import { CliWorkspace } from '../cli/support';
+import { startWebhookReceiver } from './receiver';
+import type { WebhookReceiver } from './receiver';
+import { AGENT_WAIT, startAgent } from './runningAgent';
 import type { RunningAgent } from './runningAgent';
 
 /** Far more than the threads for file calls. */
@@ -17,19 +17,19 @@ const CLUSTERS = 100;
 describe('The agent whose vault falls silent', function () {
   this.timeout(400_000);
   let consul: RunningConsul;
-  let receiver: Receiver;
+  let receiver: WebhookReceiver;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
   let agent: RunningAgent | undefined;
   let dead: string;
 
   before(async () => {
     [consul, receiver, folder] = await Promise.all([
       startConsul(),
-      startReceiver(),
+      startWebhookReceiver(),
       temporaryFolder('silent-vault'),
     ]);
-    at = new Workplace(join(folder.path, 'place'));
+    at = new CliWorkspace(join(folder.path, 'place'));
     dead = join(folder.path, 'dead');
   });
   after(async () => {
@@ -42,7 +42,7 @@ describe('The agent whose vault falls silent', function () {
    * Writes a script that makes all calls into the vault hang while a marker file exists, as on a share whose server has
    * died. Each call appends a byte to that file.
    */
-  async function hangs(): Promise<string> {
+  async function writeHangScript(): Promise<string> {
     const script = join(folder.path, 'hangs.cjs');
     await writeFile(
       script,
@@ -61,7 +61,7 @@ describe('The agent whose vault falls silent', function () {
   }
 
   const problems = async () => {
-    const { text } = (await agent?.ask('/healthz')) ?? { text: '{}' };
+    const { text } = (await agent?.request('/healthz')) ?? { text: '{}' };
     return (JSON.parse(text) as { problems?: { code: string }[] }).problems ?? [];
   };
   const silent = (count: number) =>
@@ -70,7 +70,7 @@ describe('The agent whose vault falls silent', function () {
       async () =>
         (await problems()).filter(({ code }) => code === 'agent.vaultSilent').length === count ||
         undefined,
-      PATIENCE,
+      AGENT_WAIT,
     );
 
   it('tells it of every cluster, also at its start, and goes on when it answers', async () => {
@@ -82,12 +82,12 @@ describe('The agent whose vault falls silent', function () {
     const names = Array.from({ length: CLUSTERS }, (_, i) => `c${i}`);
     await at.configure(Object.fromEntries(names.map((name) => [name, entry])));
     await writeFile(dead, '');
-    agent = startAgent(at, { env: { NODE_OPTIONS: await hangs() } });
+    agent = startAgent(at, { env: { NODE_OPTIONS: await writeHangScript() } });
     await silent(CLUSTERS);
     assert.equal(await agent.metric('problem', '{cluster="c0"}'), 1);
     const told = await receiver.event('/told', 'failed');
     assert.equal((told['error'] as { code: string }).code, 'agent.vaultSilent');
-    assert.match(agent.said(), /has a problem with "c0": .* did not respond within/);
+    assert.match(agent.output(), /has a problem with "c0": .* did not respond within/);
     assert.equal(await readFile(dead, 'utf8'), '.', 'one call hangs, and keeps one thread');
     await rm(dead);
     await silent(0);
@@ -95,7 +95,7 @@ describe('The agent whose vault falls silent', function () {
     await waitFor(
       'a backup',
       async () => (await agent?.metric('runs_total', first)) === 1 || undefined,
-      PATIENCE,
+      AGENT_WAIT,
     );
   });
 });

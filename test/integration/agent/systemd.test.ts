@@ -14,10 +14,10 @@ import { startFaultProxy } from '../../support/faultProxy';
 import type { FaultProxy } from '../../support/faultProxy';
 import { startSystemdMachine } from '../../support/systemdMachine';
 import type { SystemdMachine } from '../../support/systemdMachine';
-import { Workplace } from '../cli/support';
-import { shapes } from '../cli/shapes';
+import { CliWorkspace } from '../cli/support';
+import { outputSchemas } from '../cli/shapes';
 import { silentLog } from '../operations/support';
-import { PATIENCE } from './runningAgent';
+import { AGENT_WAIT } from './runningAgent';
 
 const TOKEN = '3c0d4b51-7a7e-4f0c-9a53-6f0e2b1d7c94';
 const SECRET = 'CLUSTER_BACKUP_SECRET_PROD_TOKEN';
@@ -25,7 +25,7 @@ const UNIT = 'cluster-backup-agent';
 /** An unprivileged account that every Debian has. */
 const ACCOUNT = { name: 'daemon', id: 1 };
 /** Paths on the systemd machine. */
-const THERE = { node: '/srv/node', program: '/srv/program', place: '/srv/place' };
+const MACHINE_PATHS = { node: '/srv/node', program: '/srv/program', place: '/srv/place' };
 /** The account owns the folder, so only the unit prevents writing to it. */
 const HOOK =
   'echo yes > home/state/inside; echo yes > beside-the-vault || echo no > home/state/refused; ' +
@@ -36,7 +36,7 @@ describe('The agent as a service of systemd', function () {
   const ends: (() => Promise<void>)[] = [];
   let proxy: FaultProxy;
   let machine: SystemdMachine;
-  let at: Workplace;
+  let at: CliWorkspace;
   let port: number;
 
   before(async () => {
@@ -51,7 +51,7 @@ describe('The agent as a service of systemd', function () {
     // Makes the copy readable for every account, whatever the modes of this clone.
     const copy = 'umask 022; cp -r --no-preserve=mode "$1" "$2"';
     await run('sh', ['-ec', copy, 'copy', join(repositoryRoot, 'dist'), here.program]);
-    at = new Workplace(here.place, { [SECRET]: TOKEN });
+    at = new CliWorkspace(here.place, { [SECRET]: TOKEN });
     await at.configure({
       prod: {
         system: 'consul',
@@ -64,9 +64,9 @@ describe('The agent as a service of systemd', function () {
       },
     });
     machine = await startSystemdMachine({
-      [process.execPath]: THERE.node,
-      [here.program]: THERE.program,
-      [here.place]: THERE.place,
+      [process.execPath]: MACHINE_PATHS.node,
+      [here.program]: MACHINE_PATHS.program,
+      [here.place]: MACHINE_PATHS.place,
     });
     ends.push(() => machine.stop());
   });
@@ -84,9 +84,9 @@ describe('The agent as a service of systemd', function () {
   /** Generates a unit on that machine and follows the instructions in its comments. */
   const install = async (...args: string[]): Promise<string> => {
     const unit = await machine.run(
-      ...(['env', `CLUSTER_BACKUP_HOME=${THERE.place}/home`, THERE.node] as const),
-      ...[`${THERE.program}/cli.js`, 'agent', 'unit', 'systemd', ...args],
-      ...['--config', `${THERE.place}/clusters.jsonc`, '--listen', `127.0.0.1:${port}`],
+      ...(['env', `CLUSTER_BACKUP_HOME=${MACHINE_PATHS.place}/home`, MACHINE_PATHS.node] as const),
+      ...[`${MACHINE_PATHS.program}/cli.js`, 'agent', 'unit', 'systemd', ...args],
+      ...['--config', `${MACHINE_PATHS.place}/clusters.jsonc`, '--listen', `127.0.0.1:${port}`],
     );
     assert.ok(!unit.includes(TOKEN));
     await inShell(`printf %s "$1" > /etc/systemd/system/${UNIT}.service`, unit);
@@ -103,14 +103,14 @@ describe('The agent as a service of systemd', function () {
     return samples.get('cluster_backup_runs_total{cluster="prod",result="done"}') ?? 0;
   };
   const aBackup = () =>
-    waitFor('a backup', async () => ((await done()) > 0 ? true : undefined), PATIENCE);
+    waitFor('a backup', async () => ((await done()) > 0 ? true : undefined), AGENT_WAIT);
   const inTheMiddle = async () => {
     proxy.inject(
       { kind: 'stall', after: 500 },
       { when: (method, path) => method === 'GET' && path.startsWith('/v1/snapshot') },
     );
     await waitFor('a backup under way', async () => (await partials()).length > 0 || undefined, {
-      ...PATIENCE,
+      ...AGENT_WAIT,
     });
   };
   const state = (name: string) => join(at.folder, 'home', 'state', name);
@@ -118,7 +118,7 @@ describe('The agent as a service of systemd', function () {
 
   it('is started, and makes backups in spite of all that the unit forbids', async () => {
     const unit = await install('--run-as', ACCOUNT.name);
-    await machine.run('chown', '-R', ACCOUNT.name, THERE.place);
+    await machine.run('chown', '-R', ACCOUNT.name, MACHINE_PATHS.place);
     await inShell(
       `umask 077; mkdir -p /etc/cluster-backup; printf '%s=%s\\n' "$1" "$2" > /etc/cluster-backup/agent.env`,
       ...[SECRET, TOKEN],
@@ -138,11 +138,15 @@ describe('The agent as a service of systemd', function () {
     const file = await stat(paths.at(-1) ?? '');
     assert.equal(file.uid, ACCOUNT.id);
     assert.equal(file.mode & 0o777, 0o600);
-    const { activities } = shapes.activities.parse(await at.json(['activities']));
+    const { activities } = outputSchemas.activities.parse(await at.json(['activities']));
     assert.ok(activities.some(({ kind, state }) => kind === 'backup' && state === 'done'));
 
     // A hook may write where the agent may, and nowhere else.
-    await waitFor('the hook', async () => (await exists(state('through'))) || undefined, PATIENCE);
+    await waitFor(
+      'the hook',
+      async () => (await exists(state('through'))) || undefined,
+      AGENT_WAIT,
+    );
     assert.ok(await exists(state('inside')));
     assert.ok(await exists(state('refused')));
     assert.ok(!(await exists(join(at.folder, 'beside-the-vault'))));
@@ -160,11 +164,11 @@ describe('The agent as a service of systemd', function () {
         const [pid, active] = [await property('MainPID'), await property('ActiveState')];
         return (active === 'active' && pid !== '0' && pid !== killed) || undefined;
       },
-      PATIENCE,
+      AGENT_WAIT,
     );
     assert.equal(await property('NRestarts'), '1');
     await aBackup();
-    const { activities } = shapes.activities.parse(await at.json(['activities']));
+    const { activities } = outputSchemas.activities.parse(await at.json(['activities']));
     assert.ok(activities.some(({ kind, state: s }) => kind === 'backup' && s === 'interrupted'));
   });
 

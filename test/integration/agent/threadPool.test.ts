@@ -8,8 +8,8 @@ import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { Workplace } from '../cli/support';
-import { PATIENCE, startAgent } from './runningAgent';
+import { CliWorkspace } from '../cli/support';
+import { AGENT_WAIT, startAgent } from './runningAgent';
 import type { RunningAgent } from './runningAgent';
 
 /** Three times as many as Node has threads for files. */
@@ -19,13 +19,13 @@ describe('The agent beside dead shares', function () {
   this.timeout(400_000);
   let consul: RunningConsul;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
   let agent: RunningAgent | undefined;
 
   before(async () => {
     consul = await startConsul();
     folder = await temporaryFolder('dead-shares');
-    at = new Workplace(join(folder.path, 'place'));
+    at = new CliWorkspace(join(folder.path, 'place'));
   });
   after(async () => {
     await agent?.end('SIGKILL');
@@ -53,9 +53,9 @@ describe('The agent beside dead shares', function () {
     await at.configure({ prod: { system: 'consul', address: consul.address, policy } });
     const running = startAgent(at, { env: { NODE_OPTIONS: `--require=${hang}` } });
     agent = running;
-    await waitFor('a backup', async () => (await done(running)) > 0 || undefined, PATIENCE);
+    await waitFor('a backup', async () => (await done(running)) > 0 || undefined, AGENT_WAIT);
     await writeFile(`${pipe}.now`, '');
-    await waitFor('calls that hang', () => existsSync(`${pipe}.hanging`) || undefined, PATIENCE);
+    await waitFor('calls that hang', () => existsSync(`${pipe}.hanging`) || undefined, AGENT_WAIT);
     return running;
   }
 
@@ -67,19 +67,19 @@ describe('The agent beside dead shares', function () {
     const before = await done(running);
     // One backup may have been at its last step, needing no more file calls.
     const more = async () => (await done(running)) > before + 2 || undefined;
-    await waitFor('further backups', more, PATIENCE);
+    await waitFor('further backups', more, AGENT_WAIT);
     assert.equal(running.child.exitCode, null);
-    await endsAs('SIGKILL', running, () => undefined);
-    assert.match(running.said(), /A file operation does not respond.*been 0/);
+    await assertEndsWithSignal('SIGKILL', running, () => undefined);
+    assert.match(running.output(), /A file operation does not respond.*been 0/);
   });
 
   it('ends by further signals, too', async () => {
     const running = await hangingAgent('second');
-    await endsAs('SIGTERM', running, () => running.child.kill('SIGTERM'));
+    await assertEndsWithSignal('SIGTERM', running, () => running.child.kill('SIGTERM'));
   });
 
   /** Stops an agent, repeats an action until it exits, and asserts which signal ended it. */
-  async function endsAs(
+  async function assertEndsWithSignal(
     signal: NodeJS.Signals,
     { child }: RunningAgent,
     again: () => void,
@@ -89,7 +89,7 @@ describe('The agent beside dead shares', function () {
       again();
       return child.signalCode !== null || child.exitCode !== null || undefined;
     };
-    await waitFor('its end', isGone, { ...PATIENCE, everyMs: 500 });
+    await waitFor('its end', isGone, { ...AGENT_WAIT, everyMs: 500 });
     assert.equal(child.signalCode, signal);
   }
 });

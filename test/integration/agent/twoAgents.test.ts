@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
 import { policyKey } from '../../../src/core/policy/effective';
 import { vaultOptions } from '../../../src/app/vaultOptions';
-import { dueOf } from '../../../src/core/schedule/planned';
+import { backupDueOf } from '../../../src/core/schedule/planned';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
@@ -13,14 +13,14 @@ import { waitFor } from '../../../src/sandbox/parts/wait';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import { startFaultProxy } from '../../support/faultProxy';
 import type { FaultProxy } from '../../support/faultProxy';
-import { Workplace } from '../cli/support';
+import { CliWorkspace } from '../cli/support';
 import { silentLog } from '../operations/support';
 import { AgentProcess } from './agentProcess';
-import { Observer } from './observer';
+import { VaultObserver } from './observer';
 
 /** How long both agents run. */
-const TOGETHER = 60_000;
-const PATIENCE = 60_000;
+const DURATION_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 const SCHEDULES = [
   { seconds: 3, count: 8 },
   { seconds: 15, count: 4 },
@@ -46,14 +46,14 @@ const journal = z.object({
 });
 
 describe('Two agents on one vault', function () {
-  this.timeout(TOGETHER + 5 * PATIENCE);
+  this.timeout(DURATION_MS + 5 * TIMEOUT_MS);
   let consul: RunningConsul;
   let proxy: FaultProxy;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   /** Two machines with a shared vault and separate activity logs. */
-  let places: [Workplace, Workplace];
+  let workspaces: [CliWorkspace, CliWorkspace];
   const agents: AgentProcess[] = [];
-  let observed: Observer | undefined;
+  let observed: VaultObserver | undefined;
   const lines: [string[], string[]] = [[], []];
 
   before(async () => {
@@ -63,11 +63,11 @@ describe('Two agents on one vault', function () {
     const homes = ['one', 'other'].map((name) => ({
       CLUSTER_BACKUP_HOME: join(folder.path, name),
     }));
-    places = [
-      new Workplace(join(folder.path, 'place'), homes[0]),
-      new Workplace(join(folder.path, 'place'), homes[1]),
+    workspaces = [
+      new CliWorkspace(join(folder.path, 'place'), homes[0]),
+      new CliWorkspace(join(folder.path, 'place'), homes[1]),
     ];
-    await places[0].configure({
+    await workspaces[0].configure({
       prod: { system: 'consul', address: proxy.address, policy: POLICY },
     });
   });
@@ -79,22 +79,22 @@ describe('Two agents on one vault', function () {
     await folder.remove();
   });
 
-  const activitiesOf = async (at: Workplace) =>
+  const activitiesOf = async (at: CliWorkspace) =>
     journal
       .parse(await at.json(['activities', '--limit', '500']))
       .activities.filter(({ by }) => by.endsWith('(agent)'));
 
   it('make one backup at each moment between them, and one goes on where the other was killed', async () => {
-    const vault = openFolderVault(vaultOptions(places[0].vault, silentLog));
-    const observer = (observed = new Observer(vault, 'prod', SCHEDULES));
+    const vault = openFolderVault(vaultOptions(workspaces[0].vault, silentLog));
+    const observer = (observed = new VaultObserver(vault, 'prod', SCHEDULES));
     const [one, other] = await Promise.all(
-      places.map((at, index) => AgentProcess.start(at, {}, lines[index])),
+      workspaces.map((at, index) => AgentProcess.start(at, {}, lines[index])),
     );
     assert.ok(one && other);
     agents.push(one, other);
     observer.start();
     const began = Date.now();
-    await delay(TOGETHER);
+    await delay(DURATION_MS);
 
     const both = await Promise.all([one.metrics(), other.metrics()]);
     const runs = both.map((metrics) =>
@@ -116,18 +116,20 @@ describe('Two agents on one vault', function () {
       proxy.requests.filter(({ method, path }) => isSnapshot(method, path)).length;
     const before = asked();
     proxy.inject({ kind: 'stall', after: 500 }, { when: isSnapshot });
-    const lock = join(places[0].vault, 'prod', '.lock.json');
+    const lock = join(workspaces[0].vault, 'prod', '.lock.json');
     const holder = await waitFor(
       'one of them to hold the lock in the middle of a backup',
       async () => {
         // A backup that had already started is not delayed, and would finish before the kill.
         if (asked() === before) return undefined;
-        const writing = (await places[0].vaultFiles()).some((name) => name.includes('.partial'));
+        const writing = (await workspaces[0].vaultFiles()).some((name) =>
+          name.includes('.partial'),
+        );
         const { pid, purpose } = holderShape.parse(JSON.parse(await readFile(lock, 'utf8')));
         const agent = [one, other].find((each) => each.pid === pid);
         return writing && /backup/i.test(purpose) ? agent : undefined;
       },
-      { timeoutMs: PATIENCE, everyMs: 20 },
+      { timeoutMs: TIMEOUT_MS, everyMs: 20 },
     );
     const killed = Date.now();
     await holder.kill();
@@ -136,7 +138,7 @@ describe('Two agents on one vault', function () {
     await waitFor(
       'the other one to go on',
       () => observer.scheduled().some(({ created }) => created > killed) || undefined,
-      { timeoutMs: PATIENCE },
+      { timeoutMs: TIMEOUT_MS },
     );
     // Twice the time after which a lock without a heartbeat expires, to allow for a busy machine.
     const first = observer.scheduled().find(({ created }) => created > killed);
@@ -148,20 +150,22 @@ describe('Two agents on one vault', function () {
     await living.stop();
     await observer.stop();
 
-    assert.deepEqual(observer.wrong, []);
-    const key = policyKey({ vault: places[0].vault, name: 'prod' });
+    assert.deepEqual(observer.violations, []);
+    const key = policyKey({ vault: workspaces[0].vault, name: 'prod' });
     const times = observer.scheduled().map(({ created }) => created);
-    const moments = times.map((time) => Number(dueOf(POLICY, key, [], new Date(time))?.since));
+    const moments = times.map((time) =>
+      Number(backupDueOf(POLICY, key, [], new Date(time))?.since),
+    );
     assert.equal(new Set(moments).size, moments.length, 'a moment has two backups');
 
     // No backup was verified by both at once, or twice within the policy's interval.
     const each = await waitFor(
       'the journal to know that the killed one runs no more',
       async () => {
-        const told = await Promise.all(places.map(activitiesOf));
+        const told = await Promise.all(workspaces.map(activitiesOf));
         return told.flat().some(({ state }) => state === 'running') ? undefined : told;
       },
-      { timeoutMs: PATIENCE, everyMs: 1000 },
+      { timeoutMs: TIMEOUT_MS, everyMs: 1000 },
     );
     const all = each.flat();
     const checks = all.filter(({ kind, state }) => kind === 'verify' && state === 'done');
@@ -186,7 +190,7 @@ describe('Two agents on one vault', function () {
     );
     assert.ok(ofKilled.length <= 2, ofKilled.join(', '));
     assert.deepEqual(
-      (await places[0].vaultFiles()).filter((name) => name.includes('.partial')),
+      (await workspaces[0].vaultFiles()).filter((name) => name.includes('.partial')),
       [],
     );
     console.log(

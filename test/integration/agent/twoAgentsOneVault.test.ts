@@ -7,15 +7,15 @@ import type { AgentCluster, AgentWork } from '../../../src/core/agent/ports';
 import { toErrorInfo } from '../../../src/core/errors';
 import { prune } from '../../../src/core/operations/prune';
 import { scheduledBackup } from '../../../src/core/operations/scheduled';
-import { policyBackup } from '../../../src/core/policy/policyBackup';
+import { toPolicyBackup } from '../../../src/core/policy/policyBackup';
 import type { RunContext } from '../../../src/core/ports';
-import { dueOf } from '../../../src/core/schedule/planned';
+import { backupDueOf } from '../../../src/core/schedule/planned';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import { CLUSTER, clusterParts } from './year/cluster';
-import { dice } from './year/dice';
+import { seededRandom } from './year/dice';
 import { Disk, folderInMemory } from './year/disk';
 import { Machine } from './year/machine';
-import { leaveAsDead } from './year/wreck';
+import { simulateDeadOwner } from './year/wreck';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
@@ -29,7 +29,7 @@ const cluster: AgentCluster = {
   policy: { schedules: [{ interval: '6h', count: 500 }], jitter: '20m' },
 };
 
-interface Living {
+interface SimulatedAgent {
   number: number;
   stop: AbortController;
   work: { begun: number; ended: number; frozen: number };
@@ -37,13 +37,13 @@ interface Living {
 }
 
 /** A clock and any number of agents, each with its own vault instance on the same folder. */
-class Town {
+class AgentGroup {
   readonly machine = new Machine(START);
-  readonly living = new Map<string, Living>();
+  readonly living = new Map<string, SimulatedAgent>();
   /** How runs ended: `made`, `there already`, or an error's code. */
   readonly ends = new Map<string, string[]>();
-  private readonly dead: Living[] = [];
-  private readonly chance = dice(2);
+  private readonly dead: SimulatedAgent[] = [];
+  private readonly chance = seededRandom(2);
   private agents = 0;
 
   constructor(readonly folder: string) {}
@@ -63,7 +63,7 @@ class Town {
     const nothing = () => Promise.resolve();
     createAgent({
       work: this.workOf(name, living, isAlive),
-      tells: { before: nothing, after: nothing, notice: nothing },
+      hooks: { before: nothing, after: nothing, notice: nothing },
       clock: this.machine.clockOf(number, isAlive),
       log: silent,
       random: () => this.chance.roll(),
@@ -77,14 +77,14 @@ class Town {
     const living = this.living.get(name);
     if (living === undefined) return;
     this.living.delete(name);
-    this.machine.bury(living.number);
+    this.machine.removeSleepers(living.number);
     this.dead.push(living);
   }
 
   async runUntil(time: number): Promise<void> {
     for (;;) {
       await this.settle();
-      await leaveDeadBehind(this);
+      await markDeadAgents(this);
       const next = Math.min(this.machine.nextWaking(), time);
       this.machine.advance(next);
       if (this.machine.real >= time && this.machine.nextWaking() > time) return;
@@ -115,7 +115,7 @@ class Town {
     this.ends.set(name, [...(this.ends.get(name) ?? []), how]);
   }
 
-  private workOf(name: string, { work, disk }: Living, isAlive: () => boolean): AgentWork {
+  private workOf(name: string, { work, disk }: SimulatedAgent, isAlive: () => boolean): AgentWork {
     const { machine, folder } = this;
     const clock = { now: () => new Date(machine.now()) };
     const vault = openFolderVault({ folder, clock, onStep: disk.hookOf(isAlive) });
@@ -136,7 +136,7 @@ class Town {
       clusters: () => counted(() => Promise.resolve([cluster])),
       copy: () => Promise.resolve(true),
       rehearse: () => Promise.resolve(true),
-      backups: () => counted(async () => (await vault.list(CLUSTER)).map(policyBackup)),
+      backups: () => counted(async () => (await vault.list(CLUSTER)).map(toPolicyBackup)),
       backUp: (_, { schedule, since, before }, signal) =>
         counted(async () => {
           try {
@@ -152,16 +152,16 @@ class Town {
       prune: (_, signal) =>
         counted(() => prune({ vault, cluster: CLUSTER, policy: cluster.policy }, context(signal))),
       check: () => Promise.resolve(undefined),
-      tidy: () =>
+      cleanUp: () =>
         counted(async () => {
-          await vault.recover();
+          await vault.cleanUp();
         }),
     };
   }
 }
 
-async function leaveDeadBehind({ folder, living }: Town): Promise<void> {
-  if (living.size < 2) await leaveAsDead(join(folder, CLUSTER), 'killed');
+async function markDeadAgents({ folder, living }: AgentGroup): Promise<void> {
+  if (living.size < 2) await simulateDeadOwner(join(folder, CLUSTER), 'killed');
 }
 
 /** Returns the scheduled times in a range: every six hours in UTC, plus jitter. */
@@ -169,7 +169,7 @@ function momentsBetween(from: number, to: number): number[] {
   const moments: number[] = [];
   for (let time = START - DAY; time < to; time += HOUR) {
     if (new Date(time).getUTCHours() % 6 !== 0) continue;
-    const due = dueOf(cluster.policy, cluster.key, [], new Date(time + 20 * MINUTE));
+    const due = backupDueOf(cluster.policy, cluster.key, [], new Date(time + 20 * MINUTE));
     const moment = due?.since.getTime() ?? NaN;
     assert.ok(moment >= time && moment <= time + 20 * MINUTE, 'the jitter is up to 20 minutes');
     if (moment > from && moment <= to) moments.push(moment);
@@ -180,11 +180,11 @@ function momentsBetween(from: number, to: number): number[] {
 describe('two agents, one vault, for a month', function () {
   this.timeout(180_000);
   let top: string;
-  let town: Town;
+  let town: AgentGroup;
 
   beforeEach(async () => {
     top = await folderInMemory('two-agents-');
-    town = new Town(join(top, 'vault'));
+    town = new AgentGroup(join(top, 'vault'));
     await mkdir(join(town.folder, CLUSTER), { recursive: true });
   });
   afterEach(async () => {

@@ -8,9 +8,9 @@ import { parseAllDocuments } from 'yaml';
 import { z } from 'zod';
 import { ensureDebianPackage } from '../../../src/sandbox/parts/debian';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { silent } from '../../../src/sandbox/parts/log';
+import { noLog } from '../../../src/sandbox/parts/log';
 import { run } from '../../../src/sandbox/parts/processes';
-import { CLI, Workplace } from '../cli/support';
+import { CLI, CliWorkspace } from '../cli/support';
 import type { CliResult } from '../cli/support';
 
 const SECRETS = {
@@ -62,11 +62,11 @@ const kinds = {
 describe('The agent as a service, printed', function () {
   this.timeout(180_000);
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
 
   before(async () => {
     folder = await temporaryFolder('unit');
-    at = new Workplace(join(folder.path, 'with a space, 100% $HOME'), SECRETS);
+    at = new CliWorkspace(join(folder.path, 'with a space, 100% $HOME'), SECRETS);
     await at.configure({
       prod: {
         system: 'consul',
@@ -96,7 +96,7 @@ describe('The agent as a service, printed', function () {
     let units: string;
 
     before(async () => {
-      analyze = await ensureDebianPackage('systemd', 'systemd-analyze', silent);
+      analyze = await ensureDebianPackage('systemd', 'systemd-analyze', noLog);
       units = join(folder.path, 'units');
       await mkdir(units);
     });
@@ -172,7 +172,7 @@ describe('The agent as a service, printed', function () {
       const { stdout } = await promisify(execFile)('getent', ['passwd', 'daemon']);
       const home = stdout.split(':')[5] ?? '';
       assert.notEqual(home, homedir());
-      const own = new Workplace(join(folder.path, 'own'), { CLUSTER_BACKUP_HOME: '' });
+      const own = new CliWorkspace(join(folder.path, 'own'), { CLUSTER_BACKUP_HOME: '' });
       await own.configure({
         prod: { system: 'consul', vault: '~/backups', policy },
       });
@@ -195,20 +195,20 @@ describe('The agent as a service, printed', function () {
     });
 
     it('says so where no cluster has a policy, and fails without a configuration', async () => {
-      const bare = new Workplace(join(folder.path, 'bare'));
+      const bare = new CliWorkspace(join(folder.path, 'bare'));
       await bare.configure({ prod: { system: 'consul' } });
       const { code, out } = await bare.run(['agent', 'unit', 'systemd']);
       assert.equal(code, 0);
       assert.match(out, /No cluster in the configuration has a policy yet/);
       assert.match(out, /No secrets to /);
-      const none = await new Workplace(folder.path).run(['agent', 'unit', 'swarm']);
+      const none = await new CliWorkspace(folder.path).run(['agent', 'unit', 'swarm']);
       assert.equal(none.code, 2);
       assert.match(none.err, /\[cli\.noConfiguration\]/);
     });
   });
 
   it('for a container, says what of the machine is not there', async () => {
-    const here = new Workplace(join(folder.path, 'here'));
+    const here = new CliWorkspace(join(folder.path, 'here'));
     const command = ['./flush-queues'];
     await here.configure({
       consul: { system: 'consul', address: 'http://127.0.0.1:8500', policy },
@@ -260,7 +260,7 @@ describe('The agent as a service, printed', function () {
   });
 
   it('names what copies need: keys of buckets, folders, rclone', async () => {
-    const copying = new Workplace(join(folder.path, 'copying'));
+    const copying = new CliWorkspace(join(folder.path, 'copying'));
     const copies = ['s3://box/a?region=eu', '/mnt/usb', 'rclone:nas:a'];
     await copying.configure({
       prod: { system: 'consul', address: 'https://consul.example:8501', copies },
@@ -307,7 +307,7 @@ describe('The agent as a service, printed', function () {
     };
 
     it('is made of what Kubernetes knows, as its own program reads it', async () => {
-      const kubectl = await ensureDebianPackage('kubernetes-client', 'kubectl', silent);
+      const kubectl = await ensureDebianPackage('kubernetes-client', 'kubectl', noLog);
       const { of, kinds: printedKinds } = await documents('--image', 'registry.example/cb:1');
       assert.deepEqual(printedKinds, [
         'ConfigMap',
@@ -328,7 +328,7 @@ describe('The agent as a service, printed', function () {
       const read = deploymentShape.parse(await throughKubectl(deployment));
       const env = read.spec.template.spec.containers[0]?.env ?? [];
       assert.equal(env.pop()?.name, 'ADDED');
-      assert.deepEqual(withoutNothing(read), withoutNothing(deployment));
+      assert.deepEqual(omitEmpty(read), omitEmpty(deployment));
       const odd = structuredClone(deploymentShape.parse(deployment));
       Object.assign(odd.spec.template.spec, { restartPolicies: 'Never' });
       assert.ok(!JSON.stringify(await throughKubectl(odd)).includes('restartPolicies'));
@@ -385,11 +385,11 @@ const deploymentShape = z.looseObject({
 });
 
 /** Removes empty values, as Go programs do when they print JSON. */
-function withoutNothing(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(withoutNothing);
+function omitEmpty(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(omitEmpty);
   if (typeof value !== 'object' || value === null) return value;
   const entries = Object.entries(value)
-    .map(([name, inner]) => [name, withoutNothing(inner)] as const)
+    .map(([name, inner]) => [name, omitEmpty(inner)] as const)
     .filter(([, inner]) => inner !== null && JSON.stringify(inner) !== '{}');
   return Object.fromEntries(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
 }

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
-import { drawnStories } from '../../support/crash/points';
-import { live, missed } from './year/life';
-import { lives } from './year/lives';
+import { pickScenarios } from '../../support/crash/points';
+import { simulateYear, missingAccidents } from './year/life';
+import { scenarios } from './year/lives';
 
 describe("a year of an agent's life", function () {
   // Takes seconds on a fast machine. The timeout is for a slow one.
   this.timeout(600_000);
 
-  for (const { name, ...year } of drawnStories(lives)) {
+  for (const { name, ...year } of pickScenarios(scenarios)) {
     it(`${name}, seed ${year.seed}: each evening there is what the policy says`, async () => {
-      const lived = await live(year);
-      assert.deepEqual(missed(lived.counts), [], 'all sorts of accidents were in it');
+      const lived = await simulateYear(year);
+      assert.deepEqual(missingAccidents(lived.counts), [], 'all sorts of accidents were in it');
       assert.ok(new Set(lived.deaths).size >= 8, `deaths before ${lived.deaths.join(', ')}`);
     });
   }

@@ -9,8 +9,8 @@ import { exists, repositoryRoot, temporaryFolder } from '../../../src/sandbox/pa
 import { run } from '../../../src/sandbox/parts/processes';
 import { seed } from '../../../src/sandbox/seed';
 import { startFaultProxy } from '../../support/faultProxy';
-import { shapes, vendorObject } from './shapes';
-import { Workplace } from './support';
+import { outputSchemas, vendorObject } from './shapes';
+import { CliWorkspace } from './support';
 
 const MASTER = 'the-master-token-of-this-test';
 
@@ -18,7 +18,7 @@ describe('The command line against a real Consul', function () {
   this.timeout(300_000);
   let consul: RunningConsul;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
   let places = 0;
 
   before(async () => {
@@ -35,14 +35,14 @@ describe('The command line against a real Consul', function () {
   });
 
   beforeEach(async () => {
-    at = new Workplace(join(folder.path, String(++places)), { TOKEN: MASTER });
+    at = new CliWorkspace(join(folder.path, String(++places)), { TOKEN: MASTER });
     await at.configure({
       prod: { system: 'consul', address: consul.address, token: { env: 'TOKEN' } },
     });
   });
 
   const create = async (...args: string[]) =>
-    shapes.create.parse(await at.json(['create', 'prod', ...args])).backup;
+    outputSchemas.create.parse(await at.json(['create', 'prod', ...args])).backup;
 
   it('lists the vault at most once after a backup', async () => {
     // Reports each listing of a folder that contains a manifest.
@@ -82,28 +82,28 @@ describe('The command line against a real Consul', function () {
     const second = quiet.out.trim();
     assert.match(second, /^[0-9A-Z]{26}$/);
 
-    const { backups } = shapes.list.parse(await at.json(['list']));
+    const { backups } = outputSchemas.list.parse(await at.json(['list']));
     assert.deepEqual(
       backups.map((b) => b.manifest.id),
       [second, manifest.id],
     );
-    const shown = shapes.show.parse(await at.json(['show', manifest.id.slice(-6)]));
+    const shown = outputSchemas.show.parse(await at.json(['show', manifest.id.slice(-6)]));
     assert.deepEqual(shown.backup, made);
     assert.match((await at.run(['show', manifest.file])).out, /^Label {2,}first$/m);
 
-    shapes.label.parse(await at.json(['label', manifest.id, 'renamed']));
+    outputSchemas.label.parse(await at.json(['label', manifest.id, 'renamed']));
     const copy = join(at.folder, 'copy.snap');
-    const exported = shapes.export.parse(await at.json(['export', manifest.id, copy]));
+    const exported = outputSchemas.export.parse(await at.json(['export', manifest.id, copy]));
     assert.equal(exported.exported, copy);
     assert.equal(exported.backup.manifest.label, 'renamed');
     assert.deepEqual(await readFile(copy), await readFile(made.path));
     assert.equal((await at.run(['export', manifest.id, copy])).code, 3);
 
-    shapes.delete.parse(await at.json(['delete', manifest.id, '--yes']));
+    outputSchemas.delete.parse(await at.json(['delete', manifest.id, '--yes']));
     assert.deepEqual((await at.run(['list', '-q'])).out, `${second}\n`);
     assert.ok(!existsSync(made.path));
 
-    const { activities } = shapes.activities.parse(await at.json(['activities']));
+    const { activities } = outputSchemas.activities.parse(await at.json(['activities']));
     assert.deepEqual(
       activities.map((a) => [a.kind, a.state]),
       [
@@ -130,7 +130,9 @@ describe('The command line against a real Consul', function () {
       },
     });
     await at.run(['create', 'prod']);
-    const { clusters } = shapes.clusters.parse(await at.json(['clusters', '--timeout', '15']));
+    const { clusters } = outputSchemas.clusters.parse(
+      await at.json(['clusters', '--timeout', '15']),
+    );
     const [prod, gone, locked, silent] = clusters;
     assert.equal(prod?.status?.health, 'healthy');
     assert.equal(prod.backups, 1);
@@ -142,7 +144,7 @@ describe('The command line against a real Consul', function () {
     await proxy.close();
     const table = await at.run(['clusters']);
     assert.match(table.out, /^prod {4}consul {2}healthy \(1\/1 voters\)/m);
-    const quick = shapes.clusters.parse(await at.json(['clusters', '--no-status']));
+    const quick = outputSchemas.clusters.parse(await at.json(['clusters', '--no-status']));
     assert.ok(quick.clusters.every((c) => c.status === undefined && c.error === undefined));
   });
 
@@ -173,7 +175,7 @@ describe('The command line against a real Consul', function () {
       StatsKV?.map((row) => [row.Name, row.Count]),
       [['config', 30]],
     );
-    const document = shapes.inspect.parse(await at.json(['inspect', path, '--kvdetails']));
+    const document = outputSchemas.inspect.parse(await at.json(['inspect', path, '--kvdetails']));
     assert.equal(document.source.backupId, manifest.id);
     assert.equal(document.keys?.totalCount, manifest.counts?.KVS);
     const pretty = await at.run(['inspect', manifest.id, '--kvdetails']);
@@ -205,7 +207,7 @@ describe('The command line against a real Consul', function () {
 
   it('verifies, and ends with 3 for what is damaged, saying what is wrong', async () => {
     const { path, manifest } = await create();
-    const good = shapes.verify.parse(await at.json(['verify', manifest.id]));
+    const good = outputSchemas.verify.parse(await at.json(['verify', manifest.id]));
     assert.equal(good.storedSha256, manifest.sha256.stored);
     const bytes = await readFile(path);
     const cut = join(at.folder, 'cut.snap');
@@ -219,13 +221,13 @@ describe('The command line against a real Consul', function () {
     await writeFile(path, bytes);
     const damaged = await at.run(['verify', manifest.id, '--json']);
     assert.equal(damaged.code, 3);
-    const document = shapes.verify.parse(JSON.parse(damaged.out));
+    const document = outputSchemas.verify.parse(JSON.parse(damaged.out));
     assert.equal(document.verification.result, 'damaged');
     assert.equal(document.storedSha256, undefined);
-    const line = shapes.errorLine.parse(JSON.parse(damaged.err));
+    const line = outputSchemas.errorLine.parse(JSON.parse(damaged.err));
     assert.equal(line.code, document.verification.code);
     // The result is stored in the manifest.
-    const { backups } = shapes.list.parse(await at.json(['list']));
+    const { backups } = outputSchemas.list.parse(await at.json(['list']));
     assert.equal(backups[0]?.manifest.verification?.result, 'damaged');
 
     const inspected = await at.run(['inspect', manifest.id, '--format', 'json']);
@@ -243,7 +245,7 @@ describe('The command line against a real Consul', function () {
     await consul.request('PUT', '/v1/kv/maintenance', { body: 'something else' });
     await consul.request('PUT', '/v1/kv/added', { body: 'x' });
     const args = ['restore', manifest.id, '--to', 'prod'];
-    const dry = shapes.restore.parse(await at.json([...args, '--dry-run']));
+    const dry = outputSchemas.restore.parse(await at.json([...args, '--dry-run']));
     assert.equal(dry.restored, false);
     assert.equal(dry.plan.possible, true);
     const kvs = dry.plan.comparison.find((c) => c.name === 'KVS');
@@ -254,19 +256,19 @@ describe('The command line against a real Consul', function () {
     assert.equal((await at.run(args)).code, 2);
     assert.equal((await consul.request('GET', '/v1/kv/added')).status, 200);
 
-    const done = shapes.restore.parse(await at.json([...args, '--yes']));
+    const done = outputSchemas.restore.parse(await at.json([...args, '--yes']));
     assert.equal(done.restored, true);
     assert.ok(done.checks?.every((c) => c.found === undefined || c.found === c.expected));
     assert.equal((await consul.request('GET', '/v1/kv/added')).status, 404);
     const after = await consul.request('GET', '/v1/kv/maintenance?raw');
     assert.deepEqual(after.body, body);
 
-    const safety = shapes.show.parse(await at.json(['show', done.safetyBackup ?? '']));
+    const safety = outputSchemas.show.parse(await at.json(['show', done.safetyBackup ?? '']));
     assert.equal(safety.backup.manifest.origin.kind, 'safety');
     const bare = await at.run([...args, '--yes', '--no-safety-backup']);
     assert.equal(bare.code, 0, bare.err);
     assert.match(bare.out, /WARNING: No safety backup/);
-    assert.equal(shapes.list.parse(await at.json(['list'])).backups.length, 2);
+    assert.equal(outputSchemas.list.parse(await at.json(['list'])).backups.length, 2);
   });
 
   it('checks with another token where the one in use does not come back', async () => {
@@ -276,7 +278,9 @@ describe('The command line against a real Consul', function () {
     });
     const { SecretID } = JSON.parse(reply.body.toString()) as { SecretID: string };
     const args = ['restore', manifest.id, '--to', 'prod', '--no-safety-backup'];
-    const plan = shapes.restore.parse(await at.json([...args, '--dry-run'], { TOKEN: SecretID }));
+    const plan = outputSchemas.restore.parse(
+      await at.json([...args, '--dry-run'], { TOKEN: SecretID }),
+    );
     assert.equal(plan.plan.asksForSecret?.field, 'token');
     const { code, out, err } = await at.run([...args, '--yes', '--check-token-env', 'OLD'], {
       TOKEN: SecretID,
@@ -295,9 +299,9 @@ describe('The command line against a real Consul', function () {
     // Waits, because a file that may still be being copied is ignored.
     await delay(2_500);
     // The file can be named before it was ever listed.
-    const { backup } = shapes.show.parse(await at.json(['show', 'from-elsewhere.snap']));
+    const { backup } = outputSchemas.show.parse(await at.json(['show', 'from-elsewhere.snap']));
     assert.equal(backup.manifest.origin.kind, 'adopted');
-    assert.equal(shapes.list.parse(await at.json(['list', 'prod'])).backups.length, 2);
+    assert.equal(outputSchemas.list.parse(await at.json(['list', 'prod'])).backups.length, 2);
   });
 
   it('says what is wrong with a token without showing it', async () => {

@@ -5,11 +5,11 @@ import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { ensureDebianPackage } from '../../../src/sandbox/parts/debian';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { silent } from '../../../src/sandbox/parts/log';
+import { noLog } from '../../../src/sandbox/parts/log';
 import { run } from '../../../src/sandbox/parts/processes';
-import { needs } from '../../support/system';
-import { shapes } from './shapes';
-import { Workplace } from './support';
+import { requireUnixFeature } from '../../support/system';
+import { outputSchemas } from './shapes';
+import { CliWorkspace } from './support';
 
 const TAB = '\t';
 const TO_THE_BEGINNING = '\x01';
@@ -41,16 +41,16 @@ describe('Completion by the shells themselves', function () {
   let cases: [typed: string, word: string][];
 
   before(async () => {
-    needs('bash, zsh and fish');
-    for (const shell of ['zsh', 'fish']) await ensureDebianPackage(shell, shell, silent);
+    requireUnixFeature('bash, zsh and fish');
+    for (const shell of ['zsh', 'fish']) await ensureDebianPackage(shell, shell, noLog);
     consul = await startConsul();
     folder = await temporaryFolder('completion');
-    const at = new Workplace(folder.path);
+    const at = new CliWorkspace(folder.path);
     await at.configure({
       prod: { system: 'consul', address: consul.address },
       test: { system: 'consul', address: consul.address },
     });
-    const { backup } = shapes.create.parse(await at.json(['create', 'test']));
+    const { backup } = outputSchemas.create.parse(await at.json(['create', 'test']));
     const bin = join(folder.path, 'bin');
     await mkdir(bin);
     const program = join(bin, 'cluster-backup');

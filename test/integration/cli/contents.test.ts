@@ -8,8 +8,8 @@ import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { swarmArchive, tarWith } from '../../support/snapshots/swarm';
-import { shapes } from './shapes';
-import { Workplace } from './support';
+import { outputSchemas } from './shapes';
+import { CliWorkspace } from './support';
 
 const MASTER = 'the-master-token-of-this-test';
 const difference = z.strictObject({
@@ -22,7 +22,7 @@ describe('Looking inside a backup from the command line', function () {
   this.timeout(300_000);
   let consul: RunningConsul;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
   let id: string;
   let file: string;
 
@@ -35,7 +35,7 @@ describe('Looking inside a backup from the command line', function () {
   before(async () => {
     consul = await startConsul({ acl: { masterToken: MASTER } });
     folder = await temporaryFolder('contents');
-    at = new Workplace(folder.path, { TOKEN: MASTER, PASS: 'open sesame' });
+    at = new CliWorkspace(folder.path, { TOKEN: MASTER, PASS: 'open sesame' });
     await at.configure({
       prod: {
         system: 'consul',
@@ -48,7 +48,7 @@ describe('Looking inside a backup from the command line', function () {
     await put('app/limits/', 'beside it');
     await put('app/bytes', Buffer.of(0, 0xff, 10));
     await put('evil\x1b]0;title\x07\nkey', 'x');
-    const { backup } = shapes.create.parse(await at.json(['create', 'prod']));
+    const { backup } = outputSchemas.create.parse(await at.json(['create', 'prod']));
     id = backup.manifest.id;
     file = backup.path;
   });
@@ -111,7 +111,7 @@ describe('Looking inside a backup from the command line', function () {
   it('gives a folder to others as text or JSON, without its secrets', async () => {
     await put('share/db/password', 'hunter2');
     await put('share/db/url', 'postgres://db');
-    const { backup } = shapes.create.parse(await at.json(['create', 'prod']));
+    const { backup } = outputSchemas.create.parse(await at.json(['create', 'prod']));
     const shared = [backup.manifest.id, 'kv/share', '--all'];
     assert.equal(
       (await at.run(['cat', ...shared])).out,
@@ -128,9 +128,9 @@ describe('Looking inside a backup from the command line', function () {
 
   it('tells when a key was changed and deleted, over all backups', async () => {
     await put('app/limits', '{"burst":60}');
-    const second = shapes.create.parse(await at.json(['create', 'prod'])).backup.manifest.id;
+    const second = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup.manifest.id;
     await consul.request('DELETE', '/v1/kv/app/limits');
-    const third = shapes.create.parse(await at.json(['create', 'prod'])).backup.manifest.id;
+    const third = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup.manifest.id;
     const { versions } = z
       .object({
         versions: z.array(

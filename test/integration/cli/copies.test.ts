@@ -8,13 +8,13 @@ import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { startS3 } from '../../../src/sandbox/parts/s3Server';
 import type { RunningS3 } from '../../../src/sandbox/parts/s3Server';
-import { placeText } from '../../../src/core/copyAddress';
+import { locationText } from '../../../src/core/copyAddress';
 import { openCopies } from '../../../src/vault/copies/openCopies';
 import { startFaultProxy } from '../../support/faultProxy';
-import { shapes } from './shapes';
-import { Workplace } from './support';
+import { outputSchemas } from './shapes';
+import { CliWorkspace } from './support';
 import { followDisasterRecovery } from './pages';
-import { must } from '../consul/support';
+import { requestOk } from '../consul/support';
 
 const listed = z.object({
   backups: z.array(
@@ -65,14 +65,17 @@ describe('Copies by the command line', function () {
     await folder.remove();
   });
 
-  const place = async (name: string, fields: Record<string, unknown> = {}): Promise<Workplace> => {
-    const at = new Workplace(join(folder.path, name), { ...s3.env, ...PASSPHRASE });
+  const place = async (
+    name: string,
+    fields: Record<string, unknown> = {},
+  ): Promise<CliWorkspace> => {
+    const at = new CliWorkspace(join(folder.path, name), { ...s3.env, ...PASSPHRASE });
     const prod = { system: 'consul', address: consul.address, ...fields };
     await at.configure({ prod: { encryption: { passphrase: { secret: 'key' } }, ...prod } });
     return at;
   };
-  const create = async (at: Workplace): Promise<string> =>
-    shapes.create.parse(await at.json(['create', 'prod'])).backup.manifest.id;
+  const create = async (at: CliWorkspace): Promise<string> =>
+    outputSchemas.create.parse(await at.json(['create', 'prod'])).backup.manifest.id;
 
   it('are made after a backup, told of, and stand in for a file that is gone or damaged', async () => {
     const at = await place('one', { copies: [bucket, './elsewhere'] });
@@ -95,7 +98,7 @@ describe('Copies by the command line', function () {
       await harm();
       const verified = await at.run(['verify', id]);
       assert.equal(verified.code, 0, verified.err);
-      assert.ok(verified.err.includes(`Using its copy at ${placeText(places[0] ?? '')}`));
+      assert.ok(verified.err.includes(`Using its copy at ${locationText(places[0] ?? '')}`));
       const out = join(at.folder, 'out.snap.gpg');
       assert.equal((await at.run(['export', id, out])).code, 0);
       assert.ok(whole.equals(await readFile(out)));
@@ -109,7 +112,7 @@ describe('Copies by the command line', function () {
   it('are all that is needed on a new machine', async () => {
     const at = await place('two', { copies: [bucket] });
     const id = await create(at);
-    const bare = new Workplace(join(folder.path, 'new'), { ...s3.env, ...PASSPHRASE });
+    const bare = new CliWorkspace(join(folder.path, 'new'), { ...s3.env, ...PASSPHRASE });
     await mkdir(bare.folder, { recursive: true });
     const { backups } = listed.parse(await bare.json(['list', '--at', bucket]));
     const { path = '' } = backups.find(({ manifest }) => manifest.id === id) ?? {};
@@ -138,13 +141,13 @@ describe('Copies by the command line', function () {
   });
 
   it('restore Consul with the commands of docs/disaster-recovery.md', async () => {
-    await must(consul, 'PUT', '/v1/kv/page', Buffer.from('kept'));
+    await requestOk(consul, 'PUT', '/v1/kv/page', Buffer.from('kept'));
     await followDisasterRecovery({
       folder: join(folder.path, 'page'),
       cluster: { system: 'consul', address: consul.address },
       copies: `s3://${s3.bucket}/page?endpoint=${s3.endpoint}`,
       env: s3.env,
-      lose: () => must(consul, 'PUT', '/v1/kv/page', Buffer.from('lost')),
+      lose: () => requestOk(consul, 'PUT', '/v1/kv/page', Buffer.from('lost')),
       assertRestored: async () => {
         assert.equal((await consul.request('GET', '/v1/kv/page?raw')).body.toString(), 'kept');
       },

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import { clock, writeBackup } from '../../unit/vault/fixtures';
-import { Workplace } from './support';
+import { CliWorkspace } from './support';
 
 const location = z.object({
   copied: z.array(z.string()),
@@ -27,7 +27,7 @@ describe('The state of copies, by the command line', function () {
   after(() => folder.remove());
 
   it('tells copies that can’t be read from missing ones, and finds those of a renamed cluster', async () => {
-    const at = new Workplace(folder.path);
+    const at = new CliWorkspace(folder.path);
     const there = join(folder.path, 'there');
     // Nothing listens at this address. The test does not need the cluster.
     const prod = { system: 'consul', address: '127.0.0.1:1', copies: [there] };

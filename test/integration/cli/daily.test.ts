@@ -5,19 +5,19 @@ import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { freePort } from '../../../src/sandbox/parts/ports';
-import { shapes } from './shapes';
-import { Workplace } from './support';
+import { outputSchemas } from './shapes';
+import { CliWorkspace } from './support';
 
 describe('The command line day by day', function () {
   this.timeout(120_000);
   let consul: RunningConsul;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
 
   before(async () => {
     consul = await startConsul();
     folder = await temporaryFolder('daily');
-    at = new Workplace(folder.path);
+    at = new CliWorkspace(folder.path);
     const gone = `http://127.0.0.1:${await freePort()}`;
     await at.configure({
       prod: { system: 'consul', address: consul.address },
@@ -57,7 +57,7 @@ describe('The command line day by day', function () {
   });
 
   it('says so where the disk behind standard output is full', async () => {
-    const [backup] = shapes.list.parse(await at.json(['list', 'prod'])).backups;
+    const [backup] = outputSchemas.list.parse(await at.json(['list', 'prod'])).backups;
     const full = openSync('/dev/full', 'w');
     const { result } = at.start(['export', backup?.manifest.id ?? '', '-'], {
       stdio: ['ignore', full, 'pipe'],
@@ -70,7 +70,9 @@ describe('The command line day by day', function () {
   it('lists the newest, those since a time, and those with a label', async () => {
     await at.run(['create', 'prod', '--label', 'by-hand']);
     const ids = async (...options: string[]) =>
-      shapes.list.parse(await at.json(['list', ...options])).backups.map((b) => b.manifest.label);
+      outputSchemas.list
+        .parse(await at.json(['list', ...options]))
+        .backups.map((b) => b.manifest.label);
     assert.deepEqual(await ids('--limit', '1'), ['by-hand']);
     assert.deepEqual(await ids('--label', 'night'), ['nightly', 'nightly']);
     assert.deepEqual(await ids('--since', '1h', 'test'), ['nightly']);

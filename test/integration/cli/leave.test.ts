@@ -17,11 +17,11 @@ describe('The end of the command line', function () {
       await promisify(execFile)('mkfifo', [pipe]);
       const script = `
         const { Worker } = require('node:worker_threads');
-        const { leave } = require(${JSON.stringify(LEAVE)});
+        const { exitProcess } = require(${JSON.stringify(LEAVE)});
         const hang = "require('node:fs').openSync(" + JSON.stringify(${JSON.stringify(pipe)}) + ", 'r')";
         const thread = new Worker(hang, { eval: true });
         thread.on('message', () => undefined);
-        thread.on('online', () => leave(0, async (text) => console.log(text)));`;
+        thread.on('online', () => exitProcess(0, async (text) => console.log(text)));`;
       const ended = promisify(execFile)(process.execPath, ['-e', script], {
         timeout: 40_000,
         killSignal: 'SIGTERM',

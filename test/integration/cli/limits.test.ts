@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { Workplace } from './support';
+import { CliWorkspace } from './support';
 
 describe('Input without an end', function () {
   this.timeout(120_000);
@@ -11,7 +11,7 @@ describe('Input without an end', function () {
   after(() => folder.remove());
 
   it('does not keep the command line from ending, if it is the configuration', async () => {
-    const at = new Workplace(join(folder.path, 'place'));
+    const at = new CliWorkspace(join(folder.path, 'place'));
     await at.configure({});
     const script = join(folder.path, 'hangs.cjs');
     await writeFile(

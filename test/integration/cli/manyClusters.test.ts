@@ -6,11 +6,11 @@ import type { AddressInfo } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { Workplace } from './support';
+import { CliWorkspace } from './support';
 
 const CLUSTERS = 500;
 /** Time for each response. Responses are serial, as on a busy machine, and together exceed the timeout of one. */
-const WORK = 2;
+const RESPONSE_MS = 2;
 
 const answers = z.object({
   clusters: z.array(z.object({ name: z.string(), error: z.unknown().optional() })),
@@ -32,7 +32,7 @@ describe('Five hundred clusters on a busy machine', function () {
         '/v1/status/peers': ['127.0.0.1:8300'],
       };
       const answer = known[path ?? ''];
-      busy = busy.then(() => delay(WORK));
+      busy = busy.then(() => delay(RESPONSE_MS));
       void busy.then(() => {
         response.writeHead(answer === undefined ? 403 : 200, {
           'content-type': 'application/json',
@@ -58,7 +58,7 @@ describe('Five hundred clusters on a busy machine', function () {
   });
 
   it('are all alive: each has its time from when it is asked', async () => {
-    const at = new Workplace(folder.path);
+    const at = new CliWorkspace(folder.path);
     const clusters: Record<string, Record<string, unknown>> = {};
     for (let i = 0; i < CLUSTERS; i++) {
       clusters[`c${i}`] = { system: 'consul', address: await start() };

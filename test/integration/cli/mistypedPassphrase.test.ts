@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { Workplace } from './support';
+import { CliWorkspace } from './support';
 
 describe('A passphrase from the environment', function () {
   this.timeout(120_000);
@@ -9,7 +9,7 @@ describe('A passphrase from the environment', function () {
   it('has to open the newest backup, or the one before it does, or somebody says that it is new', async () => {
     const [consul, folder] = await Promise.all([startConsul(), temporaryFolder('mistyped')]);
     try {
-      const at = new Workplace(folder.path);
+      const at = new CliWorkspace(folder.path);
       const encryption = { passphrase: { secret: 'key' } };
       await at.configure({
         prod: {

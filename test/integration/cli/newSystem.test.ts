@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { cp, mkdir, readFile, readdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { Workplace } from './support';
+import { CliWorkspace } from './support';
 
 const OUT = join(repositoryRoot, 'out');
 
 describe('A sixth system', function () {
   this.timeout(180_000);
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
   let book: string;
 
   before(async () => {
@@ -33,7 +33,7 @@ describe('A sixth system', function () {
       registry,
       text.replace(list, `${list}require('./notebook/definition').notebook, `),
     );
-    at = new Workplace(join(folder.path, 'place'), {}, join(source, 'cli', 'main.js'));
+    at = new CliWorkspace(join(folder.path, 'place'), {}, join(source, 'cli', 'main.js'));
     book = join(at.folder, 'book.txt');
     await at.configure({ book: { system: 'notebook', path: './book.txt' } });
     await writeFile(book, 'milk\nbread\n');

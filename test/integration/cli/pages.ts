@@ -4,8 +4,8 @@ import { mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { repositoryRoot } from '../../../src/sandbox/parts/folders';
-import { shapes } from './shapes';
-import { Workplace } from './support';
+import { outputSchemas } from './shapes';
+import { CliWorkspace } from './support';
 
 /**
  * Adds `--yes`, as nobody can type the confirmation. With NETWORK_PID, the program runs in the network of that process.
@@ -30,7 +30,7 @@ export function callsIn(text: string): string[] {
 
 /** Runs commands in a shell, with the page's example values replaced, and returns their output. */
 export async function runPrinted(
-  at: Workplace,
+  at: CliWorkspace,
   commands: readonly string[],
   values: Readonly<Record<string, string>> = {},
 ): Promise<string> {
@@ -62,10 +62,10 @@ export async function followDisasterRecovery(disaster: Disaster): Promise<void> 
   const { folder, cluster, copies, lose, assertRestored } = disaster;
   const below = async (title: string) => callsIn(await sectionOf('disaster-recovery.md', title));
   const env = { ...disaster.env, PASSPHRASE: 'a passphrase for tests' };
-  const old = new Workplace(join(folder, 'old'), env);
+  const old = new CliWorkspace(join(folder, 'old'), env);
   const prod = { ...cluster, copies: [copies], encryption: { passphrase: { env: 'PASSPHRASE' } } };
   await old.configure({ prod, staging: prod });
-  const { id } = shapes.create.parse(await old.json(['create', 'prod'])).backup.manifest;
+  const { id } = outputSchemas.create.parse(await old.json(['create', 'prod'])).backup.manifest;
   await old.json(['create', 'staging']);
 
   await rm(old.vault, { recursive: true });
@@ -76,7 +76,7 @@ export async function followDisasterRecovery(disaster: Disaster): Promise<void> 
 
   await rm(old.folder, { recursive: true });
   await lose();
-  const bare = new Workplace(join(folder, 'new'), { ...env, CLUSTER_BACKUP_CONFIG: '' });
+  const bare = new CliWorkspace(join(folder, 'new'), { ...env, CLUSTER_BACKUP_CONFIG: '' });
   await mkdir(bare.folder);
   const [list = '', ...others] = await below('New machine');
   const listed = await runPrinted(bare, [list], { 's3://backups/clusters': copies });

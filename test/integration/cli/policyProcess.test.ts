@@ -4,8 +4,8 @@ import { z } from 'zod';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { shapes } from './shapes';
-import { Workplace } from './support';
+import { outputSchemas } from './shapes';
+import { CliWorkspace } from './support';
 
 const pruned = z.object({
   prunes: z.tuple([
@@ -33,12 +33,12 @@ describe('Policies by the command line as a process', function () {
   });
 
   it('pin, prune and check what is due, seen in the vault and by their exit codes', async () => {
-    const at = new Workplace(join(folder.path, 'one'));
+    const at = new CliWorkspace(join(folder.path, 'one'));
     const policy = { manualCount: 1, verify: { every: '1s' } };
     await at.configure({ prod: { system: 'consul', address: consul.address, policy } });
     const ids: string[] = [];
     for (let n = 0; n < 3; n++) {
-      ids.push(shapes.create.parse(await at.json(['create', 'prod'])).backup.manifest.id);
+      ids.push(outputSchemas.create.parse(await at.json(['create', 'prod'])).backup.manifest.id);
     }
     const [oldest = '', middle = ''] = ids;
     assert.equal((await at.run(['pin', oldest])).code, 0);
@@ -72,7 +72,7 @@ describe('Policies by the command line as a process', function () {
     });
     const none = await at.run(['verify', 'prod', '--due']);
     assert.deepEqual([none.code, /No backups are due/.test(none.err)], [0, true], none.err);
-    const { activities } = shapes.activities.parse(await at.json(['activities']));
+    const { activities } = outputSchemas.activities.parse(await at.json(['activities']));
     const kinds = activities.map(({ kind, state }) => `${kind} ${state}`);
     assert.equal(kinds.filter((kind) => kind === 'prune done').length, 2);
     assert.equal(kinds.filter((kind) => kind === 'verify done').length, 1, 'what was due, once');

@@ -8,14 +8,14 @@ import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { ensureDebianPackage } from '../../../src/sandbox/parts/debian';
 import { exists, repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { ensureGpg } from '../../../src/sandbox/parts/gpg';
-import { silent } from '../../../src/sandbox/parts/log';
+import { noLog } from '../../../src/sandbox/parts/log';
 import { run } from '../../../src/sandbox/parts/processes';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { seed } from '../../../src/sandbox/seed';
 import { startFaultProxy } from '../../support/faultProxy';
 import type { FaultProxy } from '../../support/faultProxy';
-import { shapes } from './shapes';
-import { CLI, Workplace } from './support';
+import { outputSchemas } from './shapes';
+import { CLI, CliWorkspace } from './support';
 
 const PASSPHRASE = 'correct horse battery staple';
 const isSnapshot = (method: string, path: string) =>
@@ -26,7 +26,7 @@ describe('The command line as a process', function () {
   let consul: RunningConsul;
   let proxy: FaultProxy;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
   let places = 0;
 
   before(async () => {
@@ -45,7 +45,7 @@ describe('The command line as a process', function () {
   });
   beforeEach(async () => {
     proxy.inject(undefined);
-    at = new Workplace(join(folder.path, String(++places)));
+    at = new CliWorkspace(join(folder.path, String(++places)));
     await at.configure({ prod: { system: 'consul', address: proxy.address } });
   });
 
@@ -65,10 +65,10 @@ describe('The command line as a process', function () {
       const { code, out, err } = await result;
       assert.equal(code, 130);
       assert.equal(out, '');
-      assert.equal(shapes.errorLine.parse(JSON.parse(err)).category, 'cancelled');
+      assert.equal(outputSchemas.errorLine.parse(JSON.parse(err)).category, 'cancelled');
       assert.deepEqual(await at.vaultFiles(), []);
       proxy.inject(undefined);
-      const { activities } = shapes.activities.parse(await at.json(['activities']));
+      const { activities } = outputSchemas.activities.parse(await at.json(['activities']));
       assert.equal(activities[0]?.state, 'cancelled');
       assert.equal((await at.run(['create', 'prod'])).code, 0, 'no lock may be left');
     });
@@ -117,7 +117,7 @@ describe('The command line as a process', function () {
     const missing = await at.run(['create', 'prod']);
     assert.equal(missing.code, 3);
     assert.match(missing.err, /Set CLUSTER_BACKUP_SECRET_BACKUPS/);
-    const { backup } = shapes.create.parse(await at.json(['create', 'prod'], env));
+    const { backup } = outputSchemas.create.parse(await at.json(['create', 'prod'], env));
     assert.match(backup.path, /\.snap\.gpg$/);
     assert.equal((await stat(backup.path)).mode & 0o077, 0);
 
@@ -150,7 +150,7 @@ describe('The command line as a process', function () {
   });
 
   it('asks on a terminal: the secret unseen, the name of the cluster typed, a bar for the progress', async () => {
-    const script = await ensureDebianPackage('bsdutils', 'script', silent);
+    const script = await ensureDebianPackage('bsdutils', 'script', noLog);
     await at.configure({
       prod: {
         system: 'consul',
@@ -175,9 +175,9 @@ describe('The command line as a process', function () {
         child.stdin.write(`${next[1]}\r`);
       });
       // An unexpected question must not block the test.
-      const patience = setTimeout(() => child.stdin.end('\x03\x03'), 120_000);
+      const watchdog = setTimeout(() => child.stdin.end('\x03\x03'), 120_000);
       const [code] = (await once(child, 'close')) as [number];
-      clearTimeout(patience);
+      clearTimeout(watchdog);
       return { code, text };
     };
     const secret: [RegExp, string] = [/Passphrase for backups of cluster "prod": /, PASSPHRASE];
@@ -227,7 +227,7 @@ describe('The command line as a process', function () {
       `exec 4>&1; { ${cli} create prod; echo "code $?" >&4; } | { exec <&-; sleep 2; }`,
     );
     assert.equal(code, 'code 0\n');
-    assert.equal(shapes.list.parse(await at.json(['list'])).backups.length, 3);
+    assert.equal(outputSchemas.list.parse(await at.json(['list'])).backups.length, 3);
   });
 
   it('is packaged as dist/cli.js, which runs by itself', async () => {
@@ -235,13 +235,15 @@ describe('The command line as a process', function () {
     assert.ok(await exists(script), 'Build first: node esbuild.mjs');
     assert.match(await readFile(script, 'utf8'), /^#!\/usr\/bin\/env node\n/);
     assert.equal((await stat(script)).mode & 0o111, 0o111);
-    const packaged = new Workplace(at.folder, at.env, script);
-    const { backup } = shapes.create.parse(await packaged.json(['create', 'prod']));
-    shapes.verify.parse(await packaged.json(['verify', backup.manifest.id]));
-    shapes.inspect.parse(await packaged.json(['inspect', backup.manifest.id, '--kvdetails']));
+    const packaged = new CliWorkspace(at.folder, at.env, script);
+    const { backup } = outputSchemas.create.parse(await packaged.json(['create', 'prod']));
+    outputSchemas.verify.parse(await packaged.json(['verify', backup.manifest.id]));
+    outputSchemas.inspect.parse(
+      await packaged.json(['inspect', backup.manifest.id, '--kvdetails']),
+    );
     const args = ['restore', backup.manifest.id, '--to', 'prod', '--yes'];
-    assert.equal(shapes.restore.parse(await packaged.json(args)).restored, true);
-    shapes.delete.parse(await packaged.json(['delete', backup.manifest.id, '--yes']));
+    assert.equal(outputSchemas.restore.parse(await packaged.json(args)).restored, true);
+    outputSchemas.delete.parse(await packaged.json(['delete', backup.manifest.id, '--yes']));
     assert.equal((await packaged.run(['nope'])).code, 2);
   });
 });

@@ -14,8 +14,8 @@ import { startSwarm } from '../../../src/sandbox/parts/dockerSwarm';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { run } from '../../../src/sandbox/parts/processes';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { shapes } from './shapes';
-import { Workplace } from './support';
+import { outputSchemas } from './shapes';
+import { CliWorkspace } from './support';
 
 const shown = z.object({
   backup: z.object({
@@ -57,10 +57,12 @@ describe('A rehearsed restore of Consul', function () {
     await folder.remove();
   });
 
-  const backedUp = async (name: string): Promise<{ at: Workplace; id: string; path: string }> => {
-    const at = new Workplace(join(folder.path, name), env);
+  const backedUp = async (
+    name: string,
+  ): Promise<{ at: CliWorkspace; id: string; path: string }> => {
+    const at = new CliWorkspace(join(folder.path, name), env);
     await at.configure({ prod: { system: 'consul', address: consul.address } });
-    const made = shapes.create.parse(await at.json(['create', 'prod'])).backup;
+    const made = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup;
     return { at, id: made.manifest.id, path: made.path };
   };
 
@@ -175,12 +177,12 @@ describe('A rehearsed restore of a swarm', function () {
     const folder = await temporaryFolder('cli-rehearse-swarm');
     const engine = await startEngine({ hostname: 'manager1' });
     try {
-      const at = new Workplace(join(folder.path, 'one'), {
+      const at = new CliWorkspace(join(folder.path, 'one'), {
         PATH: `${dirname(engine.program)}:${process.env['PATH'] ?? ''}`,
       });
       await at.configure({ prod: { system: 'swarm', host: engine.host } });
       const create = async () =>
-        shapes.create.parse(await at.json(['create', 'prod'])).backup.manifest.id;
+        outputSchemas.create.parse(await at.json(['create', 'prod'])).backup.manifest.id;
       const empty = await create();
       await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
       await engine.importBusybox('shell:1');
@@ -246,12 +248,13 @@ describe('A rehearsed restore of a swarm', function () {
         const fill = `echo ${engine.hostname} > /v/who`;
         await engine.docker('run', '--rm', '-v', 'cache:/v', 'shell:1', 'sh', '-c', fill);
       }
-      const place = new Workplace(join(folder.path, 'one'), {
+      const place = new CliWorkspace(join(folder.path, 'one'), {
         PATH: `${dirname(manager.program)}:${process.env['PATH'] ?? ''}`,
       });
       const engines = [{ host: worker.host, node: worker.hostname }];
       await place.configure({ prod: { system: 'swarm', host: manager.host, engines } });
-      const { id } = shapes.create.parse(await place.json(['create', 'prod'])).backup.manifest;
+      const { id } = outputSchemas.create.parse(await place.json(['create', 'prod'])).backup
+        .manifest;
       await writeFile(join(outside, 'file'), 'written since');
       const { code, out, err } = await place.run(['rehearse', id]);
       assert.equal(await readFile(join(outside, 'file'), 'utf8'), 'written since');

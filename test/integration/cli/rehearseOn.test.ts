@@ -7,12 +7,12 @@ import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { startSwarm } from '../../../src/sandbox/parts/dockerSwarm';
 import type { RunningSwarm } from '../../../src/sandbox/parts/dockerSwarm';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { ask } from '../../support/swarm/engineApi';
-import { shapes } from './shapes';
-import { Workplace } from './support';
+import { engineRequest } from '../../support/swarm/engineApi';
+import { outputSchemas } from './shapes';
+import { CliWorkspace } from './support';
 
 /** Starts a proxy for an engine that records requests and blocks all changes. */
-async function startWitness({ socket, folder }: RunningEngine) {
+async function startReadOnlyProxy({ socket, folder }: RunningEngine) {
   const asked: string[] = [];
   const path = join(folder, 'witness.sock');
   const server: Server = createServer((request, response) => {
@@ -37,7 +37,7 @@ describe('A rehearsal on an engine that the configuration names', function () {
   let manager: RunningEngine;
   let worker: RunningEngine;
   let box: RunningEngine;
-  let at: Workplace;
+  let at: CliWorkspace;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
 
   const rehearseOn = async (host: string) => {
@@ -46,7 +46,7 @@ describe('A rehearsal on an engine that the configuration names', function () {
     return at.run(['rehearse', 'prod']);
   };
   /** Lists everything on the rehearsal engine except its images. */
-  const held = async () => [
+  const engineState = async () => [
     await box.docker('info', '--format', '{{.Swarm.LocalNodeState}}'),
     await box.docker('volume', 'ls', '--quiet'),
     await box.docker('ps', '--all', '--quiet'),
@@ -68,9 +68,9 @@ describe('A rehearsal on an engine that the configuration names', function () {
     const forever = ['sh', '-c', 'echo ran >> /v/file; sleep 1000000'];
     const service = ['service', 'create', '--detach', '--name', 'web', ...mount];
     await manager.docker(...service, 'shell:1', ...forever);
-    at = new Workplace(join(folder.path, 'one'));
+    at = new CliWorkspace(join(folder.path, 'one'));
     await at.configure({ prod: { system: 'swarm', host: manager.host } });
-    shapes.create.parse(await at.json(['create', 'prod']));
+    outputSchemas.create.parse(await at.json(['create', 'prod']));
   });
   after(async () => {
     await Promise.all([swarm.stop(), box.stop()]);
@@ -78,18 +78,18 @@ describe('A rehearsal on an engine that the configuration names', function () {
   });
 
   it('restores there, runs no service, and leaves the engine as it was', async () => {
-    const before = await held();
+    const before = await engineState();
     const { code, out, err } = await rehearseOn(box.host);
     assert.equal(code, 0, err);
     assert.match(out, /^OK /);
-    assert.deepEqual(await held(), before);
+    assert.deepEqual(await engineState(), before);
     const events = ['events', '--since', '10m', '--until', '0s', '--filter', 'event=start'];
     assert.equal(await box.docker(...events, '--filter', 'type=container'), '');
   });
 
   it('refuses every node of the cluster itself, and sends it nothing but questions', async () => {
     for (const engine of [manager, worker]) {
-      const witness = await startWitness(engine);
+      const witness = await startReadOnlyProxy(engine);
       try {
         const { code, err } = await rehearseOn(witness.host);
         assert.equal(code, 3, err);
@@ -110,17 +110,17 @@ describe('A rehearsal on an engine that the configuration names', function () {
     const used = await rehearseOn(box.host);
     assert.match(used.err, /it has volumes, such as somebodys/);
     await box.docker('volume', 'rm', 'somebodys');
-    const before = await held();
+    const before = await engineState();
 
     const Labels = {
       'cluster-backup.rehearsal': '2020-01-01T00:00:00.000Z',
       'cluster-backup.rehearsal-networks': 'inner,docker_gwbridge',
     };
     const place = { ListenAddr: '127.0.0.1:2377', AdvertiseAddr: '127.0.0.1' };
-    await ask(box.socket, 'POST', '/swarm/init', { ...place, Spec: { Labels } });
+    await engineRequest(box.socket, 'POST', '/swarm/init', { ...place, Spec: { Labels } });
     await box.docker('volume', 'create', '--label', 'cluster-backup.restored=x', 'data');
     const { code, err } = await rehearseOn(box.host);
     assert.equal(code, 0, err);
-    assert.deepEqual(await held(), before);
+    assert.deepEqual(await engineState(), before);
   });
 });

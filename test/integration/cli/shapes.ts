@@ -118,7 +118,7 @@ const hosted = z.strictObject({
 });
 
 /** The output for backups on a platform. */
-export const hostedShapes = {
+export const hostedOutputSchemas = {
   create: z.strictObject({ hosted }),
   createPlan: z.strictObject({
     plan: z.strictObject({ items: z.array(line), on: z.string().optional() }),
@@ -153,14 +153,14 @@ export const hostedShapes = {
   }),
 };
 
-export const shapes = {
+export const outputSchemas = {
   create: z.strictObject({ backup }),
   show: z.strictObject({ backup }),
   label: z.strictObject({ backup }),
   list: z.strictObject({
     backups: z.array(backup),
     hosted: z
-      .array(hostedShapes.list.omit({ hosted: true }).extend({ backups: z.array(hosted) }))
+      .array(hostedOutputSchemas.list.omit({ hosted: true }).extend({ backups: z.array(hosted) }))
       .optional(),
   }),
   delete: z.strictObject({ deleted: backup }),

@@ -5,17 +5,17 @@ import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import { ensureDebianPackage } from '../../../src/sandbox/parts/debian';
 import { startEngine, type RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { silent } from '../../../src/sandbox/parts/log';
+import { noLog } from '../../../src/sandbox/parts/log';
 import { startS3 } from '../../../src/sandbox/parts/s3Server';
 import { startSshServer } from '../../../src/sandbox/parts/sshServer';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { shellWord } from '../../../src/text/escape';
 import { isUcpInstalled, removeUcp } from '../../standins/ucp/image';
 import { onBareMachine, type BareMachine } from '../../support/bareMachine';
-import { volumeSums } from '../../support/ucp/restoreSite';
-import { UcpSite } from '../ucp/site';
-import { shapes } from './shapes';
-import { Workplace } from './support';
+import { volumeChecksums } from '../../support/ucp/restoreSite';
+import { UcpFixture } from '../ucp/site';
+import { outputSchemas } from './shapes';
+import { CliWorkspace } from './support';
 
 const PASSPHRASE = 'correct horse battery';
 
@@ -41,7 +41,7 @@ describe('The recovery sheet', function () {
   let ssh: Awaited<ReturnType<typeof startSshServer>>;
   before(async () => {
     folder = await temporaryFolder('cli-sheet');
-    await ensureDebianPackage('rclone', 'rclone', silent);
+    await ensureDebianPackage('rclone', 'rclone', noLog);
     [s3, ssh] = await Promise.all([startS3(), startSshServer()]);
   });
   after(async () => {
@@ -50,11 +50,11 @@ describe('The recovery sheet', function () {
   });
 
   /** A vault with three locations for copies. */
-  async function site(name: string) {
+  async function createVaultWithCopies(name: string) {
     const rclone = join(folder.path, `${name}.conf`);
     const nas = `type = sftp\nhost = 127.0.0.1\nport = ${ssh.port}\nuser = ${ssh.user}\nkey_file = ${ssh.key}`;
     await writeFile(rclone, `[nas]\n${nas}\n[box]\ntype = alias\nremote = nas:${folder.path}\n`);
-    const at = new Workplace(join(folder.path, `${name} it's $HOME`), {
+    const at = new CliWorkspace(join(folder.path, `${name} it's $HOME`), {
       ...s3.env,
       AWS_ENDPOINT_URL_S3: s3.endpoint,
       CLUSTER_BACKUP_SECRET_KEY: PASSPHRASE,
@@ -107,7 +107,7 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
   });
 
   it('restores a Consul by its commands alone: from the vault, a folder, SFTP and a bucket', async () => {
-    const { at, copies, rclone, follow } = await site('consul');
+    const { at, copies, rclone, follow } = await createVaultWithCopies('consul');
     const consul = await startConsul();
     const set = (value: string) => consul.request('PUT', '/v1/kv/a', { body: value });
     try {
@@ -115,7 +115,8 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
       await at.configure({
         prod: { system: 'consul', address: consul.address, encryption, copies },
       });
-      const create = async () => shapes.create.parse(await at.json(['create', 'prod'])).backup;
+      const create = async () =>
+        outputSchemas.create.parse(await at.json(['create', 'prod'])).backup;
       const first = await create();
       const { out } = await at.run(['sheet']);
       assert.doesNotMatch(out, new RegExp(PASSPHRASE));
@@ -171,7 +172,7 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
     try {
       await old.docker('swarm', 'init', '--advertise-addr', old.address);
       await old.importBusybox('shell:1');
-      const { at, copies, follow } = await site('swarm');
+      const { at, copies, follow } = await createVaultWithCopies('swarm');
       await at.configure({ prod: { system: 'swarm', host: old.host, encryption, copies } });
       const compose = join(at.folder, 'shop.yaml');
       await writeFile(join(at.folder, 'settings'), 'colour = "blue"\n');
@@ -209,7 +210,7 @@ secrets:
       const before = await shop(old);
       assert.equal(before, 'kept\ncolour = "blue"\nhush');
       const parts = ['definitions', 'secrets', 'volumes'].flatMap((part) => ['--part', part]);
-      shapes.create.parse(await at.json(['create', 'prod', ...parts]));
+      outputSchemas.create.parse(await at.json(['create', 'prod', ...parts]));
       const { out } = await at.run(['sheet']);
       await old.stop();
 
@@ -235,29 +236,29 @@ secrets:
   });
 
   it('restores the mock of UCP from a bucket', async () => {
-    const { at, copies, follow } = await site('ucp');
+    const { at, copies, follow } = await createVaultWithCopies('ucp');
     const engine = await startEngine({ hostname: 'manager1' });
     try {
-      const ucp = await UcpSite.make(engine);
+      const ucp = await UcpFixture.make(engine);
       await ucp.install('3.2.6');
       await ucp.remove();
       await at.configure({ prod: { system: 'ucp', host: engine.host, encryption, copies } });
       await at.json(['create', 'prod']);
-      const sums = await volumeSums(engine);
+      const sums = await volumeChecksums(engine);
       const { out } = await at.run(['sheet']);
       assert.match(out, /Last rehearsal: .*can't be rehearsed here/);
       const manager = { programs: [engine.cli], mounts: { '/var/run/docker.sock': engine.socket } };
       await removeUcp(engine);
       assert.equal(await isUcpInstalled(engine), false);
       await follow(out, 'bucket', manager);
-      assert.equal(await volumeSums(engine), sums);
+      assert.equal(await volumeChecksums(engine), sums);
     } finally {
       await engine.stop();
     }
   });
 
   it("says that it can't restore DC/OS and Upsun", async () => {
-    const at = new Workplace(join(folder.path, 'hosted'));
+    const at = new CliWorkspace(join(folder.path, 'hosted'));
     // Printing a sheet sends no request, so any server of this test will do.
     const address = s3.endpoint;
     const common = { token: { env: 'TOKEN' }, encryption };

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { Workplace } from './support';
+import { CliWorkspace } from './support';
 
 const AWS = {
   AWS_EC2_METADATA_DISABLED: 'true',
@@ -34,7 +34,7 @@ describe('create, with a location that never responds', function () {
   });
 
   it('reports the backup, then the copy in a folder, and what is kept when it is stopped', async () => {
-    const at = new Workplace(folder.path, AWS);
+    const at = new CliWorkspace(folder.path, AWS);
     const { port } = server.address() as AddressInfo;
     const copies = [`s3://box?endpoint=http://127.0.0.1:${port}`, './elsewhere'];
     await at.configure({ prod: { system: 'consul', address: consul.address, copies } });
@@ -67,7 +67,7 @@ describe('create, with a location that never responds', function () {
   });
 
   it('is waited for once by list with an empty vault, which says that the copies are not known', async () => {
-    const at = new Workplace(join(folder.path, 'empty'), AWS);
+    const at = new CliWorkspace(join(folder.path, 'empty'), AWS);
     const { port } = server.address() as AddressInfo;
     const prod = {
       system: 'consul',

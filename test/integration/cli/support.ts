@@ -21,7 +21,7 @@ export interface RunningCli {
 }
 
 /** A separate folder for each test, with a configuration, a vault and an activity log. */
-export class Workplace {
+export class CliWorkspace {
   readonly config: string;
   readonly vault: string;
 
@@ -52,7 +52,7 @@ export class Workplace {
       stdio: options.stdio ?? ['ignore', 'pipe', 'pipe'],
       env: this.environment(options.env),
     });
-    return { child, result: finished(child) };
+    return { child, result: waitForResult(child) };
   }
 
   /** Runs the command line until it exits. */
@@ -87,7 +87,7 @@ export class Workplace {
   }
 }
 
-async function finished(child: ChildProcess): Promise<CliResult> {
+async function waitForResult(child: ChildProcess): Promise<CliResult> {
   const result = { out: '', err: '' };
   child.stdout?.setEncoding('utf8').on('data', (text: string) => (result.out += text));
   child.stderr?.setEncoding('utf8').on('data', (text: string) => (result.err += text));

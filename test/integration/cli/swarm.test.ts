@@ -8,11 +8,11 @@ import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { startShop } from '../../support/swarm/shopWindow';
-import { shapes } from './shapes';
-import { Workplace } from './support';
+import { outputSchemas } from './shapes';
+import { CliWorkspace } from './support';
 import { followDisasterRecovery } from './pages';
-import { recordLabel } from '../../../src/systems/swarm/pause/records';
-import { fix, reported } from '../agent/reported';
+import { pauseRecordLabel } from '../../../src/systems/swarm/pause/records';
+import { runSuggestedFix, assertReported } from '../agent/reported';
 import { startAgent } from '../agent/runningAgent';
 
 interface RestoreDocument {
@@ -27,14 +27,14 @@ describe('The command line against a real swarm', function () {
   let shop: Awaited<ReturnType<typeof startShop>>;
   let empty: RunningEngine;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
   let id: string;
 
   before(async () => {
     [shop, empty] = await Promise.all([startShop(), startEngine({ hostname: 'node1' })]);
     await empty.importBusybox('shell:1');
     folder = await temporaryFolder('cli-swarm');
-    at = new Workplace(folder.path);
+    at = new CliWorkspace(folder.path);
     await at.configure({
       prod: { system: 'swarm', host: shop.engine.host },
       next: { system: 'swarm', host: empty.host },
@@ -55,7 +55,7 @@ describe('The command line against a real swarm', function () {
     assert.equal(made.code, 0, made.err);
     assert.match(made.out, /^Backed up "prod": .*Service 2/m);
     assert.doesNotMatch(made.out, /index/);
-    const [newest] = shapes.list.parse(await at.json(['list', 'prod'])).backups;
+    const [newest] = outputSchemas.list.parse(await at.json(['list', 'prod'])).backups;
     assert.ok(newest);
     ({ id } = newest.manifest);
     const verified = await at.run(['verify', id]);
@@ -113,7 +113,7 @@ describe('The command line against a real swarm', function () {
     const args = ['create', 'prod', '--no-part', 'volumes', '--only', 'stack:shop', '--json'];
     const made = await at.run(args);
     assert.equal(made.code, 0, made.err);
-    const { manifest } = shapes.create.parse(JSON.parse(made.out)).backup;
+    const { manifest } = outputSchemas.create.parse(JSON.parse(made.out)).backup;
     assert.deepEqual(manifest.scope, {
       parts: ['definitions', 'dumps'],
       only: [{ kind: 'stack', name: 'shop' }],
@@ -217,7 +217,7 @@ describe('The command line against a real swarm', function () {
   });
 
   it('reports a container that a crash left paused, with the command that resumes it', async () => {
-    const own = new Workplace(join(folder.path, 'crashed'));
+    const own = new CliWorkspace(join(folder.path, 'crashed'));
     await own.configure({
       prod: { system: 'swarm', host: empty.host, policy: { manualCount: 3 } },
     });
@@ -232,10 +232,10 @@ describe('The command line against a real swarm', function () {
         'sleep',
         '600',
       );
-      await agent.says(/prod: no schedules/);
-      await reported(own, agent, { leftovers: 'ok' });
+      await agent.waitForOutput(/prod: no schedules/);
+      await assertReported(own, agent, { leftovers: 'ok' });
       const since = new Date(0).toISOString();
-      const label = recordLabel({
+      const label = pauseRecordLabel({
         since,
         until: since,
         containers: [{ id: container.trim(), name: 'left' }],
@@ -248,7 +248,10 @@ describe('The command line against a real swarm', function () {
         'true',
       );
       await empty.docker('pause', 'left');
-      await fix(own, (await reported(own, agent, { leftovers: 'bad' }))('leftovers'));
+      await runSuggestedFix(
+        own,
+        (await assertReported(own, agent, { leftovers: 'bad' }))('leftovers'),
+      );
       assert.match(await empty.docker('inspect', '-f', '{{.State.Status}}', 'left'), /running/);
     } finally {
       await agent.end('SIGKILL');

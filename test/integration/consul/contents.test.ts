@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { compare } from '../../../src/core/contents/compare';
+import { compareContents } from '../../../src/core/contents/compare';
 import type { Contents } from '../../../src/core/ports';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { seed } from '../../../src/sandbox/seed';
 import { contentsOf } from '../../support/snapshots/reading';
-import { MASTER, must } from './support';
+import { MASTER_TOKEN, requestOk } from './support';
 
 type Json = Record<string, unknown>;
 
@@ -16,13 +16,14 @@ describe('The tree of a snapshot and the APIs of its cluster', function () {
   let consul: RunningConsul;
   let contents: Contents;
 
-  const get = async (path: string) => (await must(consul, 'GET', path)) as Json[];
+  const get = async (path: string) => (await requestOk(consul, 'GET', path)) as Json[];
 
   before(async () => {
-    consul = await startConsul({ acl: { masterToken: MASTER } });
-    const put = (path: string, body: unknown, method = 'PUT') => must(consul, method, path, body);
+    consul = await startConsul({ acl: { masterToken: MASTER_TOKEN } });
+    const put = (path: string, body: unknown, method = 'PUT') =>
+      requestOk(consul, method, path, body);
     await seed(async (path, body) => {
-      await must(consul, 'PUT', path, Buffer.from(body));
+      await requestOk(consul, 'PUT', path, Buffer.from(body));
     });
     // Uses a transaction, because a URL can't express all these keys.
     const written = ODD_KEYS.map((Key) => {
@@ -67,7 +68,7 @@ describe('The tree of a snapshot and the APIs of its cluster', function () {
   after(() => consul.stop());
 
   /** Returns the objects in a folder of the tree, by path. */
-  const things = async (folder: string) => {
+  const objectsIn = async (folder: string) => {
     const found = new Map<string, Json>();
     for await (const thing of contents.walk(folder)) {
       if (!thing.path.startsWith(folder)) break;
@@ -80,10 +81,10 @@ describe('The tree of a snapshot and the APIs of its cluster', function () {
   /** Asserts that the folder contains exactly the API's records, each under its path. */
   const same = async (folder: string, records: [path: string, record: Json][]) => {
     assert.ok(records.length > 0, folder);
-    const found = await things(`${folder}/`);
+    const found = await objectsIn(`${folder}/`);
     assert.deepEqual([...found.keys()].sort(), records.map(([path]) => `${folder}/${path}`).sort());
     for (const [path, record] of records) {
-      assert.deepEqual(told(found.get(`${folder}/${path}`) ?? {}), told(record), path);
+      assert.deepEqual(omitEmpty(found.get(`${folder}/${path}`) ?? {}), omitEmpty(record), path);
     }
   };
 
@@ -102,7 +103,7 @@ describe('The tree of a snapshot and the APIs of its cluster', function () {
     for (const { Key, Value, ...facts } of keys) {
       const content = await contents.find(`kv/${paths.get(Key) ?? Key}`)?.content(false);
       assert.equal(content?.bytes.toString('base64'), Value ?? '', Key);
-      assert.deepEqual(content.facts, told(facts), Key);
+      assert.deepEqual(content.facts, omitEmpty(facts), Key);
     }
     const { entries } = contents.list('', { limit: 100 });
     assert.equal(entries.find(({ path }) => path === 'kv/')?.things, keys.length);
@@ -118,7 +119,9 @@ describe('The tree of a snapshot and the APIs of its cluster', function () {
     const services: [string, Json][] = [];
     for (const { Node } of nodes) {
       const path = `/v1/catalog/node/${encodeURIComponent(String(Node))}`;
-      const { Services } = (await must(consul, 'GET', path)) as { Services: Record<string, Json> };
+      const { Services } = (await requestOk(consul, 'GET', path)) as {
+        Services: Record<string, Json>;
+      };
       for (const one of Object.values(Services)) {
         const id = `${String(one['Service'])}/${part(Node)}/${String(one['ID'])}`;
         services.push([id, { Node, ...one }]);
@@ -139,9 +142,13 @@ describe('The tree of a snapshot and the APIs of its cluster', function () {
     const each = async (kind: string, list: string, id: string, name: string) => {
       const records: [string, Json][] = [];
       for (const one of await get(`/v1/acl/${list}`)) {
-        const record = (await must(consul, 'GET', `/v1/acl/${kind}/${String(one[id])}`)) as Json;
+        const record = (await requestOk(
+          consul,
+          'GET',
+          `/v1/acl/${kind}/${String(one[id])}`,
+        )) as Json;
         // The API omits this field.
-        if (record['SecretID'] === MASTER) record['Type'] = 'management';
+        if (record['SecretID'] === MASTER_TOKEN) record['Type'] = 'management';
         records.push([String(one[name]), record]);
       }
       await same(`acl/${kind}`, records);
@@ -180,12 +187,12 @@ describe('The tree of a snapshot and the APIs of its cluster', function () {
   });
 
   it('differ in what was written since, and in nothing else', async () => {
-    await must(consul, 'PUT', '/v1/kv/a', Buffer.from('another'));
-    await must(consul, 'PUT', '/v1/kv/maintenance', Buffer.from('off'));
-    await must(consul, 'DELETE', '/v1/kv/a/b');
+    await requestOk(consul, 'PUT', '/v1/kv/a', Buffer.from('another'));
+    await requestOk(consul, 'PUT', '/v1/kv/maintenance', Buffer.from('off'));
+    await requestOk(consul, 'DELETE', '/v1/kv/a/b');
     const after = await contentsOf((await consul.request('GET', '/v1/snapshot')).body);
     const { signal } = new AbortController();
-    const { differences } = await compare(contents, after, { limit: 10 }, signal);
+    const { differences } = await compareContents(contents, after, { limit: 10 }, signal);
     assert.deepEqual(differences, [
       { change: 'changed', path: 'kv/a', kind: 'key' },
       { change: 'removed', path: 'kv/a/b', kind: 'key' },
@@ -194,7 +201,7 @@ describe('The tree of a snapshot and the APIs of its cluster', function () {
 });
 
 /** Removes empty values recursively, except in fields that users write themselves. */
-function told(record: Json): Json {
+function omitEmpty(record: Json): Json {
   const free = ['Config', 'Meta', 'TaggedAddresses'];
   const says = (value: unknown): boolean => {
     if (Array.isArray(value)) return value.length > 0;
@@ -203,7 +210,7 @@ function told(record: Json): Json {
   };
   const inner = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(inner);
-    return typeof value === 'object' && value !== null ? told(value as Json) : value;
+    return typeof value === 'object' && value !== null ? omitEmpty(value as Json) : value;
   };
   return Object.fromEntries(
     Object.entries(record)

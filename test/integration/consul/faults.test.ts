@@ -8,14 +8,14 @@ import { waitFor } from '../../../src/sandbox/parts/wait';
 import type { FaultProxy } from '../../support/faultProxy';
 import { startFaultProxy } from '../../support/faultProxy';
 import {
-  MASTER,
+  MASTER_TOKEN,
   adapterFor,
   closeAdapters,
   context,
-  must,
+  requestOk,
   refused,
   save,
-  sending,
+  uploadRequest,
 } from './support';
 
 const isSave = (method: string, path: string) =>
@@ -30,9 +30,9 @@ describe('Consul: behind a connection that fails', function () {
   let snapshot: Buffer;
 
   before(async () => {
-    consul = await startConsul({ acl: { masterToken: MASTER } });
+    consul = await startConsul({ acl: { masterToken: MASTER_TOKEN } });
     for (const name of ['a', 'b', 'c']) {
-      await must(consul, 'PUT', `/v1/kv/${name}`, randomBytes(400_000));
+      await requestOk(consul, 'PUT', `/v1/kv/${name}`, randomBytes(400_000));
     }
     proxy = await startFaultProxy(consul.address);
     snapshot = (await save(adapter())).bytes;
@@ -45,13 +45,13 @@ describe('Consul: behind a connection that fails', function () {
     proxy.inject(undefined);
     await closeAdapters();
   });
-  const adapter = (more = {}) => adapterFor({ address: proxy.address, ...more }, MASTER);
+  const adapter = (more = {}) => adapterFor({ address: proxy.address, ...more }, MASTER_TOKEN);
   const sent = (rule: typeof isSave) => proxy.requests.filter((r) => rule(r.method, r.path)).length;
 
   it('passes everything when nothing is wrong', async () => {
     assert.ok(snapshot.length > 1_000_000);
     const before = sent(isRestore);
-    await adapter().restore(sending(Readable.from([snapshot]), snapshot.length), context());
+    await adapter().restore(uploadRequest(Readable.from([snapshot]), snapshot.length), context());
     assert.equal(sent(isRestore) - before, 1);
   });
 
@@ -193,7 +193,7 @@ describe('Consul: behind a connection that fails', function () {
     beforeEach(() => (before = sent(isRestore)));
     afterEach(() => assert.equal(sent(isRestore) - before, 1));
     const restore = (more = {}, run = context()) =>
-      adapter(more).restore(sending(Readable.from([snapshot]), snapshot.length), run);
+      adapter(more).restore(uploadRequest(Readable.from([snapshot]), snapshot.length), run);
 
     it('when the server is busy', async () => {
       proxy.inject({ kind: 'answer', status: 429, body: 'try again' }, { when: isRestore });
@@ -228,7 +228,7 @@ describe('Consul: behind a connection that fails', function () {
       };
       await refused(
         adapter().restore(
-          sending(Readable.from(slow(), { objectMode: false }), snapshot.length),
+          uploadRequest(Readable.from(slow(), { objectMode: false }), snapshot.length),
           context(),
         ),
         'consul.restoreNotSent',
@@ -263,7 +263,7 @@ describe('Consul: behind a connection that fails', function () {
 
   it('a restore that is cancelled on its way replaces nothing', async () => {
     const { report } = await save(adapter());
-    await must(consul, 'PUT', '/v1/kv/newer', Buffer.from('since'));
+    await requestOk(consul, 'PUT', '/v1/kv/newer', Buffer.from('since'));
     const stop = new AbortController();
     const slow = async function* () {
       yield snapshot.subarray(0, 500_000);
@@ -273,12 +273,12 @@ describe('Consul: behind a connection that fails', function () {
     };
     const body = Readable.from(slow(), { objectMode: false });
     await refused(
-      adapter().restore(sending(body, snapshot.length), context(stop.signal)),
+      adapter().restore(uploadRequest(body, snapshot.length), context(stop.signal)),
       'core.cancelled',
     );
     await delay(200);
     assert.equal((await consul.request('GET', '/v1/kv/newer')).status, 200);
-    await must(consul, 'DELETE', '/v1/kv/newer');
+    await requestOk(consul, 'DELETE', '/v1/kv/newer');
     assert.ok(report.totalSize > 0);
   });
 

@@ -4,7 +4,7 @@ import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { run } from '../../../src/sandbox/parts/processes';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { Workplace } from '../cli/support';
+import { CliWorkspace } from '../cli/support';
 
 const told = z.object({
   recovery: z.object({
@@ -24,7 +24,7 @@ describe('A Consul that has lost its quorum', function () {
     try {
       await consul.request('PUT', '/v1/kv/a', { body: 'kept' });
       await consul.waitForHealth(true);
-      const at = new Workplace(folder.path);
+      const at = new CliWorkspace(folder.path);
       await at.configure({ prod: { system: 'consul', address: consul.address } });
       const healthy = await at.run(['recover', 'prod']);
       assert.equal(healthy.code, 2);

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { consulState, fillConsul } from '../../support/random/consulState';
-import { Draw } from '../../support/random/draw';
+import { readConsulState, fillConsul } from '../../support/random/consulState';
+import { SeededRandom } from '../../support/random/draw';
 import { repeatText, seedsOf } from '../../support/random/rounds';
-import { shapes } from '../cli/shapes';
-import { Workplace } from '../cli/support';
-import { MASTER } from './support';
+import { outputSchemas } from '../cli/shapes';
+import { CliWorkspace } from '../cli/support';
+import { MASTER_TOKEN } from './support';
 
 describe('Consul: random clusters, backed up and restored to an empty one', function () {
   this.timeout(120_000);
@@ -15,7 +15,10 @@ describe('Consul: random clusters, backed up and restored to an empty one', func
   for (const seed of seedsOf(5)) {
     it(`contains the same afterwards (seed ${seed})`, async () => {
       const folder = await temporaryFolder('consul-random');
-      const options = { acl: { masterToken: MASTER }, config: { connect: { enabled: true } } };
+      const options = {
+        acl: { masterToken: MASTER_TOKEN },
+        config: { connect: { enabled: true } },
+      };
       const started = await Promise.allSettled([
         startConsul(options),
         startConsul({ ...options, config: { ...options.config, node_name: 'other' } }),
@@ -24,10 +27,10 @@ describe('Consul: random clusters, backed up and restored to an empty one', func
       try {
         const [source, target] = servers;
         assert.ok(source && target, JSON.stringify(started));
-        const draw = new Draw(seed);
+        const draw = new SeededRandom(seed);
         await fillConsul(source, draw);
-        const at = new Workplace(join(folder.path, 'place'), {
-          TOKEN: MASTER,
+        const at = new CliWorkspace(join(folder.path, 'place'), {
+          TOKEN: MASTER_TOKEN,
           PASS: 'a passphrase',
         });
         const encryption = draw.chance(0.5) ? { encryption: { passphrase: { env: 'PASS' } } } : {};
@@ -36,12 +39,13 @@ describe('Consul: random clusters, backed up and restored to an empty one', func
           from: { system: 'consul', address: source.address, token, ...encryption },
           to: { system: 'consul', address: target.address, token, ...encryption },
         });
-        const before = await consulState(source);
-        const { id } = shapes.create.parse(await at.json(['create', 'from'])).backup.manifest;
+        const before = await readConsulState(source);
+        const { id } = outputSchemas.create.parse(await at.json(['create', 'from'])).backup
+          .manifest;
         const args = ['restore', id, '--to', 'to', '--no-safety-backup', '--yes'];
         const { code, out, err } = await at.run(args);
         assert.equal(code, 0, `${repeatText(seed)}\n${out}${err}`);
-        assert.deepEqual(await consulState(target), before, repeatText(seed));
+        assert.deepEqual(await readConsulState(target), before, repeatText(seed));
       } finally {
         await Promise.all(servers.map((server) => server.stop()));
         await folder.remove();

@@ -3,7 +3,16 @@ import { Readable } from 'node:stream';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { MASTER, adapterFor, closeAdapters, context, must, refused, save, whole } from './support';
+import {
+  MASTER_TOKEN,
+  adapterFor,
+  closeAdapters,
+  context,
+  requestOk,
+  refused,
+  save,
+  wholeRequest,
+} from './support';
 
 const KEYS = new Map<string, Buffer>([
   ['plain', Buffer.from('value')],
@@ -21,39 +30,39 @@ describe('Consul: save and restore, with everything in it', function () {
 
   before(async () => {
     consul = await startConsul({
-      acl: { masterToken: MASTER },
+      acl: { masterToken: MASTER_TOKEN },
       config: { connect: { enabled: true } },
     });
-    for (const [key, value] of KEYS) await must(consul, 'PUT', keyPath(key), value);
+    for (const [key, value] of KEYS) await requestOk(consul, 'PUT', keyPath(key), value);
     for (const id of ['web-1', 'web-2']) {
-      await must(consul, 'PUT', '/v1/agent/service/register', {
+      await requestOk(consul, 'PUT', '/v1/agent/service/register', {
         Name: 'web',
         ID: id,
         Check: { Name: `alive ${id}`, TTL: '60s', Status: 'passing' },
       });
     }
-    await must(consul, 'PUT', '/v1/catalog/register', {
+    await requestOk(consul, 'PUT', '/v1/catalog/register', {
       Node: 'external',
       Address: '192.0.2.1',
       NodeMeta: { 'external-node': 'true' },
       Service: { Service: 'mail', Port: 25 },
     });
-    await must(consul, 'PUT', '/v1/session/create', { Name: 'held', Behavior: 'release' });
-    const policy = await must(consul, 'PUT', '/v1/acl/policy', {
+    await requestOk(consul, 'PUT', '/v1/session/create', { Name: 'held', Behavior: 'release' });
+    const policy = await requestOk(consul, 'PUT', '/v1/acl/policy', {
       Name: 'operators',
       Rules: 'acl = "write" operator = "read" agent_prefix "" { policy = "read" }',
     });
-    const made = await must(consul, 'PUT', '/v1/acl/token', {
+    const made = await requestOk(consul, 'PUT', '/v1/acl/token', {
       Policies: [{ ID: (policy as { ID: string }).ID }],
     });
     operator = (made as { SecretID: string }).SecretID;
-    await must(consul, 'POST', '/v1/query', { Name: 'find-web', Service: { Service: 'web' } });
+    await requestOk(consul, 'POST', '/v1/query', { Name: 'find-web', Service: { Service: 'web' } });
   });
   after(() => consul.stop());
   afterEach(closeAdapters);
 
   it('says how the cluster is', async () => {
-    const adapter = adapterFor({ address: consul.address }, MASTER);
+    const adapter = adapterFor({ address: consul.address }, MASTER_TOKEN);
     // A new leader takes about two seconds to check its servers.
     const status = await waitFor(
       'the servers to be looked at',
@@ -72,7 +81,7 @@ describe('Consul: save and restore, with everything in it', function () {
   });
 
   it('counts what the snapshot holds, name by name', async () => {
-    const adapter = adapterFor({ address: consul.address }, MASTER);
+    const adapter = adapterFor({ address: consul.address }, MASTER_TOKEN);
     const { report, version, notes } = await save(adapter);
     const inventory = await adapter.inventory(context());
     assert.equal(version, consul.version);
@@ -87,22 +96,22 @@ describe('Consul: save and restore, with everything in it', function () {
   });
 
   it('brings all of it back, byte for byte', async () => {
-    const adapter = adapterFor({ address: consul.address }, MASTER);
+    const adapter = adapterFor({ address: consul.address }, MASTER_TOKEN);
     const { bytes, report } = await save(adapter);
-    for (const key of KEYS.keys()) await must(consul, 'DELETE', keyPath(key));
-    await must(consul, 'PUT', '/v1/kv/newer', Buffer.from('since'));
-    await must(consul, 'PUT', '/v1/agent/service/deregister/web-1');
-    const queries = (await must(consul, 'GET', '/v1/query')) as { ID: string }[];
-    await must(consul, 'DELETE', `/v1/query/${queries[0]?.ID ?? ''}`);
+    for (const key of KEYS.keys()) await requestOk(consul, 'DELETE', keyPath(key));
+    await requestOk(consul, 'PUT', '/v1/kv/newer', Buffer.from('since'));
+    await requestOk(consul, 'PUT', '/v1/agent/service/deregister/web-1');
+    const queries = (await requestOk(consul, 'GET', '/v1/query')) as { ID: string }[];
+    await requestOk(consul, 'DELETE', `/v1/query/${queries[0]?.ID ?? ''}`);
 
     const telling = context();
     const stream = Readable.from([bytes.subarray(0, 999), bytes.subarray(999)]);
-    await adapter.restore({ ...whole(report), stream, size: bytes.length }, telling);
+    await adapter.restore({ ...wholeRequest(report), stream, size: bytes.length }, telling);
     const [first, ...later] = telling.phases;
     assert.equal(first, 'Sending to the cluster');
     // The phase is missing if the response arrives with the last byte.
     assert.ok(later.every((phase) => phase === 'Waiting for the leader to apply the snapshot'));
-    const checks = await adapter.checkRestored(whole(report), {}, telling);
+    const checks = await adapter.checkRestored(wholeRequest(report), {}, telling);
     for (const name of ['KVS', 'PreparedQuery', 'ACLPolicy']) {
       const check = checks.find((c) => c.name === name);
       assert.ok(check, name);
@@ -115,7 +124,7 @@ describe('Consul: save and restore, with everything in it', function () {
       assert.ok(reply.body.equals(value), key);
     }
     assert.equal((await consul.request('GET', '/v1/kv/newer')).status, 404);
-    const sessions = (await must(consul, 'GET', '/v1/session/list')) as { Name: string }[];
+    const sessions = (await requestOk(consul, 'GET', '/v1/session/list')) as { Name: string }[];
     assert.deepEqual(
       sessions.map(({ Name }) => Name),
       ['held'],
@@ -123,10 +132,10 @@ describe('Consul: save and restore, with everything in it', function () {
   });
 
   it('sees a cluster that does not hold what it should', async () => {
-    const adapter = adapterFor({ address: consul.address }, MASTER);
+    const adapter = adapterFor({ address: consul.address }, MASTER_TOKEN);
     const { report } = await save(adapter);
     const more = { ...report, counts: { ...report.counts, KVS: 99 } };
-    const checks = await adapter.checkRestored(whole(more), {}, context());
+    const checks = await adapter.checkRestored(wholeRequest(more), {}, context());
     assert.deepEqual(
       checks.find(({ name }) => name === 'KVS'),
       { name: 'KVS', expected: 99, found: KEYS.size },
@@ -134,9 +143,9 @@ describe('Consul: save and restore, with everything in it', function () {
   });
 
   it('plans: stable, known types, tokens that stay, the same CA', async () => {
-    const adapter = adapterFor({ address: consul.address }, MASTER);
+    const adapter = adapterFor({ address: consul.address }, MASTER_TOKEN);
     const { report } = await save(adapter);
-    const { items } = await adapter.planRestore(whole(report), context());
+    const { items } = await adapter.planRestore(wholeRequest(report), context());
     const codes = items.map(({ code, severity }) => `${code} ${severity}`);
     assert.deepEqual(codes, [
       'consul.health info',
@@ -147,7 +156,7 @@ describe('Consul: save and restore, with everything in it', function () {
   });
 
   it('plans: the token of another cluster does not come back, its CA is another', async () => {
-    const { report } = await save(adapterFor({ address: consul.address }, MASTER));
+    const { report } = await save(adapterFor({ address: consul.address }, MASTER_TOKEN));
     const token = 'aaaaaaaa-2222-3333-4444-555555555555';
     const other = await startConsul({
       acl: { masterToken: token },
@@ -155,7 +164,7 @@ describe('Consul: save and restore, with everything in it', function () {
     });
     try {
       const adapter = adapterFor({ address: other.address }, token);
-      const { items } = await adapter.planRestore(whole(report), context());
+      const { items } = await adapter.planRestore(wholeRequest(report), context());
       const by = new Map(items.map((item) => [item.code, item]));
       assert.equal(by.get('consul.tokensReturn')?.severity, 'warning');
       assert.equal(by.get('consul.ca')?.severity, 'warning');
@@ -197,17 +206,17 @@ describe('Consul: save and restore, with everything in it', function () {
     });
 
     it('refuses a restore without the right, and says so', async () => {
-      const { bytes, report } = await save(adapterFor({ address: consul.address }, MASTER));
+      const { bytes, report } = await save(adapterFor({ address: consul.address }, MASTER_TOKEN));
       const anonymous = adapterFor({ address: consul.address });
       await refused(
         anonymous.restore(
-          { ...whole(report), stream: Readable.from([bytes]), size: bytes.length },
+          { ...wholeRequest(report), stream: Readable.from([bytes]), size: bytes.length },
           context(),
         ),
         'consul.denied',
       );
-      const checks = await adapterFor({ address: consul.address }, MASTER).checkRestored(
-        whole(report),
+      const checks = await adapterFor({ address: consul.address }, MASTER_TOKEN).checkRestored(
+        wholeRequest(report),
         {},
         context(),
       );
@@ -215,36 +224,40 @@ describe('Consul: save and restore, with everything in it', function () {
     });
 
     it('explains that the restore took the token away, and checks with another', async () => {
-      const own = adapterFor({ address: consul.address }, MASTER);
+      const own = adapterFor({ address: consul.address }, MASTER_TOKEN);
       const { bytes, report } = await save(own);
-      const made = await must(consul, 'PUT', '/v1/acl/token', {
+      const made = await requestOk(consul, 'PUT', '/v1/acl/token', {
         Policies: [{ ID: '00000000-0000-0000-0000-000000000001' }],
       });
       const newer = adapterFor(
         { address: consul.address },
         (made as { SecretID: string }).SecretID,
       );
-      const { items } = await newer.planRestore(whole(report), context());
+      const { items } = await newer.planRestore(wholeRequest(report), context());
       assert.ok(items.some(({ code }) => code === 'consul.tokensReturn'));
       await newer.restore(
-        { ...whole(report), stream: Readable.from([bytes]), size: bytes.length },
+        { ...wholeRequest(report), stream: Readable.from([bytes]), size: bytes.length },
         context(),
       );
       const error = await refused(
-        newer.checkRestored(whole(report), {}, context()),
+        newer.checkRestored(wholeRequest(report), {}, context()),
         'consul.restoreUnchecked',
       );
       assert.match(error.next, /The restore is complete/);
       // Not "refused", which would mean that nothing was changed.
       assert.equal(error.category, 'failed');
-      const checks = await newer.checkRestored(whole(report), { token: MASTER }, context());
+      const checks = await newer.checkRestored(
+        wholeRequest(report),
+        { token: MASTER_TOKEN },
+        context(),
+      );
       assert.equal(checks.find(({ name }) => name === 'KVS')?.found, KEYS.size);
     });
   });
 
   describe('what is refused', () => {
     it('another datacenter', async () => {
-      const adapter = adapterFor({ address: consul.address, datacenter: 'dc9' }, MASTER);
+      const adapter = adapterFor({ address: consul.address, datacenter: 'dc9' }, MASTER_TOKEN);
       const error = await refused(
         adapter.backup({ mode: 'stale' }, context()),
         'consul.wrongDatacenter',
@@ -254,16 +267,20 @@ describe('Consul: save and restore, with everything in it', function () {
     });
 
     it('an unknown mode', async () => {
-      const adapter = adapterFor({ address: consul.address }, MASTER);
+      const adapter = adapterFor({ address: consul.address }, MASTER_TOKEN);
       await refused(adapter.backup({ mode: 'other' }, context()), 'core.unsupported');
     });
 
     it('something that is no snapshot, and nothing is replaced', async () => {
-      const adapter = adapterFor({ address: consul.address }, MASTER);
+      const adapter = adapterFor({ address: consul.address }, MASTER_TOKEN);
       const { report, bytes } = await save(adapter);
       const error = await refused(
         adapter.restore(
-          { ...whole(report), stream: Readable.from([Buffer.from('hello')]), size: undefined },
+          {
+            ...wholeRequest(report),
+            stream: Readable.from([Buffer.from('hello')]),
+            size: undefined,
+          },
           context(),
         ),
         'consul.restoreRejected',
@@ -273,19 +290,19 @@ describe('Consul: save and restore, with everything in it', function () {
       damaged.writeUInt8(damaged.readUInt8(damaged.length - 40) ^ 1, damaged.length - 40);
       await refused(
         adapter.restore(
-          { ...whole(report), stream: Readable.from([damaged]), size: damaged.length },
+          { ...wholeRequest(report), stream: Readable.from([damaged]), size: damaged.length },
           context(),
         ),
         'consul.restoreRejected',
       );
-      const checks = await adapter.checkRestored(whole(report), {}, context());
+      const checks = await adapter.checkRestored(wholeRequest(report), {}, context());
       assert.equal(checks.find(({ name }) => name === 'KVS')?.found, KEYS.size);
     });
 
     it('a snapshot whose source failed: the cluster never gets a whole one', async () => {
-      const adapter = adapterFor({ address: consul.address }, MASTER);
+      const adapter = adapterFor({ address: consul.address }, MASTER_TOKEN);
       const { report, bytes } = await save(adapter);
-      await must(consul, 'PUT', '/v1/kv/newer', Buffer.from('since'));
+      await requestOk(consul, 'PUT', '/v1/kv/newer', Buffer.from('since'));
       async function* failing() {
         await Promise.resolve();
         yield bytes.subarray(0, bytes.length - 10);
@@ -294,12 +311,12 @@ describe('Consul: save and restore, with everything in it', function () {
       for (const size of [undefined, bytes.length]) {
         const body = Readable.from(failing(), { objectMode: false });
         await assert.rejects(
-          adapter.restore({ ...whole(report), stream: body, size }, context()),
+          adapter.restore({ ...wholeRequest(report), stream: body, size }, context()),
           /the disk is gone/,
         );
       }
       assert.equal((await consul.request('GET', '/v1/kv/newer')).status, 200);
-      await must(consul, 'DELETE', '/v1/kv/newer');
+      await requestOk(consul, 'DELETE', '/v1/kv/newer');
       assert.ok(report.totalSize > 0);
     });
   });

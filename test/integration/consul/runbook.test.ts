@@ -7,8 +7,8 @@ import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import { ensureGpg } from '../../../src/sandbox/parts/gpg';
 import { run } from '../../../src/sandbox/parts/processes';
 import { projectFolder } from '../../support/snapshots/fixtures';
-import { Workplace } from '../cli/support';
-import { MASTER, must } from './support';
+import { CliWorkspace } from '../cli/support';
+import { MASTER_TOKEN, requestOk } from './support';
 import { callsIn, runPrinted, sectionOf } from '../cli/pages';
 
 const PASSPHRASE = 'a passphrase for tests';
@@ -23,7 +23,7 @@ async function commandsOf(title: string): Promise<string[]> {
 }
 
 /** Replaces the page's example values with the test's. Every example must occur. */
-function filled(script: string, values: Readonly<Record<string, string>>): string {
+function replaceExamples(script: string, values: Readonly<Record<string, string>>): string {
   return Object.entries(values).reduce((text, [example, value]) => {
     assert.ok(text.includes(example), example);
     return text.replaceAll(example, value);
@@ -45,9 +45,9 @@ describe('Consul: the page’s commands, done by hand', function () {
 
   it('restore an encrypted backup, and leave nothing readable anywhere', async () => {
     const gpg = await ensureGpg();
-    consul = await startConsul({ acl: { masterToken: MASTER } });
-    await must(consul, 'PUT', '/v1/kv/a', Buffer.from('kept'));
-    const place = new Workplace(folder, { TOKEN: MASTER, PASSPHRASE });
+    consul = await startConsul({ acl: { masterToken: MASTER_TOKEN } });
+    await requestOk(consul, 'PUT', '/v1/kv/a', Buffer.from('kept'));
+    const place = new CliWorkspace(folder, { TOKEN: MASTER_TOKEN, PASSPHRASE });
     await place.configure({
       prod: {
         system: 'consul',
@@ -58,7 +58,7 @@ describe('Consul: the page’s commands, done by hand', function () {
     });
     const created = await place.run(['create', 'prod']);
     assert.equal(created.code, 0, created.err);
-    await must(consul, 'PUT', '/v1/kv/a', Buffer.from('changed'));
+    await requestOk(consul, 'PUT', '/v1/kv/a', Buffer.from('changed'));
     const vault = join(place.vault, 'prod');
     const before = await readdir(vault);
     const backup = before.find((name) => name.endsWith('.snap.gpg')) ?? '';
@@ -73,11 +73,11 @@ describe('Consul: the page’s commands, done by hand', function () {
     );
     const blocks = await commandsOf('Restoring without Cluster Backup');
     const last = blocks.pop() ?? '';
-    const script = filled([...blocks, 'stat -c "mode %a %n" . *\n', last].join(''), {
+    const script = replaceExamples([...blocks, 'stat -c "mode %a %n" . *\n', last].join(''), {
       '/backups/prod': vault,
       'prod-20260301T021000Z-nightly-7k3q9z.snap.gpg': backup,
       'https://consul.example.com:8501': consul.address,
-      '…': MASTER,
+      '…': MASTER_TOKEN,
     });
     const path = [dirname(consul.program), dirname(gpg), process.env['PATH'] ?? ''].join(':');
     const env = { PATH: path, GNUPGHOME: home, TMPDIR: folder };
@@ -98,13 +98,13 @@ describe('Consul: the page’s commands, done by hand', function () {
 
   it('bring back a leader where two of three servers are gone for good', async () => {
     consul = await startConsul({ servers: 3 });
-    await must(consul, 'PUT', '/v1/kv/a', Buffer.from('kept'));
+    await requestOk(consul, 'PUT', '/v1/kv/a', Buffer.from('kept'));
     const left = await consul.waitForLeader();
     for (const server of [0, 1, 2]) if (server !== left) await consul.stopServer(server);
     const settings = JSON.parse(
       await readFile(join(consul.folder, `server-${left}.json`), 'utf8'),
     ) as { ports: { server: number; http: number } };
-    const place = new Workplace(folder);
+    const place = new CliWorkspace(folder);
     await place.configure({
       prod: { system: 'consul', address: `http://127.0.0.1:${settings.ports.http}` },
     });
@@ -116,7 +116,7 @@ describe('Consul: the page’s commands, done by hand', function () {
     ]);
     assert.match(printed, /peers\.json.*Backed up "prod"/s);
     await consul.stopServer(left);
-    const script = filled((await commandsOf('Lost quorum')).join(''), {
+    const script = replaceExamples((await commandsOf('Lost quorum')).join(''), {
       '/opt/consul': join(consul.folder, `data-${left}`),
       '10.0.0.1:8300': `127.0.0.1:${settings.ports.server}`,
     });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { refused as expectRefusal } from '../../support/refused';
+import { expectError as expectRefusal } from '../../support/refused';
 import type { Readable } from 'node:stream';
 import { createConsulAdapter } from '../../../src/systems/consul/adapter';
 import { consulConnectionSchema } from '../../../src/systems/consul/definition';
@@ -9,12 +9,12 @@ import type {
   ConnectedCluster,
   RunContext,
   SnapshotReport,
-  WholeRequest,
+  WholeRestoreRequest,
 } from '../../../src/core/ports';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { formatById } from '../../../src/systems/formats';
 
-export const MASTER = '11111111-2222-3333-4444-555555555555';
+export const MASTER_TOKEN = '11111111-2222-3333-4444-555555555555';
 const silent = () => undefined;
 
 /** A context that records the reported phases. */
@@ -71,7 +71,7 @@ export async function save(
       await checker.push(chunk);
     }
     const report = await checker.finish();
-    source.judge?.(report);
+    source.validate?.(report);
     const bytes = Buffer.concat(chunks);
     return { bytes, report, notes: source.notes, version: source.systemVersion };
   } finally {
@@ -85,12 +85,12 @@ export async function refused(
   code: string,
 ): Promise<ClusterBackupError> {
   const error = await expectRefusal(promise, code);
-  assert.doesNotMatch(`${error.message} ${error.next}`, new RegExp(MASTER));
+  assert.doesNotMatch(`${error.message} ${error.next}`, new RegExp(MASTER_TOKEN));
   return error;
 }
 
 /** Sends an operator's request, expects success, and returns the response's JSON. */
-export async function must(
+export async function requestOk(
   consul: RunningConsul,
   method: string,
   path: string,
@@ -104,12 +104,12 @@ export async function must(
 }
 
 /** A restore request for a snapshot, without choices. */
-export function whole(content: SnapshotReport): WholeRequest {
+export function wholeRequest(content: SnapshotReport): WholeRestoreRequest {
   return { content, choices: {}, payloads: {} };
 }
 
 /** A restore request for tests that only check the upload. */
-export function sending(stream: Readable, size: number | undefined) {
+export function uploadRequest(stream: Readable, size: number | undefined) {
   const unread: Partial<SnapshotReport> = { stats: [], totalSize: 0 };
-  return { ...whole(unread as SnapshotReport), stream, size };
+  return { ...wholeRequest(unread as SnapshotReport), stream, size };
 }

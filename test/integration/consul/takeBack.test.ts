@@ -9,9 +9,9 @@ import { coreContext } from '../../unit/core/fakes';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import type { OperationsClient } from '../../../src/app/workers/operationsClient';
-import { clusterAt, makePlace, operationsIn } from '../operations/support';
-import type { Place } from '../operations/support';
-import { stored } from '../../support/made';
+import { clusterAt, createTestFolders, operationsIn } from '../operations/support';
+import type { TestFolders } from '../operations/support';
+import { expectStored } from '../../support/made';
 
 const INTENTION = { SourceName: 'web', DestinationName: 'db', Action: 'deny' };
 const MANAGEMENT = 'f0f0f0f0-0000-4000-8000-000000000001';
@@ -19,7 +19,7 @@ const MANAGEMENT = 'f0f0f0f0-0000-4000-8000-000000000001';
 describe('Single things of a Consul backup', function () {
   this.timeout(120_000);
   let consul: RunningConsul;
-  let place: Place;
+  let place: TestFolders;
   let client: OperationsClient;
   let backup: Backup;
   const put = (path: string, body: string) => consul.request('PUT', path, { body });
@@ -50,7 +50,7 @@ describe('Single things of a Consul backup', function () {
 
   before(async () => {
     consul = await startConsul({ acl: { masterToken: MANAGEMENT } });
-    place = await makePlace();
+    place = await createTestFolders();
     client = operationsIn(place);
     await put('/v1/kv/app/a?flags=18446744073709551615', 'one');
     await put('/v1/kv/app/b', 'two');
@@ -61,7 +61,7 @@ describe('Single things of a Consul backup', function () {
     );
     await put('/v1/acl/policy', JSON.stringify({ Name: 'ops', Rules: 'operator = "read"' }));
     await consul.request('POST', '/v1/connect/intentions', { body: JSON.stringify(INTENTION) });
-    backup = await stored(
+    backup = await expectStored(
       client.call('backup', { cluster: await cluster(), origin: { kind: 'manual' } }),
     );
   });
@@ -189,7 +189,7 @@ describe('Single things of a Consul backup', function () {
     const txn = (verb: object) => put('/v1/txn', JSON.stringify([{ KV: { Key: odd, ...verb } }]));
     await txn({ Verb: 'set', Value: Buffer.from('small').toString('base64') });
     await put('/v1/kv/large', 'x'.repeat(450_000));
-    backup = await stored(
+    backup = await expectStored(
       client.call('backup', {
         cluster: await cluster(),
         origin: { kind: 'manual' },

@@ -2,7 +2,16 @@ import assert from 'node:assert/strict';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { MASTER, adapterFor, closeAdapters, context, must, refused, save, whole } from './support';
+import {
+  MASTER_TOKEN,
+  adapterFor,
+  closeAdapters,
+  context,
+  requestOk,
+  refused,
+  save,
+  wholeRequest,
+} from './support';
 
 describe('Consul: three servers', function () {
   this.timeout(180_000);
@@ -10,13 +19,13 @@ describe('Consul: three servers', function () {
   let survivor: number;
 
   before(async () => {
-    consul = await startConsul({ servers: 3, acl: { masterToken: MASTER } });
-    await must(consul, 'PUT', '/v1/kv/a', Buffer.from('1'));
+    consul = await startConsul({ servers: 3, acl: { masterToken: MASTER_TOKEN } });
+    await requestOk(consul, 'PUT', '/v1/kv/a', Buffer.from('1'));
   });
   after(() => consul.stop());
   afterEach(closeAdapters);
   const adapter = (index: number, more = {}) =>
-    adapterFor({ address: consul.addresses[index], ...more }, MASTER);
+    adapterFor({ address: consul.addresses[index], ...more }, MASTER_TOKEN);
 
   it('is healthy with all of them', async () => {
     const status = await waitFor(
@@ -103,7 +112,7 @@ describe('Consul: three servers', function () {
       assert.equal(counts['KVS'], report.counts['KVS']);
     });
     assert.ok(toCount < 5000, `counting took ${toCount} ms`);
-    const { items } = await adapter(survivor).planRestore(whole(report), context());
+    const { items } = await adapter(survivor).planRestore(wholeRequest(report), context());
     assert.ok(
       items.some(({ code, severity }) => code === 'consul.health' && severity === 'blocker'),
     );

@@ -3,25 +3,25 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import type { DcosSettings, DcosStandIn } from '../../standins/dcos/contract';
-import { startDcosStandIn } from '../../standins/dcos/server';
-import { hostedShapes, shapes } from '../cli/shapes';
-import { Workplace } from '../cli/support';
-import { CREATE, DELETE, LOOK, RESTORE } from './site';
-import { doctor, fix } from '../agent/reported';
+import type { DcosSettings, DcosMock } from '../../standins/dcos/contract';
+import { startDcosMock } from '../../standins/dcos/server';
+import { hostedOutputSchemas, outputSchemas } from '../cli/shapes';
+import { CliWorkspace } from '../cli/support';
+import { CREATE, DELETE, POLL, RESTORE } from './site';
+import { runDoctor, runSuggestedFix } from '../agent/reported';
 
 describe('The command line against the stand-in of DC/OS', function () {
   this.timeout(400_000);
-  let server: DcosStandIn;
+  let server: DcosMock;
   let settings: DcosSettings;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
   let places = 0;
   /** All that was printed. */
-  let said = '';
+  let output = '';
 
   before(async () => {
-    server = await startDcosStandIn({ tls: true });
+    server = await startDcosMock({ tls: true });
     settings = structuredClone(server.settings);
     folder = await temporaryFolder('cli-dcos');
   });
@@ -31,12 +31,12 @@ describe('The command line against the stand-in of DC/OS', function () {
   });
   beforeEach(async () => {
     server.clear();
-    server.spoil(undefined);
-    server.spoilBackups(undefined);
-    server.spoilRestores(undefined);
+    server.injectFault(undefined);
+    server.injectBackupFault(undefined);
+    server.injectRestoreFault(undefined);
     Object.assign(server.settings, structuredClone(settings));
     const { address, caFile, admin } = server;
-    at = new Workplace(join(folder.path, String(++places)), { DCOS_PW: admin.password });
+    at = new CliWorkspace(join(folder.path, String(++places)), { DCOS_PW: admin.password });
     const login = { user: admin.user, password: { env: 'DCOS_PW' } };
     const entry = { system: 'dcos', address, caFile, ...login };
     await at.configure({ prod: entry, hasty: { ...entry, timeouts: { silence: 1 } } });
@@ -44,7 +44,7 @@ describe('The command line against the stand-in of DC/OS', function () {
 
   const call = async (args: string[], code = 0, env: Record<string, string> = {}) => {
     const result = await at.run([...args, '--verbose'], env);
-    said += result.out + result.err;
+    output += result.out + result.err;
     assert.equal(result.code, code, `${args.join(' ')}: ${result.err}`);
     return result;
   };
@@ -55,18 +55,20 @@ describe('The command line against the stand-in of DC/OS', function () {
   const until = (what: string, isSo: () => boolean) =>
     waitFor(what, () => Promise.resolve(isSo() || undefined), { timeoutMs: 60_000, everyMs: 20 });
   const create = async (label: string) =>
-    hostedShapes.create.parse(await json(['create', 'prod', '--label', label])).hosted;
+    hostedOutputSchemas.create.parse(await json(['create', 'prod', '--label', label])).hosted;
 
   it('lets doctor report a platform without backups, with the command that makes one', async () => {
-    const found = await doctor(at);
+    const found = await runDoctor(at);
     assert.equal(found('backups').state, 'bad');
     assert.match(found('rehearsal').message, /can't be rehearsed/);
-    await fix(at, found('backups'), '--yes');
-    assert.notEqual((await doctor(at))('backups').state, 'bad');
+    await runSuggestedFix(at, found('backups'), '--yes');
+    assert.notEqual((await runDoctor(at))('backups').state, 'bad');
   });
 
   it('says what a backup does, makes one, lists, filters and shows it', async () => {
-    const { plan } = hostedShapes.createPlan.parse(await json(['create', 'prod', '--dry-run']));
+    const { plan } = hostedOutputSchemas.createPlan.parse(
+      await json(['create', 'prod', '--dry-run']),
+    );
     const codes = plan.items.map(({ code }) => code);
     for (const code of ['dcos.marathonRestarts', 'dcos.covers', 'dcos.staysThere']) {
       assert.ok(codes.includes(code), codes.join());
@@ -85,14 +87,14 @@ describe('The command line against the stand-in of DC/OS', function () {
     assert.deepEqual(await at.vaultFiles(), []);
 
     const list = async (...args: string[]) =>
-      hostedShapes.list
+      hostedOutputSchemas.list
         .parse(await json(['hosted', 'list', 'prod', ...args]))
         .hosted.map(({ name }) => name);
     assert.deepEqual(await list(), ['weekly', 'nightly']);
     assert.deepEqual(await list('--label', 'night'), ['nightly']);
     assert.deepEqual(await list('--state', 'failed'), []);
 
-    const shown = hostedShapes.show.parse(await json(['hosted', 'show', 'prod', 'nightly']));
+    const shown = hostedOutputSchemas.show.parse(await json(['hosted', 'show', 'prod', 'nightly']));
     assert.deepEqual(shown.hosted, made);
     const text = (await call(['hosted', 'show', 'prod', made.id.slice(0, 12)])).out;
     assert.match(text, new RegExp(`^ID +${made.id}$`, 'm'));
@@ -106,7 +108,7 @@ describe('The command line against the stand-in of DC/OS', function () {
     const before = structuredClone(server.groups);
     const { id } = await create('good-day');
     server.groups = { id: '/', apps: [{ id: '/late' }] };
-    const dry = hostedShapes.restore.parse(
+    const dry = hostedOutputSchemas.restore.parse(
       await json(['hosted', 'restore', 'prod', id, '--dry-run']),
     );
     assert.deepEqual([dry.restored, dry.plan.possible, dry.plan.safetyBackup], [false, true, true]);
@@ -116,7 +118,9 @@ describe('The command line against the stand-in of DC/OS', function () {
     assert.match(err, /\[cli\.confirmationNeeded\]/);
     assert.equal(count(RESTORE), 0);
 
-    const done = hostedShapes.restore.parse(await json(['hosted', 'restore', 'prod', id, '--yes']));
+    const done = hostedOutputSchemas.restore.parse(
+      await json(['hosted', 'restore', 'prod', id, '--yes']),
+    );
     assert.equal(done.restored, true);
     assert.match(done.safetyBackup ?? '', /^before-restore-/);
     assert.equal(done.hosted?.restores?.[0]?.state, 'ready');
@@ -133,9 +137,9 @@ describe('The command line against the stand-in of DC/OS', function () {
   });
 
   it('deletes what is confirmed, and only that', async () => {
-    const other = server.keep('night-long');
-    const id = server.keep('night');
-    const dry = hostedShapes.delete.parse(
+    const other = server.addBackup('night-long');
+    const id = server.addBackup('night');
+    const dry = hostedOutputSchemas.delete.parse(
       await json(['hosted', 'delete', 'prod', 'night', '--dry-run']),
     );
     assert.deepEqual([dry.deleted, dry.plan.backup.id], [false, id]);
@@ -144,7 +148,7 @@ describe('The command line against the stand-in of DC/OS', function () {
       /\[cli\.confirmationNeeded\]/,
     );
     assert.equal(count(DELETE), 0);
-    const done = hostedShapes.delete.parse(
+    const done = hostedOutputSchemas.delete.parse(
       await json(['hosted', 'delete', 'prod', 'night', '--yes']),
     );
     assert.equal(done.deleted, true);
@@ -152,7 +156,7 @@ describe('The command line against the stand-in of DC/OS', function () {
       server.backups.map((one) => one.id),
       [other],
     );
-    const last = hostedShapes.delete.parse(
+    const last = hostedOutputSchemas.delete.parse(
       await json(['hosted', 'delete', 'prod', other, '--dry-run']),
     );
     assert.deepEqual(
@@ -162,13 +166,13 @@ describe('The command line against the stand-in of DC/OS', function () {
   });
 
   it('tells the cause of a failure as the service does, and ends with 1; with 3 where it may not', async () => {
-    server.spoilBackups({ kind: 'fails', reason: 'no space left on device' });
+    server.injectBackupFault({ kind: 'fails', reason: 'no space left on device' });
     const failed = await call(['create', 'prod', '--label', 'broken', '--json'], 1);
     const told = failed.err.split('\n').filter((text) => text.includes('"type":"error"'));
-    const error = shapes.errorLine.parse(JSON.parse(told[0] ?? ''));
+    const error = outputSchemas.errorLine.parse(JSON.parse(told[0] ?? ''));
     assert.equal(error.code, 'dcos.backupFailed');
     assert.match(error.message, /marathon: no space left on device/);
-    const shown = hostedShapes.show.parse(await json(['hosted', 'show', 'prod', 'broken']));
+    const shown = hostedOutputSchemas.show.parse(await json(['hosted', 'show', 'prod', 'broken']));
     assert.equal(shown.hosted.error, 'marathon: no space left on device');
     assert.equal(shown.hosted.parts?.[0]?.error, 'no space left on device');
     const listed = await call(['hosted', 'list', 'prod']);
@@ -176,7 +180,7 @@ describe('The command line against the stand-in of DC/OS', function () {
     const refused = await call(['hosted', 'restore', 'prod', 'broken', '--yes'], 3);
     assert.match(refused.err, /\[core\.notRestorable\]/);
 
-    server.spoilBackups({ kind: 'stuck' });
+    server.injectBackupFault({ kind: 'stuck' });
     const stuck = await call(['create', 'hasty', '--label', 'stuck-one'], 1);
     assert.match(stuck.err, /Last status: STATUS_BACKING_UP.*\[dcos\.silent\]/s);
     assert.match((await call(['create', 'prod'], 3)).err, /making the backup stuck-one-/);
@@ -191,7 +195,7 @@ describe('The command line against the stand-in of DC/OS', function () {
     assert.equal(count(CREATE), 0);
     const [file = ''] = (await at.vaultFiles()).filter((name) => name.endsWith('.marathon.json'));
     assert.ok(file, 'no export lies in the vault');
-    const { backups } = shapes.list.parse(await json(['list', 'prod']));
+    const { backups } = outputSchemas.list.parse(await json(['list', 'prod']));
     const id = backups[0]?.manifest.id ?? '';
     await call(['verify', id]);
     await call(['compare', id, 'marathonGroup//', '--to', 'prod']);
@@ -203,7 +207,7 @@ describe('The command line against the stand-in of DC/OS', function () {
   it('works on a cluster once at a time; who comes second is told', async () => {
     server.settings.backup = { looks: 100, milliseconds: 0 };
     const first = at.start(['create', 'prod', '--label', 'first-one']);
-    await until('it to be looked at', () => count(LOOK) > 0);
+    await until('it to be looked at', () => count(POLL) > 0);
     const { err } = await call(['create', 'prod', '--label', 'second-one'], 3);
     assert.match(err, /\[(vault\.locked|cli\.backupBlocked)\]/);
     server.settings.backup = { looks: 0, milliseconds: 0 };
@@ -223,12 +227,12 @@ describe('The command line against the stand-in of DC/OS', function () {
     ],
   ] as const) {
     it(`killed in the middle of ${name}: nothing is asked for twice, and the next run says how it is`, async () => {
-      server.keep('good-day');
+      server.addBackup('good-day');
       server.settings.backup = server.settings.restore = { looks: 6, milliseconds: 0 };
       const { child, result } = at.start([...args]);
-      const before = count(LOOK);
+      const before = count(POLL);
       await until('it to be begun', () => count(line) > 0);
-      await until('it to be looked at', () => count(LOOK) > before);
+      await until('it to be looked at', () => count(POLL) > before);
       child.kill('SIGKILL');
       await result;
       // The next backup is refused because the service is still busy, not because of our lock.
@@ -237,7 +241,7 @@ describe('The command line against the stand-in of DC/OS', function () {
       await waitFor(
         'the service to be done',
         async () => {
-          const { hosted } = hostedShapes.list.parse(await json(['hosted', 'list', 'prod']));
+          const { hosted } = hostedOutputSchemas.list.parse(await json(['hosted', 'list', 'prod']));
           const open = (state: string) => state === 'inProgress' || state === 'restoring';
           return (
             hosted.every((one) => !open(one.state) && !one.restores?.some((r) => open(r.state))) ||
@@ -250,7 +254,7 @@ describe('The command line against the stand-in of DC/OS', function () {
       await waitFor(
         'the journal to say that it was cut off',
         async () => {
-          const { activities } = shapes.activities.parse(await json(['activities']));
+          const { activities } = outputSchemas.activities.parse(await json(['activities']));
           return activities.some(({ state }) => state === 'interrupted') || undefined;
         },
         { timeoutMs: 100_000, everyMs: 500 },
@@ -269,8 +273,8 @@ describe('The command line against the stand-in of DC/OS', function () {
           .filter((file) => file.isFile())
           .map((file) => readFile(join(file.parentPath, file.name), 'utf8')),
       );
-      assert.ok(said.length > 1000 && texts.length > 5);
-      for (const text of [said, ...texts]) {
+      assert.ok(output.length > 1000 && texts.length > 5);
+      for (const text of [output, ...texts]) {
         assert.ok(!text.includes(server.admin.password));
         assert.doesNotMatch(text, /eyJ[\w-]+\.[\w-]+\./);
       }

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import type { DcosStandIn } from '../../standins/dcos/contract';
-import { startDcosStandIn } from '../../standins/dcos/server';
-import { Workplace } from '../cli/support';
+import type { DcosMock } from '../../standins/dcos/contract';
+import { startDcosMock } from '../../standins/dcos/server';
+import { CliWorkspace } from '../cli/support';
 
 interface Listed {
   id: string;
@@ -21,15 +21,15 @@ interface Listed {
 
 describe('DC/OS stand-in: Marathon’s groups exported, by the command line', function () {
   this.timeout(120_000);
-  let standIn: DcosStandIn;
+  let mockServer: DcosMock;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
 
   beforeEach(async () => {
-    standIn = await startDcosStandIn({ tellsAll: true });
+    mockServer = await startDcosMock({ embedsAll: true });
     folder = await temporaryFolder('dcos-export');
-    const { address, admin, viewer } = standIn;
-    at = new Workplace(folder.path, {
+    const { address, admin, viewer } = mockServer;
+    at = new CliWorkspace(folder.path, {
       PASSWORD: admin.password,
       VIEWER: viewer.password,
       PHRASE: 'a phrase of the test',
@@ -43,8 +43,8 @@ describe('DC/OS stand-in: Marathon’s groups exported, by the command line', fu
     });
   });
   afterEach(async () => {
-    assert.deepEqual(standIn.broken, []);
-    await Promise.all([standIn.close(), folder.remove()]);
+    assert.deepEqual(mockServer.schemaViolations, []);
+    await Promise.all([mockServer.close(), folder.remove()]);
   });
 
   const make = async (cluster: string): Promise<Listed> => {
@@ -67,7 +67,7 @@ describe('DC/OS stand-in: Marathon’s groups exported, by the command line', fu
     }
     assert.ok(!/"version":/.test(JSON.stringify(groups)));
     assert.match(text, /"image": "shop\/web:1\.4\.2"/);
-    assert.equal(about['address'], standIn.address);
+    assert.equal(about['address'], mockServer.address);
     assert.equal(about['dcosVersion'], '2.1.0');
     assert.equal(manifest.format, 'marathon');
     assert.equal(manifest.mode, 'export');
@@ -75,9 +75,9 @@ describe('DC/OS stand-in: Marathon’s groups exported, by the command line', fu
     assert.deepEqual(manifest.counts, { Group: 3, App: 4, Pod: 1 });
     assert.match(manifest.notes?.join(' ') ?? '', /not a backup.*secrets/);
     const everything = text + (await readFile(`${path}.json`, 'utf8').catch(() => ''));
-    assert.ok(!everything.includes(standIn.admin.password));
+    assert.ok(!everything.includes(mockServer.admin.password));
     assert.ok(
-      standIn.requests.every(({ method, path: of }) => method === 'GET' || /login$/.test(of)),
+      mockServer.requests.every(({ method, path: of }) => method === 'GET' || /login$/.test(of)),
     );
   });
 
@@ -88,7 +88,7 @@ describe('DC/OS stand-in: Marathon’s groups exported, by the command line', fu
       const same = await compare(path, id);
       assert.equal(same.code, 0, `${id} ${same.out} ${same.err}`);
     }
-    const web = standIn.groups.groups?.[0]?.apps?.[0];
+    const web = mockServer.groups.groups?.[0]?.apps?.[0];
     assert.ok(web);
     assert.equal((await at.run(['diff', path])).code, 0);
     web['instances'] = 7;
@@ -106,7 +106,7 @@ describe('DC/OS stand-in: Marathon’s groups exported, by the command line', fu
     const untouched = await compare(path, 'marathonGroup//monitoring');
     assert.equal(untouched.code, 0, untouched.out);
 
-    standIn.groups.groups = [];
+    mockServer.groups.groups = [];
     const gone = await compare(path, 'marathonGroup//shop');
     assert.equal(gone.code, 1);
     assert.match(gone.err, /is not in/);
@@ -161,17 +161,17 @@ describe('DC/OS stand-in: Marathon’s groups exported, by the command line', fu
     assert.equal(denied.code, 3, denied.err);
     assert.match(denied.err, /dcos:adminrouter:service:marathon/);
     const fault = (body: string) =>
-      standIn.spoil({ kind: 'answer', status: 200, body }, { line: /\/v2\/groups/ });
+      mockServer.injectFault({ kind: 'answer', status: 200, body }, { line: /\/v2\/groups/ });
     fault(`{"id":"/","apps":${'['.repeat(5000)}${']'.repeat(5000)}}`);
     const deep = await at.run(['create', 'prod', '--mode', 'export']);
     assert.equal(deep.code, 1, deep.err);
     assert.match(deep.err, /nested/);
-    standIn.spoil(undefined);
+    mockServer.injectFault(undefined);
     fault('{"id":"/","apps":[{"no":"id"}]}');
     const other = await at.run(['create', 'prod', '--mode', 'export']);
     assert.match(other.err, /unknown format/);
-    standIn.spoil(undefined);
-    standIn.spoil({ kind: 'cut', when: 'inBody' }, { line: /\/v2\/groups/, times: 1 });
+    mockServer.injectFault(undefined);
+    mockServer.injectFault({ kind: 'cut', when: 'inBody' }, { line: /\/v2\/groups/, times: 1 });
     await make('prod');
   });
 });

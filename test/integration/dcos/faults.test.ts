@@ -1,21 +1,26 @@
 import assert from 'node:assert/strict';
 import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
 import type { DcosSettings } from '../../standins/dcos/contract';
-import { refused } from '../../support/refused';
-import { CREATE, DELETE, DcosSite, LIST, LOGIN, LOOK, RESTORE } from './site';
+import { expectError } from '../../support/refused';
+import { CREATE, DELETE, DcosFixture, LIST, LOGIN, POLL, RESTORE } from './site';
 
 /** An operation, the request that performs it, and how to check its result. */
-interface Deed {
+interface OperationCase {
   name: string;
   line: RegExp;
   /** True if the operation changes something, and so must be sent only once. */
   changes: boolean;
-  run: (site: DcosSite, id: string, of?: ResolvedCluster, abort?: AbortSignal) => Promise<unknown>;
+  run: (
+    site: DcosFixture,
+    id: string,
+    of?: ResolvedCluster,
+    abort?: AbortSignal,
+  ) => Promise<unknown>;
   /** Checks the server's state after the operation. */
-  isDone: (site: DcosSite, id: string) => boolean;
+  isDone: (site: DcosFixture, id: string) => boolean;
 }
 
-const deeds: Deed[] = [
+const operationCases: OperationCase[] = [
   {
     name: 'list',
     line: LIST,
@@ -55,45 +60,45 @@ const deeds: Deed[] = [
 
 describe('DC/OS: faults of the stand-in', function () {
   this.timeout(120_000);
-  let site: DcosSite;
+  let site: DcosFixture;
   let id: string;
   let settings: DcosSettings;
 
   // Generating key pairs is slow, so all tests share one server, which is cleared each time.
   before(async () => {
-    site = await DcosSite.make();
+    site = await DcosFixture.make();
     settings = structuredClone(site.server.settings);
   });
   after(() => site.remove());
   beforeEach(() => {
-    id = site.server.keep('good-day');
+    id = site.server.addBackup('good-day');
   });
   afterEach(async () => {
     const { server } = site;
-    server.spoil(undefined);
-    server.spoilBackups(undefined);
-    server.spoilRestores(undefined);
+    server.injectFault(undefined);
+    server.injectBackupFault(undefined);
+    server.injectRestoreFault(undefined);
     Object.assign(server.settings, structuredClone(settings));
-    assert.deepEqual(server.broken, []);
+    assert.deepEqual(server.schemaViolations, []);
     await site.clear();
   });
 
-  const count = (line: RegExp) => site.asked(line).length;
+  const count = (line: RegExp) => site.requestsMatching(line).length;
   /** Runs the operation, and returns how often its request was sent. */
-  const times = async ({ line, run }: Deed, of?: ResolvedCluster) => {
+  const times = async ({ line, run }: OperationCase, of?: ResolvedCluster) => {
     const before = count(line);
     await run(site, id, of);
     return count(line) - before;
   };
 
-  for (const deed of deeds) {
+  for (const deed of operationCases) {
     describe(deed.name, () => {
       const { line, changes, run, isDone } = deed;
 
       it('logs in anew where its token runs out in the middle', async () => {
         await site.list();
         const logins = count(LOGIN);
-        site.server.spoil({ kind: 'tokensRunOut' }, { line, times: 1 });
+        site.server.injectFault({ kind: 'tokensRunOut' }, { line, times: 1 });
         const asked = await times(deed);
         // Refused once, and done once.
         if (changes) assert.equal(asked, 2);
@@ -103,29 +108,29 @@ describe('DC/OS: faults of the stand-in', function () {
 
       it('waits as long as Retry-After asks, and says so where that is too long', async () => {
         const { server } = site;
-        server.spoil({ kind: 'limited', retryAfter: 1 }, { line, times: 1 });
+        server.injectFault({ kind: 'limited', retryAfter: 1 }, { line, times: 1 });
         const began = Date.now();
         const asked = await times(deed);
         assert.ok(Date.now() - began >= 1000);
         if (changes) assert.equal(asked, 2);
         assert.ok(isDone(site, id));
         await site.clear();
-        id = server.keep('good-day');
-        server.spoil({ kind: 'limited', retryAfter: 3600 }, { line });
-        const error = await refused(run(site, id), 'dcos.limited');
+        id = server.addBackup('good-day');
+        server.injectFault({ kind: 'limited', retryAfter: 3600 }, { line });
+        const error = await expectError(run(site, id), 'dcos.limited');
         assert.match(error.message, /wait 3600 seconds/);
         assert.equal(server.backups.length, 1);
       });
 
       it('takes a slow answer', async () => {
-        site.server.spoil({ kind: 'slow', milliseconds: 300 }, { line });
+        site.server.injectFault({ kind: 'slow', milliseconds: 300 }, { line });
         await run(site, id);
         assert.ok(isDone(site, id));
       });
 
       it('says that a page of HTML is no answer of DC/OS, and shows nothing of it', async () => {
-        site.server.spoil({ kind: 'html', status: 200 }, { line });
-        const found = await run(site, id, await site.within({ silence: 2 })).then(
+        site.server.injectFault({ kind: 'html', status: 200 }, { line });
+        const found = await run(site, id, await site.withTimeouts({ silence: 2 })).then(
           () => undefined,
           (reason: unknown) => reason as Error & { code: string },
         );
@@ -144,7 +149,7 @@ describe('DC/OS: faults of the stand-in', function () {
         const { viewer } = site.server;
         const fields = { user: viewer.user, password: { secret: 'password' } };
         const of = await site.cluster(fields, { password: viewer.password });
-        const error = await refused(run(site, id, of), 'dcos.denied');
+        const error = await expectError(run(site, id, of), 'dcos.denied');
         assert.match(error.message, /"viewer".*status 403/);
         assert.match(error.next, /dcos:adminrouter:ops:system-backup.*full/);
       });
@@ -152,21 +157,21 @@ describe('DC/OS: faults of the stand-in', function () {
       if (!changes) return;
 
       it('is not repeated where its answer is lost, and is found', async () => {
-        site.server.spoil({ kind: 'cut', when: 'after' }, { line, times: 1 });
+        site.server.injectFault({ kind: 'cut', when: 'after' }, { line, times: 1 });
         assert.equal(await times(deed), 1);
         assert.ok(isDone(site, id));
         await site.clear();
-        id = site.server.keep('good-day');
-        site.server.spoil({ kind: 'cut', when: 'inBody' }, { line, times: 1 });
+        id = site.server.addBackup('good-day');
+        site.server.injectFault({ kind: 'cut', when: 'inBody' }, { line, times: 1 });
         assert.equal(await times(deed), 1);
         assert.ok(isDone(site, id));
       });
 
       it('is not repeated where it never got there, and that is said', async () => {
-        site.server.spoil({ kind: 'cut', when: 'before' }, { line });
+        site.server.injectFault({ kind: 'cut', when: 'before' }, { line });
         const before = count(line);
         const codes = { create: 'http.reset', restore: 'dcos.restoreUnconfirmed' };
-        await refused(
+        await expectError(
           run(site, id),
           { ...codes, delete: 'dcos.removeUnconfirmed' }[deed.name] ?? '',
         );
@@ -178,16 +183,16 @@ describe('DC/OS: faults of the stand-in', function () {
       it('gives the words of the service that fails or refuses', async () => {
         const { server } = site;
         const body = '{"errors":["the leader of Marathon is unknown","try later"]}';
-        server.spoil({ kind: 'answer', status: 500, body }, { line });
+        server.injectFault({ kind: 'answer', status: 500, body }, { line });
         const failed = await run(site, id).then(
           () => assert.fail('it went well'),
           (reason: unknown) => reason as Error,
         );
         assert.match(failed.message, /the leader of Marathon is unknown; try later/);
         assert.equal(count(line), 1);
-        server.spoil(undefined);
-        server.spoil({ kind: 'answer', status: 400, body }, { line });
-        const error = await refused(run(site, id), 'dcos.refused');
+        server.injectFault(undefined);
+        server.injectFault({ kind: 'answer', status: 400, body }, { line });
+        const error = await expectError(run(site, id), 'dcos.refused');
         assert.match(error.message, /the leader of Marathon is unknown; try later/);
       });
     });
@@ -195,18 +200,24 @@ describe('DC/OS: faults of the stand-in', function () {
 
   it('list: waits out failures that may pass, and gives the words of those that don’t', async () => {
     const { server } = site;
-    server.spoil({ kind: 'html', status: 503 }, { line: LIST, times: 2 });
+    server.injectFault({ kind: 'html', status: 503 }, { line: LIST, times: 2 });
     assert.equal((await site.list()).backups.length, 1);
-    server.spoil({ kind: 'cut', when: 'before' }, { line: LIST, times: 1 });
+    server.injectFault({ kind: 'cut', when: 'before' }, { line: LIST, times: 1 });
     assert.equal((await site.list()).backups.length, 1);
-    server.spoil({ kind: 'answer', status: 500, body: '{"errors":["no disk"]}' }, { line: LIST });
-    assert.match((await refused(site.list(), 'dcos.failed')).message, /no disk/);
-    server.spoil(undefined);
-    server.spoil({ kind: 'answer', status: 200, body: '{"a":1}' }, { line: LIST });
-    assert.match((await refused(site.list(), 'dcos.notDcos')).message, /JSON in an unknown format/);
-    server.spoil(undefined);
-    server.spoil({ kind: 'slow', milliseconds: 20_000 }, { line: LIST });
-    await refused(site.list(await site.within({ headers: 0.5 })), 'http.timeout');
+    server.injectFault(
+      { kind: 'answer', status: 500, body: '{"errors":["no disk"]}' },
+      { line: LIST },
+    );
+    assert.match((await expectError(site.list(), 'dcos.failed')).message, /no disk/);
+    server.injectFault(undefined);
+    server.injectFault({ kind: 'answer', status: 200, body: '{"a":1}' }, { line: LIST });
+    assert.match(
+      (await expectError(site.list(), 'dcos.notDcos')).message,
+      /JSON in an unknown format/,
+    );
+    server.injectFault(undefined);
+    server.injectFault({ kind: 'slow', milliseconds: 20_000 }, { line: LIST });
+    await expectError(site.list(await site.withTimeouts({ headers: 0.5 })), 'http.timeout');
   });
 
   for (const [name, begin, line] of [
@@ -226,57 +237,59 @@ describe('DC/OS: faults of the stand-in', function () {
         { kind: 'tokensRunOut' },
         { kind: 'cut', when: 'inBody' },
       ] as const) {
-        server.spoil(fault, { line: LOOK, times: 1, after: after++ });
+        server.injectFault(fault, { line: POLL, times: 1, after: after++ });
       }
       await begin();
       assert.equal(count(line), 1);
-      assert.ok(site.told.some((phase) => phase.startsWith('Waiting for DC/OS to respond again')));
+      assert.ok(
+        site.reported.some((phase) => phase.startsWith('Waiting for DC/OS to respond again')),
+      );
       assert.ok(server.backups.every(({ status }) => status === 'STATUS_READY'));
     });
   }
 
   it('create: an older backup of the same label is not taken for the one whose answer was lost', async () => {
     const { server } = site;
-    const older = server.keep('made-now');
-    server.spoil({ kind: 'cut', when: 'before' }, { line: CREATE, times: 1 });
-    await refused(site.create('made-now'), 'http.reset');
-    server.spoil({ kind: 'cut', when: 'after' }, { line: CREATE, times: 1 });
+    const older = server.addBackup('made-now');
+    server.injectFault({ kind: 'cut', when: 'before' }, { line: CREATE, times: 1 });
+    await expectError(site.create('made-now'), 'http.reset');
+    server.injectFault({ kind: 'cut', when: 'after' }, { line: CREATE, times: 1 });
     assert.notEqual((await site.create('made-now')).id, older);
   });
 
   it('ends where a status never changes, and names it', async () => {
-    const of = await site.within({ silence: 1 });
-    site.server.spoilBackups({ kind: 'stuck' });
-    const made = await refused(site.create('stuck-one', of), 'dcos.silent');
+    const of = await site.withTimeouts({ silence: 1 });
+    site.server.injectBackupFault({ kind: 'stuck' });
+    const made = await expectError(site.create('stuck-one', of), 'dcos.silent');
     assert.match(made.message, /for 1 second\. Last status: STATUS_BACKING_UP/);
     await site.clear();
-    id = site.server.keep('good-day');
-    site.server.spoilRestores({ kind: 'stuck' });
-    const restored = await refused(site.restore(id, of), 'dcos.silent');
+    id = site.server.addBackup('good-day');
+    site.server.injectRestoreFault({ kind: 'stuck' });
+    const restored = await expectError(site.restore(id, of), 'dcos.silent');
     assert.match(restored.message, /the restore of good-day.*restore STATUS_RESTORING/);
     // The platform is still busy, so no other backup starts.
-    await refused(site.create('another', of), 'dcos.busy');
+    await expectError(site.create('another', of), 'dcos.busy');
   });
 
   it('ends where DC/OS is not heard of any more', async () => {
-    site.server.spoil({ kind: 'html', status: 502 }, { line: LOOK });
-    const of = await site.within({ silence: 2 });
-    const error = await refused(site.create('unheard-of', of), 'dcos.silent');
+    site.server.injectFault({ kind: 'html', status: 502 }, { line: POLL });
+    const of = await site.withTimeouts({ silence: 2 });
+    const error = await expectError(site.create('unheard-of', of), 'dcos.silent');
     assert.match(error.message, /No response about the backup unheard-of.*status 502/);
   });
 
   it('ends where a backup vanishes, and is patient where masters take turns', async () => {
-    const two = await DcosSite.make({ masters: 2, backup: { looks: 3, milliseconds: 0 } });
+    const two = await DcosFixture.make({ masters: 2, backup: { looks: 3, milliseconds: 0 } });
     try {
-      two.server.spoilBackups({ kind: 'stuck' });
+      two.server.injectBackupFault({ kind: 'stuck' });
       const running = two.create('stuck-one');
       running.catch(() => undefined);
-      await two.until('it to be looked at', () => two.asked(LOOK).length > 0);
+      await two.until('it to be looked at', () => two.requestsMatching(POLL).length > 0);
       two.server.settings.master = 1;
-      const error = await refused(running, 'dcos.vanished');
+      const error = await expectError(running, 'dcos.vanished');
       assert.match(error.message, /no longer lists it/);
       assert.match(error.next, /single master/);
-      two.server.spoilBackups(undefined);
+      two.server.injectBackupFault(undefined);
       await two.clear();
       two.server.settings.master = 'alternating';
       assert.equal((await two.create('by-turns')).state, 'ready');
@@ -300,25 +313,25 @@ describe('DC/OS: faults of the stand-in', function () {
       const running = run(abort.signal);
       running.catch(() => undefined);
       await site.until('it to be begun', () => count(line) > 0);
-      const looks = count(LOOK);
-      await site.until('it to be looked at', () => count(LOOK) > looks);
+      const looks = count(POLL);
+      await site.until('it to be looked at', () => count(POLL) > looks);
       abort.abort();
-      const error = await refused(running, 'core.cancelled');
+      const error = await expectError(running, 'core.cancelled');
       assert.match(error.message, /no longer being followed/);
       assert.match(error.next, /List the backups/);
       assert.equal(count(line), 1);
       // Our lock is released, and the service itself reports that it is busy.
-      await refused(site.create('another'), 'dcos.busy');
+      await expectError(site.create('another'), 'dcos.busy');
     });
 
     it(`${name}: cancelled while it is asked for, says that it may have begun`, async () => {
-      site.server.spoil({ kind: 'slow', milliseconds: 5000 }, { line });
+      site.server.injectFault({ kind: 'slow', milliseconds: 5000 }, { line });
       const abort = new AbortController();
       const running = run(abort.signal);
       running.catch(() => undefined);
       await site.until('it to be asked for', () => count(line) > 0);
       abort.abort();
-      const error = await refused(running, 'core.cancelled');
+      const error = await expectError(running, 'core.cancelled');
       assert.match(error.message, /If it has already started/);
     });
   }

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
-import { refused } from '../../support/refused';
-import { CREATE, DELETE, DcosSite, LIST, LOOK, RESTORE } from './site';
+import { expectError } from '../../support/refused';
+import { CREATE, DELETE, DcosFixture, LIST, POLL, RESTORE } from './site';
 
 describe('DC/OS: backups of the stand-in’s service', function () {
   this.timeout(120_000);
-  let site: DcosSite;
+  let site: DcosFixture;
 
   beforeEach(async () => {
-    site = await DcosSite.make();
+    site = await DcosFixture.make();
   });
   afterEach(async () => {
-    assert.deepEqual(site.server.broken, []);
+    assert.deepEqual(site.server.schemaViolations, []);
     await site.remove();
   });
 
@@ -26,14 +26,14 @@ describe('DC/OS: backups of the stand-in’s service', function () {
       made.facts.map(([name]) => name),
       ['DC/OS version', 'Timestamp'],
     );
-    const [sent, ...again] = site.asked(CREATE);
+    const [sent, ...again] = site.requestsMatching(CREATE);
     assert.deepEqual(again, []);
     assert.equal(sent?.body, '{"label":"nightly"}');
     assert.equal(sent.auth, 'token');
     assert.equal(sent.headers['accept'], 'application/json');
-    assert.ok(site.asked(LOOK).length >= 3);
+    assert.ok(site.requestsMatching(POLL).length >= 3);
     assert.ok(
-      site.told.some((line) => /STATUS_BACKING_UP \(marathon STATUS_BACKING_UP\)/.test(line)),
+      site.reported.some((line) => /STATUS_BACKING_UP \(marathon STATUS_BACKING_UP\)/.test(line)),
     );
     assert.deepEqual(await site.list(), { backups: [made], warnings: [] });
   });
@@ -41,18 +41,18 @@ describe('DC/OS: backups of the stand-in’s service', function () {
   it('get a label from the time where none is given, since the service needs one', async () => {
     const made = await site.create();
     assert.match(made.name, /^cb-\d{8}T\d{6}Z$/);
-    await refused(site.create('.ab'), 'core.badLabel');
-    assert.equal(site.asked(CREATE).length, 1);
+    await expectError(site.create('.ab'), 'core.badLabel');
+    assert.equal(site.requestsMatching(CREATE).length, 1);
   });
 
   it('are listed newest first, to the nanosecond, with what is not finished and what failed', async () => {
     const at = (fraction: string) => ({ timestamp: `2020-01-01T00:00:00.${fraction}Z` });
     const { server } = site;
-    server.keep('second', at('000000002'));
-    server.keep('third', at('000000003'));
-    server.keep('first', at('000000001'));
-    server.spoilBackups({ kind: 'fails', reason: 'no space left on device' });
-    const error = await refused(site.create('broken'), 'dcos.backupFailed');
+    server.addBackup('second', at('000000002'));
+    server.addBackup('third', at('000000003'));
+    server.addBackup('first', at('000000001'));
+    server.injectBackupFault({ kind: 'fails', reason: 'no space left on device' });
+    const error = await expectError(site.create('broken'), 'dcos.backupFailed');
     assert.match(error.message, /marathon: no space left on device/);
     const { backups } = await site.list();
     assert.deepEqual(
@@ -67,7 +67,7 @@ describe('DC/OS: backups of the stand-in’s service', function () {
 
   it('are told apart where one label begins as another', async () => {
     const { server } = site;
-    const other = server.keep('night-long');
+    const other = server.addBackup('night-long');
     const made = await site.create('night');
     assert.equal(made.name, 'night');
     await site.delete(made.id);
@@ -75,7 +75,7 @@ describe('DC/OS: backups of the stand-in’s service', function () {
       server.backups.map(({ id }) => id),
       [other],
     );
-    const [sent, ...again] = site.asked(DELETE);
+    const [sent, ...again] = site.requestsMatching(DELETE);
     assert.deepEqual(again, []);
     assert.equal(sent?.body, JSON.stringify({ id: made.id }));
     assert.equal(sent.headers['content-length'], String(sent.body.length));
@@ -83,7 +83,7 @@ describe('DC/OS: backups of the stand-in’s service', function () {
 
   it('are not missed where they were deleted from here, and are where another master answers', async () => {
     await site.remove();
-    site = await DcosSite.make({ masters: 2 });
+    site = await DcosFixture.make({ masters: 2 });
     const kept = await site.create('kept');
     const gone = await site.create('gone');
     assert.equal((await site.list()).backups.length, 2);
@@ -113,13 +113,13 @@ describe('DC/OS: backups of the stand-in’s service', function () {
     assert.equal(line('dcos.noHistory')?.severity, 'info');
     assert.match(line('dcos.covers')?.title ?? '', /only the state of the root Marathon/);
     assert.equal(line('dcos.version'), undefined);
-    assert.equal(site.asked(RESTORE).length, 0);
+    assert.equal(site.requestsMatching(RESTORE).length, 0);
     const { hosted: backup, safetyBackup } = await site.restorePlanned(plan);
     assert.equal(backup.state, 'ready');
     assert.equal(backup.restores?.[0]?.state, 'ready');
     assert.match(safetyBackup ?? '', /^before-restore-/);
     assert.deepEqual(server.groups, before);
-    assert.equal(site.asked(RESTORE).length, 1);
+    assert.equal(site.requestsMatching(RESTORE).length, 1);
     assert.deepEqual(
       (await site.list()).backups.map(({ name }) => name),
       ['before-restore', 'good-day'],
@@ -139,10 +139,10 @@ describe('DC/OS: backups of the stand-in’s service', function () {
           assert.equal(backup.state, 'ready');
           // The restore has finished, not just started.
           assert.deepEqual(site.server.groups, before);
-          assert.equal(site.asked(RESTORE).length, round);
+          assert.equal(site.requestsMatching(RESTORE).length, round);
         }
-        site.server.spoilRestores({ kind: 'fails', reason: 'the archive is damaged' });
-        const error = await refused(site.restore(id), 'dcos.restoreFailed');
+        site.server.injectRestoreFault({ kind: 'fails', reason: 'the archive is damaged' });
+        const error = await expectError(site.restore(id), 'dcos.restoreFailed');
         assert.match(error.message, /the archive is damaged/);
       });
     }
@@ -150,43 +150,43 @@ describe('DC/OS: backups of the stand-in’s service', function () {
 
   it('say what is not known of a restore that the service tells nothing of', async () => {
     Object.assign(site.server.settings, { restores: 'none', ownStatus: 'staysReady' });
-    const id = site.server.keep('good-day');
-    const error = await refused(
-      site.restore(id, await site.within({ silence: 1 })),
+    const id = site.server.addBackup('good-day');
+    const error = await expectError(
+      site.restore(id, await site.withTimeouts({ silence: 1 })),
       'dcos.restoreUnconfirmed',
     );
     assert.match(error.message, /has not reported it/);
-    assert.equal(site.asked(RESTORE).length, 1);
+    assert.equal(site.requestsMatching(RESTORE).length, 1);
   });
 
   it('are not restored where they are not whole, unknown, or another is at work', async () => {
     const { server } = site;
-    const failed = server.keep('broken', { status: 'STATUS_ERROR' });
+    const failed = server.addBackup('broken', { status: 'STATUS_ERROR' });
     const plan = await site.plan(failed);
     assert.equal(plan.possible, false);
     assert.deepEqual(
       plan.items.filter(({ severity }) => severity === 'blocker').map(({ code }) => code),
       ['dcos.notReady'],
     );
-    await refused(site.restorePlanned(plan), 'core.notRestorable');
-    await refused(site.plan('no-such-backup'), 'dcos.unknownBackup');
-    const good = server.keep('good-day');
+    await expectError(site.restorePlanned(plan), 'core.notRestorable');
+    await expectError(site.plan('no-such-backup'), 'dcos.unknownBackup');
+    const good = server.addBackup('good-day');
     const fine = await site.plan(good);
     assert.equal(fine.possible, true);
-    const busy = server.keep('running', { status: 'STATUS_BACKING_UP' });
+    const busy = server.addBackup('running', { status: 'STATUS_BACKING_UP' });
     const blocked = await site.plan(good);
     assert.match(
       blocked.items.find(({ code }) => code === 'dcos.busy')?.title ?? '',
       new RegExp(busy),
     );
     // The plan was made before the other operation started, and is checked again.
-    await refused(site.restorePlanned(fine), 'core.planChanged');
-    assert.equal(site.asked(RESTORE).length, 0);
+    await expectError(site.restorePlanned(fine), 'core.planChanged');
+    assert.equal(site.requestsMatching(RESTORE).length, 0);
   });
 
   it('are not made while another is: by whoever, named, in the plan and again when it begins', async () => {
-    const busy = site.server.keep('running', { status: 'STATUS_BACKING_UP' });
-    const error = await refused(site.create('one-more'), 'dcos.busy');
+    const busy = site.server.addBackup('running', { status: 'STATUS_BACKING_UP' });
+    const error = await expectError(site.create('one-more'), 'dcos.busy');
     assert.match(error.message, new RegExp(busy));
     const cluster = await site.cluster();
     const { items } = await site.operations.planBackup(
@@ -194,18 +194,18 @@ describe('DC/OS: backups of the stand-in’s service', function () {
       site.context(),
     );
     assert.equal(items.find(({ code }) => code === 'dcos.busy')?.severity, 'blocker');
-    assert.equal(site.asked(CREATE).length, 0);
+    assert.equal(site.requestsMatching(CREATE).length, 0);
   });
 
   it('are not made twice at a time from here', async () => {
-    site.server.spoilBackups({ kind: 'stuck' });
+    site.server.injectBackupFault({ kind: 'stuck' });
     const abort = new AbortController();
     const running = site.create('first', undefined, site.context(abort.signal));
     running.catch(() => undefined);
-    await site.until('it to be followed', () => site.asked(LOOK).length > 0);
-    await refused(site.create('second'), 'vault.locked');
+    await site.until('it to be followed', () => site.requestsMatching(POLL).length > 0);
+    await expectError(site.create('second'), 'vault.locked');
     abort.abort();
-    await refused(running, 'core.cancelled');
+    await expectError(running, 'core.cancelled');
   });
 
   it('announce what a backup does to Marathon, and what an export does not', async () => {
@@ -227,12 +227,12 @@ describe('DC/OS: backups of the stand-in’s service', function () {
     const deploying = (await announced('service')).find(({ code }) => code === 'dcos.deploying');
     assert.equal(deploying?.severity, 'warning');
     assert.match(deploying.detail ?? '', /2 deployments: \/web, \/pod/);
-    assert.deepEqual(site.asked(/^(POST \/system|DELETE)/), []);
+    assert.deepEqual(site.requestsMatching(/^(POST \/system|DELETE)/), []);
   });
 
   it('warn of another version, and of the last one that could be restored', async () => {
     const { server } = site;
-    const old = server.keep('old-one', { dcos_version: '1.13' });
+    const old = server.addBackup('old-one', { dcos_version: '1.13' });
     const { items } = await site.plan(old);
     assert.match(items.find(({ code }) => code === 'dcos.version')?.title ?? '', /1\.13.*2\.1\.0/);
     const cluster = await site.cluster();
@@ -241,14 +241,14 @@ describe('DC/OS: backups of the stand-in’s service', function () {
       return plan.items.map(({ severity, code }) => `${severity} ${code}`);
     };
     assert.deepEqual(await removal(old), ['warning dcos.lastBackup']);
-    const failed = server.keep('broken', { status: 'STATUS_ERROR' });
+    const failed = server.addBackup('broken', { status: 'STATUS_ERROR' });
     assert.deepEqual(await removal(failed), []);
-    const running = server.keep('running', { status: 'STATUS_BACKING_UP' });
+    const running = server.addBackup('running', { status: 'STATUS_BACKING_UP' });
     assert.deepEqual(await removal(running), ['blocker dcos.notFinished']);
-    await refused(site.delete(running), 'core.notRemovable');
-    await refused(site.delete('no-such-backup'), 'dcos.unknownBackup');
-    assert.equal(site.asked(DELETE).length, 0);
-    server.keep('another');
+    await expectError(site.delete(running), 'core.notRemovable');
+    await expectError(site.delete('no-such-backup'), 'dcos.unknownBackup');
+    assert.equal(site.requestsMatching(DELETE).length, 0);
+    server.addBackup('another');
     assert.deepEqual(await removal(old), []);
   });
 
@@ -262,11 +262,11 @@ describe('DC/OS: backups of the stand-in’s service', function () {
       servers: [],
       warnings: [],
     });
-    site.server.spoil({ kind: 'html', status: 503 }, { line: /marathon/ });
+    site.server.injectFault({ kind: 'html', status: 503 }, { line: /marathon/ });
     const degraded = await status();
     assert.equal(degraded.health, 'degraded');
     assert.match(degraded.reason ?? '', /Marathon does not respond.*status 503: a page of HTML/);
-    site.server.spoil(undefined);
+    site.server.injectFault(undefined);
     const { operator } = site.server;
     const less = await site.cluster(
       { user: operator.user, password: { secret: 'password' } },
@@ -277,6 +277,6 @@ describe('DC/OS: backups of the stand-in’s service', function () {
     assert.match(seen.warnings[0] ?? '', /The status of Marathon is unknown/);
     // This user can make backups, but can't read Marathon.
     assert.equal((await site.create('by-operator', less)).state, 'ready');
-    assert.equal(site.asked(LIST).length > 0, true);
+    assert.equal(site.requestsMatching(LIST).length > 0, true);
   });
 });

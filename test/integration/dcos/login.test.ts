@@ -2,23 +2,23 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
-import { refused } from '../../support/refused';
-import { DcosSite, LIST, LOGIN, PASSWORD } from './site';
+import { expectError } from '../../support/refused';
+import { DcosFixture, LIST, LOGIN, PASSWORD } from './site';
 
 describe('DC/OS: logging in at the stand-in', function () {
   this.timeout(120_000);
-  let site: DcosSite;
+  let site: DcosFixture;
 
   before(async () => {
-    site = await DcosSite.make({ tls: true });
+    site = await DcosFixture.make({ tls: true });
   });
   after(() => site.remove());
   beforeEach(() => {
-    site.server.keep('good-day');
+    site.server.addBackup('good-day');
   });
   afterEach(async () => {
-    assert.deepEqual(site.server.broken, []);
-    site.server.spoil(undefined);
+    assert.deepEqual(site.server.schemaViolations, []);
+    site.server.injectFault(undefined);
     site.server.settings.tokenSeconds = 5 * 24 * 3600;
     await site.clear();
   });
@@ -30,7 +30,7 @@ describe('DC/OS: logging in at the stand-in', function () {
   const byPassword = (password = site.server.admin.password) =>
     cluster({ user: site.server.admin.user, password: PASSWORD }, { password });
   const byToken = (token: string) => cluster({ token: { secret: 'token' } }, { token });
-  const logins = () => site.asked(LOGIN).length;
+  const logins = () => site.requestsMatching(LOGIN).length;
   const lists = async (of: ResolvedCluster) =>
     assert.equal((await site.list(of)).backups.length, 1);
 
@@ -42,7 +42,7 @@ describe('DC/OS: logging in at the stand-in', function () {
     await lists(of);
     await lists(of);
     assert.equal(logins(), before);
-    assert.ok(site.asked(LIST).every(({ auth }) => auth === 'token'));
+    assert.ok(site.requestsMatching(LIST).every(({ auth }) => auth === 'token'));
   });
 
   it('is done by a service account, its key given or in a file', async () => {
@@ -58,7 +58,7 @@ describe('DC/OS: logging in at the stand-in', function () {
       { serviceAccount: 'nobody', privateKey: { secret: 'key' } },
       { key: privateKey },
     );
-    const error = await refused(site.list(of), 'dcos.badLogin');
+    const error = await expectError(site.list(of), 'dcos.badLogin');
     assert.match(
       error.message,
       /"nobody".*status 401: Unauthorized; The credentials are not known/,
@@ -72,16 +72,19 @@ describe('DC/OS: logging in at the stand-in', function () {
     const token = await server.token(user, 3600);
     await lists(await byToken(token));
     assert.equal(logins(), 0);
-    const old = await refused(
+    const old = await expectError(
       site.list(await byToken(await server.token(user, -60))),
       'dcos.tokenExpired',
     );
     assert.match(old.message, /expired on \d{4}-\d\d-\d\dT/);
     assert.match(old.next, /dcos config show core\.dcos_acs_token/);
     server.revokeTokens();
-    const revoked = await refused(site.list(await byToken(token)), 'dcos.tokenExpired');
+    const revoked = await expectError(site.list(await byToken(token)), 'dcos.tokenExpired');
     assert.match(revoked.message, /the `token` in the configuration is not logged in/);
-    const none = await refused(site.list(await byToken('not-a-token-at-all')), 'dcos.tokenExpired');
+    const none = await expectError(
+      site.list(await byToken('not-a-token-at-all')),
+      'dcos.tokenExpired',
+    );
     assert.ok(!none.message.includes('not-a-token-at-all'));
     assert.equal(logins(), 0);
   });
@@ -96,56 +99,56 @@ describe('DC/OS: logging in at the stand-in', function () {
     await site.list(of);
     assert.ok(logins() > before);
     // No request was refused, so the renewal was not triggered by a 401.
-    assert.ok(site.asked(LIST).length <= 4, String(site.asked(LIST).length));
+    assert.ok(site.requestsMatching(LIST).length <= 4, String(site.requestsMatching(LIST).length));
   });
 
   it('is done anew once after a 401, and not for ever', async () => {
     const of = await byPassword();
     await lists(of);
     const before = logins();
-    site.server.spoil({ kind: 'tokensRunOut' }, { line: LIST });
-    const asked = site.asked(LIST).length;
-    await refused(site.list(of), 'dcos.denied');
+    site.server.injectFault({ kind: 'tokensRunOut' }, { line: LIST });
+    const asked = site.requestsMatching(LIST).length;
+    await expectError(site.list(of), 'dcos.denied');
     assert.equal(logins(), before + 1);
-    assert.equal(site.asked(LIST).length, asked + 2);
+    assert.equal(site.requestsMatching(LIST).length, asked + 2);
   });
 
   it('is waited for where the login itself fails for a while', async () => {
     site.server.revokeTokens();
-    site.server.spoil({ kind: 'html', status: 503 }, { line: LOGIN, times: 2 });
+    site.server.injectFault({ kind: 'html', status: 503 }, { line: LOGIN, times: 2 });
     await lists(await byPassword());
     site.server.revokeTokens();
-    site.server.spoil({ kind: 'html', status: 500 }, { line: LOGIN });
-    await refused(site.list(await byPassword()), 'dcos.failed');
-    site.server.spoil(undefined);
-    site.server.spoil({ kind: 'html', status: 200 }, { line: LOGIN });
-    await refused(site.list(await byPassword()), 'dcos.notDcos');
+    site.server.injectFault({ kind: 'html', status: 500 }, { line: LOGIN });
+    await expectError(site.list(await byPassword()), 'dcos.failed');
+    site.server.injectFault(undefined);
+    site.server.injectFault({ kind: 'html', status: 200 }, { line: LOGIN });
+    await expectError(site.list(await byPassword()), 'dcos.notDcos');
   });
 
   it('is refused with what is wrong, and without the password', async () => {
-    const error = await refused(site.list(await byPassword('not that one')), 'dcos.badLogin');
+    const error = await expectError(site.list(await byPassword('not that one')), 'dcos.badLogin');
     assert.match(error.message, /"bootstrapuser"/);
     assert.ok(!error.message.includes('not that one'));
     const both = await cluster(
       { user: 'me', password: PASSWORD, token: { secret: 'token' } },
       { password: 'x', token: 'y' },
     );
-    await refused(site.list(both), 'dcos.badConnection');
+    await expectError(site.list(both), 'dcos.badConnection');
   });
 
   it('is not begun where the certificate is not that of the CA', async () => {
     const { admin, otherCaFile } = site.server;
     const fields = { user: admin.user, password: PASSWORD };
     const secrets = { password: admin.password };
-    await refused(
+    await expectError(
       site.list(await cluster({ ...fields, caFile: otherCaFile }, secrets)),
       'http.tlsUntrusted',
     );
-    await refused(
+    await expectError(
       site.list(await cluster({ ...fields, caFile: undefined }, secrets)),
       'http.tlsUntrusted',
     );
-    await refused(
+    await expectError(
       site.list(await cluster({ ...fields, caFile: join(site.folder, 'none') }, secrets)),
       'http.badCaFile',
     );
@@ -157,17 +160,17 @@ describe('DC/OS: logging in at the stand-in', function () {
     server.revokeTokens();
     const of = await byPassword();
     await site.create('nightly', of);
-    server.spoil({ kind: 'tokensRunOut' }, { line: LIST });
-    await refused(site.list(of), 'dcos.denied');
-    server.spoil(undefined);
+    server.injectFault({ kind: 'tokensRunOut' }, { line: LIST });
+    await expectError(site.list(of), 'dcos.denied');
+    server.injectFault(undefined);
     const token = await server.token(server.admin.user, 3600);
     const echo = {
       kind: 'answer',
       status: 500,
       body: `{"errors":["bad token ${token}"]}`,
     } as const;
-    server.spoil(echo, { line: LIST });
-    const echoed = await refused(site.list(await byToken(token)), 'dcos.failed');
+    server.injectFault(echo, { line: LIST });
+    const echoed = await expectError(site.list(await byToken(token)), 'dcos.failed');
     assert.match(echoed.message, /bad token •••/);
     const secrets = [server.admin.password, token, 'eyJ'];
     for (const request of server.requests) {
@@ -184,15 +187,15 @@ describe('DC/OS: logging in at the stand-in', function () {
 
 describe('DC/OS: the open edition', function () {
   this.timeout(180_000);
-  let site: DcosSite;
+  let site: DcosFixture;
   before(async () => {
-    site = await DcosSite.make({ variant: 'open', version: '1.13.5' });
+    site = await DcosFixture.make({ variant: 'open', version: '1.13.5' });
   });
   after(() => site.remove());
 
   it('is told as such, by whatever its routers answer', async () => {
     for (const ask of [() => site.list(), () => site.create('nightly'), () => site.plan('any')]) {
-      const error = await refused(ask(), 'dcos.openEdition');
+      const error = await expectError(ask(), 'dcos.openEdition');
       assert.match(error.message, /open edition of DC\/OS 1\.13\.5/);
       assert.match(error.next, /export/i);
     }

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { DcosConnections } from '../../../src/systems/dcos/connections';
 import { countInventory } from '../../../src/systems/dcos/status';
-import { refused } from '../../support/refused';
-import { DcosSite, LIST, LOOK } from './site';
+import { expectError } from '../../support/refused';
+import { DcosFixture, LIST, POLL } from './site';
 
 describe('DC/OS: answers that nobody expects', function () {
   this.timeout(120_000);
-  let site: DcosSite;
+  let site: DcosFixture;
 
   beforeEach(async () => {
-    site = await DcosSite.make();
-    site.server.keep('good-day');
+    site = await DcosFixture.make();
+    site.server.addBackup('good-day');
   });
   afterEach(() => site.remove());
 
@@ -20,7 +20,7 @@ describe('DC/OS: answers that nobody expects', function () {
     const deep = `${'['.repeat(50_000)}${']'.repeat(50_000)}`;
     const told = (id: string, more = '') => `{"id":${JSON.stringify(id)},"status":"S"${more}}`;
     const body = `[${told(odd, `,"deep":${deep}`)},${told('half\ud800')},${told(odd)}]`;
-    server.spoil({ kind: 'answer', status: 200, body }, { line: LIST });
+    server.injectFault({ kind: 'answer', status: 200, body }, { line: LIST });
     const { backups } = await site.list();
     assert.deepEqual(backups.map(({ id }) => id).sort(), [odd, 'half\ud800'].sort());
     // The IDs are sent unchanged, whatever the result.
@@ -29,18 +29,20 @@ describe('DC/OS: answers that nobody expects', function () {
         assert.match(String((error as { code?: string }).code), /^dcos\./);
       });
     }
-    const asked = site.asked(LOOK).map(({ path }) => new URL(path, server.address).searchParams);
+    const asked = site
+      .requestsMatching(POLL)
+      .map(({ path }) => new URL(path, server.address).searchParams);
     assert.ok(asked.some((query) => query.get('prefix') === odd && query.size === 1));
     assert.ok(asked.some((query) => query.get('prefix') === 'half'));
-    server.spoil(undefined);
-    server.spoil({ kind: 'answer', status: 200, body: '[{"id":7}]' }, { line: LIST });
-    await refused(site.list(), 'dcos.notDcos');
+    server.injectFault(undefined);
+    server.injectFault({ kind: 'answer', status: 200, body: '[{"id":7}]' }, { line: LIST });
+    await expectError(site.list(), 'dcos.notDcos');
   });
 
   it('may be a thousand backups, each once and in its order', async () => {
     const { server } = site;
     const stamp = (at: number) => `2020-01-01T00:00:00.${String(at).padStart(9, '0')}Z`;
-    for (let at = 1; at < 1000; at++) server.keep(`label-${at}`, { timestamp: stamp(at * 7) });
+    for (let at = 1; at < 1000; at++) server.addBackup(`label-${at}`, { timestamp: stamp(at * 7) });
     const { backups } = await site.list();
     assert.equal(backups.length, 1000);
     const names = backups.slice(1).map(({ name }) => name);
@@ -54,7 +56,7 @@ describe('DC/OS: answers that nobody expects', function () {
   it('of groups that lie too deep end in nothing worse than no count and no export', async () => {
     const { server } = site;
     const body = `${'{"groups":['.repeat(20_000)}{}${']}'.repeat(20_000)}`;
-    server.spoil({ kind: 'answer', status: 200, body }, { line: /marathon\/v2\/groups/ });
+    server.injectFault({ kind: 'answer', status: 200, body }, { line: /marathon\/v2\/groups/ });
     const cluster = await site.cluster();
     const dcos = new DcosConnections(cluster.connected, site.folder);
     try {
@@ -64,6 +66,6 @@ describe('DC/OS: answers that nobody expects', function () {
     }
     const options = { cluster, mode: 'export', origin: { kind: 'manual' } } as const;
     const taking = site.operations.backup(options, site.context());
-    assert.match((await refused(taking, 'dcos.notDcos')).message, /nested deeper/);
+    assert.match((await expectError(taking, 'dcos.notDcos')).message, /nested deeper/);
   });
 });

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
-import { refused } from '../../support/refused';
-import { CREATE, DcosSite, LOGIN, LOOK, RESTORE } from './site';
+import { expectError } from '../../support/refused';
+import { CREATE, DcosFixture, LOGIN, POLL, RESTORE } from './site';
 
 describe('DC/OS: tokens that run out while something is followed', function () {
   this.timeout(120_000);
-  let site: DcosSite;
+  let site: DcosFixture;
   let id: string;
 
-  const count = (line: RegExp) => site.asked(line).length;
+  const count = (line: RegExp) => site.requestsMatching(line).length;
 
   beforeEach(async () => {
-    site = await DcosSite.make();
-    id = site.server.keep('good-day');
+    site = await DcosFixture.make();
+    id = site.server.addBackup('good-day');
   });
   afterEach(() => site.remove());
 
@@ -25,8 +25,8 @@ describe('DC/OS: tokens that run out while something is followed', function () {
       server.settings.backup = server.settings.restore = { looks: 30, milliseconds: 0 };
       const token = await server.token(server.admin.user);
       const of = await site.cluster({ token: { secret: 'token' } }, { token });
-      server.spoil({ kind: 'tokensRunOut' }, { line: LOOK, times: 1, after: 2 });
-      const error = await refused(begin(of), 'dcos.tokenExpired');
+      server.injectFault({ kind: 'tokensRunOut' }, { line: POLL, times: 1, after: 2 });
+      const error = await expectError(begin(of), 'dcos.tokenExpired');
       assert.match(
         error.message,
         /can no longer be followed. If it has already started, DC\/OS will finish it/,

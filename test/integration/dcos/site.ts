@@ -13,22 +13,22 @@ import type { HostedBackup, HostedListing } from '../../../src/core/model';
 import type { HostedRestorePlan } from '../../../src/core/plan';
 import type { RunContext } from '../../../src/core/ports';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import type { DcosRequest, DcosStandIn, DcosStandInOptions } from '../../standins/dcos/contract';
-import { startDcosStandIn } from '../../standins/dcos/server';
-import { hosted, hostedPlan } from '../../support/made';
+import type { DcosRequest, DcosMock, DcosMockOptions } from '../../standins/dcos/contract';
+import { startDcosMock } from '../../standins/dcos/server';
+import { expectHosted, expectHostedPlan } from '../../support/made';
 
 /** Long enough for a slow machine. */
-const SILENCE = 20;
+const IDLE_TIMEOUT_SECONDS = 20;
 
 /** A mock DC/OS, a vault, an activity log, and the operations as callers use them. */
-export class DcosSite {
+export class DcosFixture {
   readonly operations: Operations;
   readonly vault: string;
   /** All reported phases, log lines and errors. */
-  readonly told: string[] = [];
+  readonly reported: string[] = [];
 
   private constructor(
-    readonly server: DcosStandIn,
+    readonly server: DcosMock,
     readonly folder: string,
   ) {
     this.vault = join(folder, 'vault');
@@ -40,9 +40,9 @@ export class DcosSite {
     });
   }
 
-  static async make(options: DcosStandInOptions = {}): Promise<DcosSite> {
+  static async make(options: DcosMockOptions = {}): Promise<DcosFixture> {
     const folder = await mkdtemp(join(tmpdir(), 'cb-dcos-'));
-    return new DcosSite(await startDcosStandIn(options), folder);
+    return new DcosFixture(await startDcosMock(options), folder);
   }
 
   async remove(): Promise<void> {
@@ -57,7 +57,7 @@ export class DcosSite {
   ): Promise<ResolvedCluster> {
     const { address } = this.server;
     const { timeouts, ...more } = fields;
-    const limits = { silence: SILENCE, ...(timeouts as object | undefined) };
+    const limits = { silence: IDLE_TIMEOUT_SECONDS, ...(timeouts as object | undefined) };
     const entry = { system: 'dcos', address, vault: this.vault, timeouts: limits, ...more };
     const text = JSON.stringify({ clusters: { prod: entry } });
     const file = join(this.folder, 'cluster-backup.jsonc');
@@ -73,13 +73,13 @@ export class DcosSite {
   }
 
   /** Returns the administrator's cluster with other timeouts. */
-  within(timeouts: Record<string, number>): Promise<ResolvedCluster> {
+  withTimeouts(timeouts: Record<string, number>): Promise<ResolvedCluster> {
     return this.cluster({ user: this.server.admin.user, password: PASSWORD, timeouts });
   }
 
   /** Returns a context that records everything reported to it. */
   context(signal = new AbortController().signal): RunContext {
-    const tell = (line: string) => void this.told.push(line);
+    const tell = (line: string) => void this.reported.push(line);
     return {
       signal,
       progress: ({ phase }) => tell(phase),
@@ -90,7 +90,9 @@ export class DcosSite {
 
   async create(label?: string, of?: ResolvedCluster, run = this.context()): Promise<HostedBackup> {
     const cluster = of ?? (await this.cluster());
-    return this.#heard(hosted(this.operations.backup({ cluster, mode: 'service', label }, run)));
+    return this.#heard(
+      expectHosted(this.operations.backup({ cluster, mode: 'service', label }, run)),
+    );
   }
 
   async list(of?: ResolvedCluster): Promise<HostedListing> {
@@ -102,7 +104,9 @@ export class DcosSite {
     const cluster = of ?? (await this.cluster());
     const source = { kind: 'hosted' as const, id };
     return this.#heard(
-      hostedPlan(this.operations.planRestore({ source, cluster, safetyBackup }, this.context())),
+      expectHostedPlan(
+        this.operations.planRestore({ source, cluster, safetyBackup }, this.context()),
+      ),
     );
   }
 
@@ -131,7 +135,7 @@ export class DcosSite {
   }
 
   /** Returns the requests whose method and path match. */
-  asked(line: RegExp): DcosRequest[] {
+  requestsMatching(line: RegExp): DcosRequest[] {
     return this.server.requests.filter(({ method, path }) => line.test(`${method} ${path}`));
   }
 
@@ -145,7 +149,7 @@ export class DcosSite {
   /** Resets the server and the local files. */
   async clear(): Promise<void> {
     this.server.clear();
-    this.told.length = 0;
+    this.reported.length = 0;
     await rm(this.folder, { recursive: true, force: true });
     await mkdir(this.folder);
   }
@@ -156,14 +160,14 @@ export class DcosSite {
     const texts = files
       .filter((file) => file.isFile())
       .map((file) => readFile(join(file.parentPath, file.name), 'utf8'));
-    return [...this.told, ...(await Promise.all(texts))].join('\n');
+    return [...this.reported, ...(await Promise.all(texts))].join('\n');
   }
 
   async #heard<T>(work: Promise<T>): Promise<T> {
     try {
       return await work;
     } catch (error) {
-      this.told.push(JSON.stringify(toErrorInfo(error)));
+      this.reported.push(JSON.stringify(toErrorInfo(error)));
       throw error;
     }
   }
@@ -172,7 +176,7 @@ export class DcosSite {
 export const PASSWORD = { secret: 'password' };
 export const LIST = /^GET \/system\/v1\/backup\/v1\/list/;
 /** The request that polls one backup. */
-export const LOOK = /^GET \/system\/v1\/backup\/v1\/list\?prefix=/;
+export const POLL = /^GET \/system\/v1\/backup\/v1\/list\?prefix=/;
 export const CREATE = /^POST \/system\/v1\/backup\/v1\/create/;
 export const RESTORE = /^POST \/system\/v1\/backup\/v1\/restore/;
 export const DELETE = /^DELETE \/system\/v1\/backup\/v1\/delete/;

@@ -3,8 +3,8 @@ import { readFile } from 'node:fs/promises';
 import { request as plain } from 'node:http';
 import type { IncomingHttpHeaders } from 'node:http';
 import { request as secure } from 'node:https';
-import type { BackupMetadata, DcosStandIn, DcosStandInOptions } from '../../standins/dcos/contract';
-import { startDcosStandIn } from '../../standins/dcos/server';
+import type { BackupMetadata, DcosMock, DcosMockOptions } from '../../standins/dcos/contract';
+import { startDcosMock } from '../../standins/dcos/server';
 import { jwtPart, signJwt } from '../../standins/dcos/jwt';
 
 const BACKUP = '/system/v1/backup/v1';
@@ -18,16 +18,16 @@ interface Answer {
 
 /** Sends a plain HTTP request, without the product's client. */
 function ask(
-  standIn: DcosStandIn,
+  mockServer: DcosMock,
   line: string,
   more: { headers?: Record<string, string>; body?: string; ca?: string; chunked?: boolean } = {},
 ): Promise<Answer> {
   const [method, path = '/'] = line.split(' ');
   const { headers = {}, body, ca, chunked = false } = more;
   return new Promise((resolve, reject) => {
-    const send = standIn.address.startsWith('https') ? secure : plain;
+    const send = mockServer.address.startsWith('https') ? secure : plain;
     const request = send(
-      `${standIn.address}${path}`,
+      `${mockServer.address}${path}`,
       {
         method,
         agent: false,
@@ -56,16 +56,16 @@ function ask(
 }
 
 describe('Stand-in of DC/OS', () => {
-  let standIn: DcosStandIn;
+  let mockServer: DcosMock;
   let headers: Record<string, string>;
 
-  const start = async (options: DcosStandInOptions = {}) => {
-    standIn = await startDcosStandIn({ answers: 'described', restores: 'object', ...options });
-    headers = { authorization: `token=${await standIn.token(standIn.admin.user)}` };
+  const start = async (options: DcosMockOptions = {}) => {
+    mockServer = await startDcosMock({ answers: 'described', restores: 'object', ...options });
+    headers = { authorization: `token=${await mockServer.token(mockServer.admin.user)}` };
   };
   afterEach(async () => {
-    assert.deepEqual(standIn.broken, []);
-    await standIn.close();
+    assert.deepEqual(mockServer.schemaViolations, []);
+    await mockServer.close();
   });
 
   it('answers as the vendor’s test of 1.10 expects, one thing at a time', async () => {
@@ -91,7 +91,10 @@ describe('Stand-in of DC/OS', () => {
   });
 
   const call = (line: string, body?: unknown) =>
-    ask(standIn, line, { headers, ...(body === undefined ? {} : { body: JSON.stringify(body) }) });
+    ask(mockServer, line, {
+      headers,
+      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+    });
   const list = async (prefix = '') => {
     const answer = await call(`GET ${BACKUP}/list?prefix=${prefix}`);
     assert.equal(answer.status, 200, answer.text);
@@ -107,19 +110,19 @@ describe('Stand-in of DC/OS', () => {
 
   it('says version, edition and ways to log in to anybody', async () => {
     await start({ version: '1.13.5' });
-    const { text } = await ask(standIn, 'GET /dcos-metadata/dcos-version.json');
+    const { text } = await ask(mockServer, 'GET /dcos-metadata/dcos-version.json');
     const told = JSON.parse(text) as Record<string, string>;
     assert.equal(told['version'], '1.13.5');
     assert.equal(told['dcos-variant'], 'enterprise');
-    const providers = await ask(standIn, 'GET /acs/api/v1/auth/providers');
+    const providers = await ask(mockServer, 'GET /acs/api/v1/auth/providers');
     assert.match(providers.text, /dcos-uid-password.*dcos-uid-servicekey/);
   });
 
   it('logs in with a password, and with what a service account signed', async () => {
     await start({ tokenSeconds: 600 });
     const logIn = (body: unknown) =>
-      ask(standIn, 'POST /acs/api/v1/auth/login', { body: JSON.stringify(body) });
-    const { user: uid, password } = standIn.admin;
+      ask(mockServer, 'POST /acs/api/v1/auth/login', { body: JSON.stringify(body) });
+    const { user: uid, password } = mockServer.admin;
     assert.equal((await logIn({ uid, password: 'wrong' })).status, 401);
     const { status, text } = await logIn({ uid, password });
     assert.equal(status, 200);
@@ -129,23 +132,23 @@ describe('Stand-in of DC/OS', () => {
     assert.ok(Math.abs(Number(exp) - Date.now() / 1000 - 600) < 60);
 
     const sign = (claims: Record<string, unknown>, seconds?: number) =>
-      signJwt(claims, standIn.service.privateKey, seconds);
-    const { id } = standIn.service;
+      signJwt(claims, mockServer.service.privateKey, seconds);
+    const { id } = mockServer.service;
     assert.equal((await logIn({ uid: id, token: sign({ uid: id }) })).status, 401);
     assert.equal((await logIn({ uid: id, token: sign({ uid: id }, -60) })).status, 401);
     assert.equal((await logIn({ uid: id, token: sign({ uid }, 300) })).status, 401);
     assert.equal((await logIn({ uid, token: sign({ uid }, 300) })).status, 401);
     assert.equal((await logIn({ uid: id, token: sign({ uid: id }, 300) })).status, 200);
-    assert.ok(!JSON.stringify(standIn.requests).includes(password));
-    assert.ok(!JSON.stringify(standIn.requests).includes(token));
+    assert.ok(!JSON.stringify(mockServer.requests).includes(password));
+    assert.ok(!JSON.stringify(mockServer.requests).includes(token));
   });
 
   it('takes the token in three ways, refuses others by pages of HTML', async () => {
     await start();
     const path = `GET ${BACKUP}/list`;
-    const token = await standIn.token(standIn.admin.user);
+    const token = await mockServer.token(mockServer.admin.user);
     const statusWith = async (given: Record<string, string>) => {
-      const answer = await ask(standIn, path, { headers: given });
+      const answer = await ask(mockServer, path, { headers: given });
       if (answer.status !== 200) {
         assert.ok(isPage(answer));
         assert.equal(answer.headers['www-authenticate'], 'acsjwt');
@@ -158,21 +161,21 @@ describe('Stand-in of DC/OS', () => {
     assert.equal(await statusWith({ cookie }), 200);
     assert.equal(await statusWith({ cookie, authorization: 'token=nonsense' }), 401);
     assert.equal(await statusWith({}), 401);
-    const expired = await standIn.token(standIn.admin.user, -1);
+    const expired = await mockServer.token(mockServer.admin.user, -1);
     assert.equal(await statusWith({ authorization: `token=${expired}` }), 401);
-    const viewer = await standIn.token(standIn.viewer.user);
+    const viewer = await mockServer.token(mockServer.viewer.user);
     assert.equal(await statusWith({ authorization: `token=${viewer}` }), 403);
-    standIn.revokeTokens();
+    mockServer.revokeTokens();
     assert.equal(await statusWith({ authorization: `token=${token}` }), 401);
     assert.deepEqual(
-      standIn.requests.map(({ auth }) => auth),
+      mockServer.requests.map(({ auth }) => auth),
       ['token', 'bearer', 'cookie', 'token', 'none', 'token', 'token', 'token'],
     );
   });
 
   it('who may use the backup service need not see Marathon', async () => {
     await start();
-    headers = { authorization: `token=${await standIn.token(standIn.operator.user)}` };
+    headers = { authorization: `token=${await mockServer.token(mockServer.operator.user)}` };
     assert.equal((await call(`GET ${BACKUP}/list`)).status, 200);
     assert.equal((await call(`GET ${GROUPS}`)).status, 403);
   });
@@ -196,7 +199,11 @@ describe('Stand-in of DC/OS', () => {
 
   it('lists by a prefix, which fits more than one', async () => {
     await start();
-    const [one, two, other] = [standIn.keep('foo'), standIn.keep('foobar'), standIn.keep('bar')];
+    const [one, two, other] = [
+      mockServer.addBackup('foo'),
+      mockServer.addBackup('foobar'),
+      mockServer.addBackup('bar'),
+    ];
     assert.deepEqual(
       (await list('foo')).map(({ id }) => id),
       [one, two],
@@ -224,15 +231,15 @@ describe('Stand-in of DC/OS', () => {
 
   it('deletes what a body with a length names, and nothing else', async () => {
     await start();
-    const id = standIn.keep('old');
+    const id = mockServer.addBackup('old');
     const path = `DELETE ${BACKUP}/delete`;
     const body = JSON.stringify({ id });
-    assert.equal((await ask(standIn, path, { headers, body, chunked: true })).status, 411);
+    assert.equal((await ask(mockServer, path, { headers, body, chunked: true })).status, 411);
     const empty = { ...headers, 'content-length': '0', 'content-type': 'application/json' };
-    assert.equal((await ask(standIn, path, { headers: empty })).status, 400);
+    assert.equal((await ask(mockServer, path, { headers: empty })).status, 400);
     assert.equal((await call(path, { id: id.replace(/.$/, 'x') })).status, 400);
-    assert.equal(standIn.backups.length, 1);
-    const done = await ask(standIn, path, { headers, body });
+    assert.equal(mockServer.backups.length, 1);
+    const done = await ask(mockServer, path, { headers, body });
     assert.deepEqual([done.status, done.text], [200, '']);
     assert.deepEqual(await list(), []);
   });
@@ -241,25 +248,25 @@ describe('Stand-in of DC/OS', () => {
     await start();
     const { id } = await create('before');
     for (let look = 0; look < 3; look++) await list(id);
-    const before = structuredClone(standIn.groups);
-    standIn.groups.apps = [];
+    const before = structuredClone(mockServer.groups);
+    mockServer.groups.apps = [];
     assert.equal((await call(`POST ${BACKUP}/restore`, { id })).status, 200);
     const [during] = await list(id);
     assert.equal(during?.status, 'STATUS_READY');
     const restoring = { component_status: { marathon: { status: 'STATUS_RESTORING' } } };
     assert.deepEqual(during.restores, restoring);
-    assert.deepEqual(standIn.groups.apps, []);
+    assert.deepEqual(mockServer.groups.apps, []);
     await list(id);
     const [done] = await list(id);
     assert.deepEqual(done?.restores, {
       component_status: { marathon: { status: 'STATUS_READY' } },
     });
-    assert.deepEqual(standIn.groups, before);
+    assert.deepEqual(mockServer.groups, before);
   });
 
   it('tells restores as an array, or by the backup’s own status', async () => {
     await start({ restores: 'array', restore: { looks: 0, milliseconds: 0 } });
-    const id = standIn.keep('one');
+    const id = mockServer.addBackup('one');
     for (const count of [1, 2]) {
       await call(`POST ${BACKUP}/restore`, { id });
       const [told] = await list(id);
@@ -269,10 +276,10 @@ describe('Stand-in of DC/OS', () => {
         Array(count).fill('STATUS_READY'),
       );
     }
-    standIn.settings.restores = 'none';
-    standIn.settings.ownStatus = 'tells';
-    standIn.settings.restore = { looks: 1, milliseconds: 0 };
-    const other = standIn.keep('two');
+    mockServer.settings.restores = 'none';
+    mockServer.settings.ownStatus = 'tells';
+    mockServer.settings.restore = { looks: 1, milliseconds: 0 };
+    const other = mockServer.addBackup('two');
     await call(`POST ${BACKUP}/restore`, { id: other });
     const told = async () => {
       const [one] = await list(other);
@@ -284,7 +291,7 @@ describe('Stand-in of DC/OS', () => {
 
   it('a backup fails with its reason, a restore fails and changes nothing, or nothing ever moves', async () => {
     await start({ backup: { looks: 0, milliseconds: 0 }, restore: { looks: 0, milliseconds: 0 } });
-    standIn.spoilBackups({ kind: 'fails', reason: 'no space left on device' });
+    mockServer.injectBackupFault({ kind: 'fails', reason: 'no space left on device' });
     const { id } = await create('full');
     const [failed] = await list(id);
     assert.equal(failed?.status, 'STATUS_ERROR');
@@ -292,20 +299,20 @@ describe('Stand-in of DC/OS', () => {
     assert.deepEqual(failed.component_status['marathon'], component);
     assert.equal((await call(`POST ${BACKUP}/restore`, { id })).status, 400);
 
-    standIn.spoilBackups({ kind: 'stuck' });
+    mockServer.injectBackupFault({ kind: 'stuck' });
     const stuck = await create('stuck');
     for (let look = 0; look < 5; look++) {
       assert.equal((await list(stuck.id))[0]?.status, 'STATUS_BACKING_UP');
     }
 
-    standIn.spoilRestores({ kind: 'fails', reason: 'no leader' });
-    const sound = standIn.keep('sound');
-    standIn.groups.apps = [];
+    mockServer.injectRestoreFault({ kind: 'fails', reason: 'no leader' });
+    const sound = mockServer.addBackup('sound');
+    mockServer.groups.apps = [];
     await call(`POST ${BACKUP}/restore`, { id: sound });
     const [after] = await list(sound);
     assert.equal(after?.status, 'STATUS_READY');
     assert.match(JSON.stringify(after.restores), /STATUS_ERROR.*no leader/);
-    assert.deepEqual(standIn.groups.apps, []);
+    assert.deepEqual(mockServer.groups.apps, []);
   });
 
   it('Marathon restarts at backup and restore: gateway errors, as pages', async () => {
@@ -324,7 +331,7 @@ describe('Stand-in of DC/OS', () => {
     }
     assert.deepEqual(seen, [502, 503, 504, 502]);
     assert.equal((await call(`GET ${GROUPS}`)).status, 200);
-    standIn.settings.away = { requests: 1, milliseconds: 0, service: false };
+    mockServer.settings.away = { requests: 1, milliseconds: 0, service: false };
     await create('there');
     assert.equal((await call(`GET ${BACKUP}/list`)).status, 200);
     assert.equal((await call(`GET ${GROUPS}`)).status, 502);
@@ -333,9 +340,9 @@ describe('Stand-in of DC/OS', () => {
   it('backups lie with the master that made them', async () => {
     await start({ masters: 2 });
     const { id } = await create('mine');
-    standIn.settings.master = 1;
+    mockServer.settings.master = 1;
     assert.deepEqual(await list(), []);
-    standIn.settings.master = 'alternating';
+    mockServer.settings.master = 'alternating';
     const lengths = [(await list(id)).length, (await list(id)).length];
     assert.deepEqual(lengths.sort(), [0, 1]);
   });
@@ -350,7 +357,7 @@ describe('Stand-in of DC/OS', () => {
     assert.match(text, /"\/shop\/web"/);
     assert.match(text, /"versionInfo"/);
     assert.doesNotMatch(text, /tasksRunning|lastTaskFailure/);
-    standIn.settings.tellsAll = true;
+    mockServer.settings.embedsAll = true;
     const all = JSON.stringify(await told(embed));
     for (const field of [
       'tasksRunning',
@@ -368,48 +375,51 @@ describe('Stand-in of DC/OS', () => {
     await start();
     const line = `GET ${BACKUP}/list`;
     const fails = (told: RegExp) => assert.rejects(call(line), told);
-    standIn.spoil({ kind: 'html', status: 500 }, { line: /\/list/, times: 1, after: 1 });
+    mockServer.injectFault({ kind: 'html', status: 500 }, { line: /\/list/, times: 1, after: 1 });
     assert.equal((await call(line)).status, 200);
     assert.equal((await call(`GET ${GROUPS}`)).status, 200);
     const page = await call(line);
     assert.deepEqual([page.status, isPage(page)], [500, true]);
     assert.equal((await call(line)).status, 200);
 
-    standIn.spoil({ kind: 'limited', retryAfter: 3 }, { times: 1 });
+    mockServer.injectFault({ kind: 'limited', retryAfter: 3 }, { times: 1 });
     const limited = await call(line);
     assert.deepEqual([limited.status, limited.headers['retry-after']], [429, '3']);
     const when = new Date(Date.UTC(2030, 1, 1));
-    standIn.spoil({ kind: 'limited', retryAfter: when }, { times: 1 });
+    mockServer.injectFault({ kind: 'limited', retryAfter: when }, { times: 1 });
     assert.equal((await call(line)).headers['retry-after'], 'Fri, 01 Feb 2030 00:00:00 GMT');
 
-    standIn.spoil({ kind: 'answer', status: 500, body: '{"errors":["boom"]}' }, { times: 1 });
+    mockServer.injectFault(
+      { kind: 'answer', status: 500, body: '{"errors":["boom"]}' },
+      { times: 1 },
+    );
     assert.equal((await call(line)).text, '{"errors":["boom"]}');
 
     const create = (label: string) => call(`POST ${BACKUP}/create`, { label });
-    standIn.spoil({ kind: 'cut', when: 'before' }, { times: 1 });
+    mockServer.injectFault({ kind: 'cut', when: 'before' }, { times: 1 });
     await assert.rejects(create('abc'), /ECONNRESET|hang up/);
-    assert.equal(standIn.backups.length, 0);
-    standIn.spoil({ kind: 'cut', when: 'after' }, { times: 1 });
+    assert.equal(mockServer.backups.length, 0);
+    mockServer.injectFault({ kind: 'cut', when: 'after' }, { times: 1 });
     await assert.rejects(create('abc'), /ECONNRESET|hang up/);
-    assert.equal(standIn.backups.length, 1);
-    standIn.spoil({ kind: 'cut', when: 'inBody' }, { times: 1 });
+    assert.equal(mockServer.backups.length, 1);
+    mockServer.injectFault({ kind: 'cut', when: 'inBody' }, { times: 1 });
     await fails(/aborted|ECONNRESET/);
 
-    standIn.spoil({ kind: 'slow', milliseconds: 60 }, { times: 1 });
+    mockServer.injectFault({ kind: 'slow', milliseconds: 60 }, { times: 1 });
     const begun = performance.now();
     assert.equal((await call(line)).status, 200);
     assert.ok(performance.now() - begun >= 55);
 
-    standIn.spoil({ kind: 'tokensRunOut' }, { times: 1 });
+    mockServer.injectFault({ kind: 'tokensRunOut' }, { times: 1 });
     assert.equal((await call(line)).status, 401);
     assert.equal((await call(line)).status, 401);
-    headers = { authorization: `token=${await standIn.token(standIn.admin.user)}` };
+    headers = { authorization: `token=${await mockServer.token(mockServer.admin.user)}` };
     assert.equal((await call(line)).status, 200);
   });
 
   it('an open DC/OS has Marathon and no backup service', async () => {
     await start({ variant: 'open' });
-    const { text } = await ask(standIn, 'GET /dcos-metadata/dcos-version.json');
+    const { text } = await ask(mockServer, 'GET /dcos-metadata/dcos-version.json');
     assert.match(text, /"dcos-variant":"open"/);
     const gone = await call(`GET ${BACKUP}/list`);
     assert.deepEqual([gone.status, isPage(gone)], [404, true]);
@@ -419,11 +429,11 @@ describe('Stand-in of DC/OS', () => {
   it('speaks HTTPS with a CA of its own, which it offers itself', async () => {
     await start({ tls: true });
     await assert.rejects(call('GET /dcos-metadata/dcos-version.json'), /self.signed|unable to/);
-    const ca = await readFile(standIn.caFile, 'utf8');
-    const told = await ask(standIn, 'GET /ca/dcos-ca.crt', { ca });
+    const ca = await readFile(mockServer.caFile, 'utf8');
+    const told = await ask(mockServer, 'GET /ca/dcos-ca.crt', { ca });
     assert.equal(told.text, ca);
-    const other = await readFile(standIn.otherCaFile, 'utf8');
-    await assert.rejects(ask(standIn, 'GET /ca/dcos-ca.crt', { ca: other }));
+    const other = await readFile(mockServer.otherCaFile, 'utf8');
+    await assert.rejects(ask(mockServer, 'GET /ca/dcos-ca.crt', { ca: other }));
   });
 
   it('comes with content to try out', async () => {

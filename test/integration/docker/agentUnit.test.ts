@@ -6,7 +6,7 @@ import type { RunningSwarm } from '../../../src/sandbox/parts/dockerSwarm';
 import { repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { run } from '../../../src/sandbox/parts/processes';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { Workplace } from '../cli/support';
+import { CliWorkspace } from '../cli/support';
 
 const TOKEN = 'a-token-nobody-may-see';
 const IMAGE = 'cluster-backup:test';
@@ -17,11 +17,11 @@ describe('The agent as a service of a real swarm', function () {
   this.timeout(600_000);
   let swarm: RunningSwarm;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
 
   before(async () => {
     folder = await temporaryFolder('agent-stack');
-    at = new Workplace(join(folder.path, 'place'), {}, PACKAGED);
+    at = new CliWorkspace(join(folder.path, 'place'), {}, PACKAGED);
     await at.configure({
       prod: {
         system: 'consul',

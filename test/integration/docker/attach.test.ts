@@ -7,7 +7,7 @@ import { openEngine } from '../../../src/systems/shared/docker/engine/client';
 import { Demultiplexer } from '../../../src/systems/shared/docker/engine/demultiplex';
 import type { DockerEngine } from '../../../src/systems/shared/docker/engine/engine';
 import { parseDockerConnection } from '../../../src/systems/shared/docker/engine/fields';
-import { resolveTarget } from '../../../src/systems/shared/docker/engine/target';
+import { resolveEngineTarget } from '../../../src/systems/shared/docker/engine/target';
 import { isClusterBackupError } from '../../../src/core/errors';
 import { type RunningEngine, startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { type RunningSshServer, startSshServer } from '../../../src/sandbox/parts/sshServer';
@@ -27,7 +27,7 @@ describe('A connection of both directions with a container', function () {
     entry: object,
     env: Record<string, string | undefined> = {},
   ): Promise<DockerEngine> => {
-    const docker = openEngine(await resolveTarget(parseDockerConnection(entry), env), env);
+    const docker = openEngine(await resolveEngineTarget(parseDockerConnection(entry), env), env);
     opened.push(docker);
     return docker;
   };

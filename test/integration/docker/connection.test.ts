@@ -7,7 +7,7 @@ import { openEngine } from '../../../src/systems/shared/docker/engine/client';
 import type { DockerEngine } from '../../../src/systems/shared/docker/engine/engine';
 import { EngineStatusError } from '../../../src/systems/shared/docker/engine/errors';
 import { parseDockerConnection } from '../../../src/systems/shared/docker/engine/fields';
-import { resolveTarget } from '../../../src/systems/shared/docker/engine/target';
+import { resolveEngineTarget } from '../../../src/systems/shared/docker/engine/target';
 import { isClusterBackupError } from '../../../src/core/errors';
 import { type RunningEngine, startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { run } from '../../../src/sandbox/parts/processes';
@@ -27,7 +27,7 @@ describe('The connection with a Docker engine', function () {
   const { signal } = new AbortController();
 
   const connect = async (entry: object, env: Environment = {}): Promise<DockerEngine> => {
-    const connected = openEngine(await resolveTarget(parseDockerConnection(entry), env), env);
+    const connected = openEngine(await resolveEngineTarget(parseDockerConnection(entry), env), env);
     opened.push(connected);
     return connected;
   };

@@ -11,7 +11,7 @@ import { decryptBytes, encryptor, passphrase, streamOf } from '../../unit/openpg
 
 const run = promisify(execFile);
 /** Has the production settings. The other encryptor hashes less. */
-const asUsed = createEncryptor();
+const productionEncryptor = createEncryptor();
 
 describe('GnuPG and we', function () {
   this.timeout(180_000);
@@ -54,7 +54,10 @@ describe('GnuPG and we', function () {
     it(`reads what we encrypt with a passphrase: ${size} bytes`, async () => {
       const plain = randomBytes(size);
       const request = { kind: 'passphrase' as const, passphrase };
-      const { stream } = await (size === 1 ? asUsed : encryptor).encrypt(streamOf(plain), request);
+      const { stream } = await (size === 1 ? productionEncryptor : encryptor).encrypt(
+        streamOf(plain),
+        request,
+      );
       await writeFile(file('ours.gpg'), stream);
       const said = await gpg(
         ...loopback,

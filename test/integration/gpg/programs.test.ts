@@ -54,13 +54,15 @@ describe('OpenPGP programs and we', function () {
     keyPassphrase: passphrase,
   });
 
-  async function ours(request: Exclude<EncryptionRequest, { kind: 'none' }>): Promise<string> {
+  async function encryptWithOurs(
+    request: Exclude<EncryptionRequest, { kind: 'none' }>,
+  ): Promise<string> {
     const { stream } = await encryptor.encrypt(streamOf(plain), request);
     const chunks = await stream.toArray();
     return programs.write('ours.gpg', Buffer.concat(chunks as Buffer[]));
   }
 
-  async function opens(name: string, secrets: DecryptionSecrets): Promise<void> {
+  async function assertDecrypts(name: string, secrets: DecryptionSecrets): Promise<void> {
     assert.ok((await decryptBytes(await programs.read(name), secrets)).equals(plain), name);
   }
 
@@ -71,7 +73,7 @@ describe('OpenPGP programs and we', function () {
 
   describe('all three open what we encrypt', () => {
     it('with a passphrase', async () => {
-      const file = await ours({ kind: 'passphrase', passphrase });
+      const file = await encryptWithOurs({ kind: 'passphrase', passphrase });
       await gives('gpg', '--output', 'out', '--decrypt', file);
       await gives('newerGpg', '--output', 'out', '--decrypt', file);
       await gives('sq', '--password-file', 'pass', 'decrypt', '--output', 'out', file);
@@ -79,7 +81,10 @@ describe('OpenPGP programs and we', function () {
 
     for (const kind of toWriteFor) {
       it(`for a key: ${kind}`, async () => {
-        const file = await ours({ kind: 'openpgp', publicKeys: [await keyFile(`${kind}.pub`)] });
+        const file = await encryptWithOurs({
+          kind: 'openpgp',
+          publicKeys: [await keyFile(`${kind}.pub`)],
+        });
         await gives('gpg', '--output', 'out', '--decrypt', file);
         await gives('newerGpg', '--output', 'out', '--decrypt', file);
         const withKey = ['--password-file', 'pass', 'decrypt', '--recipient-file', `${kind}.sec`];
@@ -97,10 +102,10 @@ describe('OpenPGP programs and we', function () {
       const request = { kind: 'openpgp' as const, publicKeys: [publicKey] };
       const [warning] = (await encryptor.warnings?.(request)) ?? [];
       assert.equal(warning?.code, 'openpgp.notForGpg');
-      const file = await ours(request);
+      const file = await encryptWithOurs(request);
       await gives('sq', 'decrypt', '--recipient-file', 'new.sec', '--output', 'out', file);
       await assert.rejects(programs.newerGpg('--output', 'out', '--decrypt', file));
-      await opens('ours.gpg', await secret('new.sec'));
+      await assertDecrypts('ours.gpg', await secret('new.sec'));
     });
   });
 
@@ -114,9 +119,9 @@ describe('OpenPGP programs and we', function () {
       it(way, async () => {
         const encrypt = [...options, '--output', 'theirs'];
         await programs[program](...encrypt, '--recipient', mailOf('rsa'), '--encrypt', 'plain');
-        await opens('theirs', await secret('rsa.sec'));
+        await assertDecrypts('theirs', await secret('rsa.sec'));
         await programs[program](...encrypt, '--symmetric', 'plain');
-        await opens('theirs', { passphrase });
+        await assertDecrypts('theirs', { passphrase });
         const theirs = await programs.read('theirs');
         const wrong = decryptBytes(theirs, { passphrase: 'wrong' });
         await assert.rejects(wrong, { code: 'openpgp.wrongPassphrase' });
@@ -131,19 +136,19 @@ describe('OpenPGP programs and we', function () {
     it('Sequoia, for a key and with a passphrase', async () => {
       const encrypt = ['encrypt', '--without-signature', '--output', 'theirs'];
       await programs.sq(...encrypt, '--for-file', 'curve25519.pub', 'plain');
-      await opens('theirs', await secret('curve25519.sec'));
+      await assertDecrypts('theirs', await secret('curve25519.sec'));
       await programs.sq(...encrypt, '--with-password-file', 'pass', 'plain');
-      await opens('theirs', { passphrase });
+      await assertDecrypts('theirs', { passphrase });
     });
 
     for (const kind of ['nist', 'brainpool', 'bitcoin'] as const) {
       it(`for a key of the curve ${kinds[kind][1]}`, async () => {
         await programs.gpg('--output', 'theirs', '--recipient', mailOf(kind), '--encrypt', 'plain');
-        await opens('theirs', await secret(`${kind}.sec`));
+        await assertDecrypts('theirs', await secret(`${kind}.sec`));
         if (toWriteFor.includes(kind)) return;
         const publicKeys = [await keyFile(`${kind}.pub`)];
         const named = { code: 'openpgp.badKey', message: /\.pub uses the curve (brainp|secp)/ };
-        await assert.rejects(ours({ kind: 'openpgp', publicKeys }), named);
+        await assert.rejects(encryptWithOurs({ kind: 'openpgp', publicKeys }), named);
       });
     }
 
@@ -155,10 +160,11 @@ describe('OpenPGP programs and we', function () {
         const encrypt = ['--cipher-algo', cipher, '--output', 'theirs'];
         await programs.gpg(...encrypt, '--recipient', mailOf('rsa'), '--encrypt', 'plain');
         const named = { code: 'openpgp.unsupported', message: name };
-        await assert.rejects(opens('theirs', await secret('rsa.sec')), named);
+        await assert.rejects(assertDecrypts('theirs', await secret('rsa.sec')), named);
         await programs.gpg(...encrypt, '--symmetric', 'plain');
-        if (cipher === 'TWOFISH') await assert.rejects(opens('theirs', { passphrase }), named);
-        else await opens('theirs', { passphrase });
+        if (cipher === 'TWOFISH')
+          await assert.rejects(assertDecrypts('theirs', { passphrase }), named);
+        else await assertDecrypts('theirs', { passphrase });
       }
     });
 
@@ -166,17 +172,17 @@ describe('OpenPGP programs and we', function () {
       await programs.gpg('--armor', '--output', 'theirs', '--symmetric', 'plain');
       const theirs = (await programs.read('theirs')).toString();
       await programs.write('theirs', `${theirs}\n-- \nBob\n`);
-      await opens('theirs', { passphrase });
+      await assertDecrypts('theirs', { passphrase });
       await programs.write('theirs', theirs + theirs);
-      await assert.rejects(opens('theirs', { passphrase }), { code: 'openpgp.damaged' });
+      await assert.rejects(assertDecrypts('theirs', { passphrase }), { code: 'openpgp.damaged' });
     });
 
     it('with private keys as people export them', async () => {
       const encrypt = ['--output', 'theirs', '--recipient', mailOf('rsa')];
       await programs.gpg(...encrypt, '--symmetric', '--encrypt', 'plain');
-      await opens('theirs', { passphrase });
+      await assertDecrypts('theirs', { passphrase });
       await programs.gpg('--output', 'sub.sec', '--export-secret-subkeys', mailOf('rsa'));
-      await opens('theirs', await secret('sub.sec'));
+      await assertDecrypts('theirs', await secret('sub.sec'));
       // Two keys in a file, each with a passphrase of its own.
       for (const name of ['one', 'two']) {
         const own = ['--passphrase-file', await programs.write('own', `${name}'s`)];
@@ -188,9 +194,11 @@ describe('OpenPGP programs and we', function () {
       const both = [await programs.read('one.sec'), await programs.read('two.sec')];
       const privateKeys = [{ path: 'both.sec', bytes: Buffer.concat(both) }];
       for (const name of ['one', 'two']) {
-        await opens('theirs', { privateKeys, keyPassphrase: `${name}'s` });
+        await assertDecrypts('theirs', { privateKeys, keyPassphrase: `${name}'s` });
       }
-      const code = await opens('theirs', { privateKeys, keyPassphrase: 'x' }).catch(codeOf);
+      const code = await assertDecrypts('theirs', { privateKeys, keyPassphrase: 'x' }).catch(
+        codeOf,
+      );
       assert.equal(code, 'openpgp.wrongPassphrase');
     });
   });

@@ -5,7 +5,7 @@ import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { ensureDebianPackage } from '../../../src/sandbox/parts/debian';
 import { repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { silent } from '../../../src/sandbox/parts/log';
+import { noLog } from '../../../src/sandbox/parts/log';
 import { MissingPart } from '../../../src/sandbox/parts/missing';
 import { plainEnvironment, run } from '../../../src/sandbox/parts/processes';
 
@@ -128,7 +128,7 @@ describe('On a server, by the commands of its page', function () {
   });
 
   it('moves to another machine, with its backups', async () => {
-    await ensureDebianPackage('rsync', 'rsync', silent);
+    await ensureDebianPackage('rsync', 'rsync', noLog);
     const was = await sh('cluster-backup list prod --quiet');
     // Simulates another machine: the old one’s folders are reached by name, and no vault is known yet.
     const script = (await commandsOf('Move to another machine')).replaceAll('old:/', `${top}.old/`);

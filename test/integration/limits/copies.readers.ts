@@ -10,8 +10,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { rootCertificates } from 'node:tls';
 import { fromErrorInfo } from '../../../src/core/errors';
 import type { CopyStore, Log } from '../../../src/core/ports';
-import { copyVault, listCopies } from '../../../src/vault/copies/copyVault';
-import { withLimits } from '../../../src/vault/copies/limits';
+import { openCopiesAsVault, listCopies } from '../../../src/vault/copies/copyVault';
+import { withCopyTimeouts } from '../../../src/vault/copies/limits';
 import { openCopies } from '../../../src/vault/copies/openCopies';
 import { manifestFor } from '../../unit/vault/fixtures';
 import { faulty } from './reader';
@@ -92,7 +92,7 @@ function listing(store: CopyStore): () => Promise<string> {
     return found;
   };
   return async () => {
-    await listCopies(withLimits({ ...store, list }, 'box'), { address: 'box', signal });
+    await listCopies(withCopyTimeouts({ ...store, list }, 'box'), { address: 'box', signal });
     return `${files} files`;
   };
 }
@@ -206,7 +206,7 @@ export const readers: Reader[] = [
         read: (name) =>
           Promise.resolve(Readable.from(faulty(texts.get(name) ?? Buffer.of(), trial, 4 << 20))),
       };
-      const vault = copyVault(mock, 's3://box', log);
+      const vault = openCopiesAsVault(mock, 's3://box', log);
       return async () => {
         const { length } = await vault.list();
         const [problem] = vault.problems();
@@ -236,7 +236,7 @@ export const readers: Reader[] = [
           response.writeHead(200, { 'content-length': content.length, connection: 'close' });
         return faulty(trial.fault === 'slow' ? content.subarray(0, 9) : content, trial, 1);
       });
-      const vault = copyVault(store, 's3://box', log);
+      const vault = openCopiesAsVault(store, 's3://box', log);
       const backups = await vault.list();
       return async () => {
         let bytes = 0;

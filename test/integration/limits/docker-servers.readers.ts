@@ -5,15 +5,18 @@ import type { RunContext } from '../../../src/core/ports';
 import type { NodeEngine } from '../../../src/systems/shared/docker/cluster/engines';
 import { Demultiplexer } from '../../../src/systems/shared/docker/engine/demultiplex';
 import { runInContainer } from '../../../src/systems/shared/docker/engine/exec';
-import { onlyFile } from '../../../src/systems/shared/docker/engine/onlyFile';
-import { singleFile } from '../../../src/systems/shared/tar/singleFile';
+import { readFirstTarFile } from '../../../src/systems/shared/docker/engine/onlyFile';
+import { extractSingleFile } from '../../../src/systems/shared/tar/singleFile';
 import type { Definition } from '../../../src/systems/swarm/archive/layout';
-import { pull } from '../../../src/systems/swarm/containers/apply';
+import { pullImage } from '../../../src/systems/swarm/containers/apply';
 import { EngineEvents } from '../../../src/systems/swarm/pause/events';
-import { MAX_SECRET_BYTES, readSecretValues } from '../../../src/systems/swarm/secrets/readMounted';
-import { ProductLog, Silence } from '../../../src/systems/ucp/output';
-import { ProductContainer } from '../../../src/systems/ucp/productContainer';
-import { versionOf } from '../../../src/systems/ucp/versions';
+import {
+  MAX_SECRET_BYTES,
+  readMountedSecrets,
+} from '../../../src/systems/swarm/secrets/readMounted';
+import { UcpCommandLog, IdleWatch } from '../../../src/systems/ucp/output';
+import { UcpCommandContainer } from '../../../src/systems/ucp/productContainer';
+import { resolveUcpVersion } from '../../../src/systems/ucp/versions';
 import {
   MIB,
   collectGarbage,
@@ -126,7 +129,7 @@ export const readers: Reader[] = [
       );
       return async () => {
         const { body } = await engine.stream('/containers/one/archive', { ...request, bulk: true });
-        return drain((await singleFile(body, 'The tar')).stream);
+        return drain((await extractSingleFile(body, 'The tar')).stream);
       };
     },
   },
@@ -156,7 +159,7 @@ export const readers: Reader[] = [
       );
       return async () => {
         const { body } = await engine.stream('/containers/one/archive', request);
-        return `${(await onlyFile(body, MIB))?.bytes.length ?? 'no'} bytes`;
+        return `${(await readFirstTarFile(body, MIB))?.bytes.length ?? 'no'} bytes`;
       };
     },
   },
@@ -202,7 +205,7 @@ export const readers: Reader[] = [
         secrets: [{ id: 'key', path: '/run/secrets/key' }],
       };
       return async () => {
-        const { values, missing } = await readSecretValues([secret], [task], context);
+        const { values, missing } = await readMountedSecrets([secret], [task], context);
         return missing.get('key') ?? String(values.get('key')?.length);
       };
     },
@@ -258,7 +261,7 @@ export const readers: Reader[] = [
       const { engine } = await mockEngine(trial, (_, to) =>
         send(to, faulty(valid, trial, 128 * MIB)),
       );
-      return () => pull(engine, 'web:1', context).then(() => 'ended');
+      return () => pullImage(engine, 'web:1', context).then(() => 'ended');
     },
   },
   {
@@ -282,10 +285,10 @@ export const readers: Reader[] = [
       });
       return async () => {
         let count = 0;
-        const log = new ProductLog([], () => count++);
+        const log = new UcpCommandLog([], () => count++);
         const connection = await engine.attach('/containers/ucp/attach', request);
         const output = new Demultiplexer(engine.where, (chunk) => log.push(chunk));
-        const silence = new Silence(
+        const silence = new IdleWatch(
           trial.fault === 'slow' ? 1 : 60,
           connection,
           output,
@@ -314,12 +317,16 @@ export const readers: Reader[] = [
       );
       const command = {
         ...request,
-        version: versionOf('3.2.6'),
+        version: resolveUcpVersion('3.2.6'),
         command: 'backup',
         args: [],
         secrets: [],
       };
-      const container = new ProductContainer({ node: 'one', engine } as NodeEngine, command, 'run');
+      const container = new UcpCommandContainer(
+        { node: 'one', engine } as NodeEngine,
+        command,
+        'run',
+      );
       return async () => {
         const { exit } = await container.start(
           trial.fault === 'slow' ? AbortSignal.timeout(300) : signal,

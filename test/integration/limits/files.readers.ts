@@ -9,22 +9,22 @@ import { rootCertificates } from 'node:tls';
 import { ulid } from 'ulid';
 import * as z from 'zod';
 import { readConfigFile } from '../../../src/app/configFiles';
-import { environmentSecret } from '../../../src/app/environmentSecret';
-import { readKey } from '../../../src/app/resolvedCluster';
+import { readEnvironmentSecret } from '../../../src/app/environmentSecret';
+import { readKeyFile } from '../../../src/app/resolvedCluster';
 import { openActivityFolder } from '../../../src/app/state/activityFolder';
 import { openKnownVaults } from '../../../src/app/state/knownVaults';
 import { openpgpErrors } from '../../../src/openpgp/errors';
 import { readKeys } from '../../../src/openpgp/keyFiles';
-import { openTarget, resolveTarget } from '../../../src/systems/consul/connection';
+import { loadHttpSettings, resolveTarget } from '../../../src/systems/consul/connection';
 import { systems } from '../../../src/systems/registry';
-import { trusting } from '../../../src/systems/shared/caFile';
-import { readRuns } from '../../../src/systems/shared/docker/cluster/journal';
+import { loadTlsTrust } from '../../../src/systems/shared/caFile';
+import { readStoredRuns } from '../../../src/systems/shared/docker/cluster/journal';
 import {
-  currentContext,
+  readCurrentContext,
   readBundleHost,
 } from '../../../src/systems/shared/docker/engine/dockerFiles';
 import { openFolderVault } from '../../../src/vault/folderVault';
-import { atMinimumRate } from '../../../src/vault/reader';
+import { enforceMinimumRate } from '../../../src/vault/reader';
 import { faulty } from './reader';
 import type { Reader, Trial } from './reader';
 
@@ -94,7 +94,7 @@ const consulFile = (name: string, field: string, valid: string, truncated: RegEx
     const path = field === 'caPath' ? trial.folder : file;
     const connection = { address: 'https://127.0.0.1:1', [field]: path };
     const target = resolveTarget({ name: 'prod', system: 'consul', connection, secrets: {} }, {});
-    return async () => (await openTarget(target)).where;
+    return async () => (await loadHttpSettings(target)).where;
   },
 });
 
@@ -125,7 +125,7 @@ export const readers: Reader[] = [
     expected: { ...refused('config.unreadable'), truncated: /^read: s+$/, duplicated: /s{200}$/ },
     async prepare(trial) {
       const file = await faultyFile(trial, 'secret', 's'.repeat(100 * trial.scale));
-      return async () => (await environmentSecret({ PASS_FILE: file }, 'PASS')) ?? '';
+      return async () => (await readEnvironmentSecret({ PASS_FILE: file }, 'PASS')) ?? '';
     },
   },
   {
@@ -140,7 +140,7 @@ export const readers: Reader[] = [
     async prepare(trial) {
       const count = trial.fault === 'truncated' ? 1 : 150 * trial.scale;
       const file = await faultyFile(trial, 'ca.pem', CERTIFICATE.repeat(count));
-      return async () => String((await trusting('The test', file)).ca?.length);
+      return async () => String((await loadTlsTrust('The test', file)).ca?.length);
     },
   },
   consulFile('token file', 'tokenFile', 't'.repeat(36), /^read/),
@@ -161,7 +161,7 @@ export const readers: Reader[] = [
       if (trial.fault === 'truncated')
         await appendFile(file, publicKey + publicKey.slice(0, 100).repeat(100_000));
       return async () =>
-        `${(await readKeys(await readKey(file), openpgpErrors.badKey)).length} keys`;
+        `${(await readKeys(await readKeyFile(file), openpgpErrors.badKey)).length} keys`;
     },
   },
   {
@@ -176,7 +176,7 @@ export const readers: Reader[] = [
     async prepare(trial) {
       const auths = Object.fromEntries(times(1000 * trial.scale, (at) => [`r${at}`, {}] as const));
       await faultyFile(trial, 'config.json', JSON.stringify({ auths, currentContext: 'prod' }));
-      return async () => (await currentContext(trial.folder)) ?? '';
+      return async () => (await readCurrentContext(trial.folder)) ?? '';
     },
   },
   {
@@ -206,7 +206,8 @@ export const readers: Reader[] = [
     async prepare(trial) {
       const text = JSON.stringify({ pid: 1, services: times(1000 * trial.scale, String) });
       await faultyFile(trial, `${ulid().toLowerCase()}.json`, text);
-      return async () => `${(await readRuns(trial.folder, z.object({ pid: z.number() }))).length}`;
+      return async () =>
+        `${(await readStoredRuns(trial.folder, z.object({ pid: z.number() }))).length}`;
     },
   },
   {
@@ -291,7 +292,7 @@ export const readers: Reader[] = [
         : Readable.from(times(100 * trial.scale, () => block));
       return Promise.resolve(async () => {
         let megabytes = 0;
-        for await (const piece of atMinimumRate('backup.snap', pieces)) {
+        for await (const piece of enforceMinimumRate('backup.snap', pieces)) {
           megabytes += piece.length / block.length;
           if (megabytes >= 2000) break;
         }

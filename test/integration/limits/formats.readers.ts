@@ -4,11 +4,11 @@ import type { SnapshotChecker } from '../../../src/core/ports';
 import { LITERAL_HEAD, readContent } from '../../../src/openpgp/content';
 import { createEncryptor } from '../../../src/openpgp/encryptor';
 import { Tag, writePacket } from '../../../src/openpgp/packets';
-import { passphrasePacket } from '../../../src/openpgp/passphrasePacket';
+import { writePassphrasePacket } from '../../../src/openpgp/passphrasePacket';
 import { RaftChecker } from '../../../src/systems/consul/snapshot/checker';
 import { MarathonChecker } from '../../../src/systems/dcos/marathon/checker';
 import { exportText } from '../../../src/systems/dcos/marathon/tree';
-import { sign } from '../../../src/systems/shared/tar/tarHeaders';
+import { writeHeaderChecksum } from '../../../src/systems/shared/tar/tarHeaders';
 import { TarReader } from '../../../src/systems/shared/tar/tarReader';
 import { SwarmChecker } from '../../../src/systems/swarm/archive/checker';
 import { UcpChecker } from '../../../src/systems/ucp/archive/checker';
@@ -81,7 +81,7 @@ async function headerOf(type: string, size: number): Promise<Buffer> {
   const header = await tarHeader('file', size);
   header.write(type, 156);
   if (type === 'S') header[482] = 1;
-  sign(header);
+  writeHeaderChecksum(header);
   return header;
 }
 
@@ -204,7 +204,10 @@ const formats: Format[] = [
       yield await headerOf('x', 2 ** 32);
     },
     async read(chunks) {
-      const reader = new TarReader({ entry: () => undefined }, { what: 'The tar', filled: true });
+      const reader = new TarReader(
+        { entry: () => undefined },
+        { what: 'The tar', allowTrailingZeros: true },
+      );
       for await (const chunk of chunks) reader.push(chunk);
       reader.finish();
     },
@@ -221,7 +224,7 @@ const formats: Format[] = [
     valid: encrypted,
     endless: () => forever(MARKER, MARKER),
     oversized: (valid) => [
-      ...times(900, () => passphrasePacket(Buffer.alloc(32), 'other', 0)),
+      ...times(900, () => writePassphrasePacket(Buffer.alloc(32), 'other', 0)),
       valid,
     ],
     read: decrypted,

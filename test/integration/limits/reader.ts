@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Draw } from '../../support/random/draw';
+import type { SeededRandom } from '../../support/random/draw';
 
 export const FAULTS = ['truncated', 'endless', 'slow', 'duplicated', 'oversized'] as const;
 export type Fault = (typeof FAULTS)[number];
@@ -10,7 +10,7 @@ export interface Trial {
   fault: Fault | undefined;
   /** 1 for input of the usual size, 10 for ten times as much. */
   scale: number;
-  draw: Draw;
+  draw: SeededRandom;
   /** An empty temporary folder. */
   folder: string;
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { FAULTS } from './reader';
-import { MOST_MEGABYTES, allReaders, runTrials } from './trials';
+import { MAX_MEGABYTES, allReaders, runTrials } from './trials';
 
 describe('Truncated, endless, slow, duplicated and oversized input', () => {
   for (const { file, name, expected } of allReaders()) {
@@ -10,7 +10,7 @@ describe('Truncated, endless, slow, duplicated and oversized input', () => {
         expected[fault].test(outcomes[at] ?? '') ? [] : [`${fault} input: ${outcomes[at] ?? ''}`],
       );
       assert.deepEqual(wrong, []);
-      assert.ok(megabytes < MOST_MEGABYTES, `${megabytes} MB`);
+      assert.ok(megabytes < MAX_MEGABYTES, `${megabytes} MB`);
     });
   }
 });

@@ -3,13 +3,13 @@ import { createServer } from 'node:tls';
 import * as z from 'zod';
 import { callWebhook } from '../../../src/app/agent/webhook';
 import { makeEngineCertificates } from '../../../src/sandbox/parts/dockerTls';
-import { openTarget, resolveTarget } from '../../../src/systems/consul/connection';
+import { loadHttpSettings, resolveTarget } from '../../../src/systems/consul/connection';
 import { findConsul } from '../../../src/systems/consul/find';
 import { ConsulClient } from '../../../src/systems/consul/http';
-import { isLed } from '../../../src/systems/consul/scratch';
-import { ping, pingWords } from '../../../src/systems/ucp/ping';
-import { LOG_PATIENCE, readLog } from '../../../src/systems/upsun/activityLog';
-import { upsunOptions } from '../../../src/systems/upsun/finding';
+import { isServerReady } from '../../../src/systems/consul/scratch';
+import { pingController, pingResultText } from '../../../src/systems/ucp/ping';
+import { LOG_TIMEOUTS, streamActivityOutput } from '../../../src/systems/upsun/activityLog';
+import { listSetupOptions } from '../../../src/systems/upsun/finding';
 import {
   MIB,
   collectGarbage,
@@ -37,7 +37,7 @@ async function consulAt(address: string, trial: Trial, short: 'headers' | 'idle'
     {},
   );
   return new ConsulClient(target, {
-    ...(await openTarget(target)),
+    ...(await loadHttpSettings(target)),
     timeouts: timeoutsOf(trial, short),
   });
 }
@@ -96,7 +96,7 @@ export const readers: Reader[] = [
         send(to.writeHead(500), faulty(valid, trial, 64 << 10)),
       );
       const consul = await consulAt(address, trial, 'headers');
-      return () => refusal(consul.ask('/v1/kv/key', request), trial);
+      return () => refusal(consul.getText('/v1/kv/key', request), trial);
     },
   },
   {
@@ -169,7 +169,7 @@ export const readers: Reader[] = [
         if (url === '/v1/status/leader') to.end(json('127.0.0.1:8300'));
         else send(to, faulty(valid, trial, 64 * MIB));
       });
-      return async () => String(await isLed(address, 'rehearsal', signal));
+      return async () => String(await isServerReady(address, 'rehearsal', signal));
     },
   },
   {
@@ -197,7 +197,8 @@ export const readers: Reader[] = [
         if (fault === 'slow') setTimeout(() => to.end(valid), 20_000);
         else send(to, page === cut ? faulty(valid, trial, 0) : [valid]);
       });
-      return async () => `${(await upsunOptions(upsun, 'organization', request)).length} options`;
+      return async () =>
+        `${(await listSetupOptions(upsun, 'organization', request)).length} options`;
     },
   },
   {
@@ -225,8 +226,8 @@ export const readers: Reader[] = [
       return async () => {
         const shown: string[] = [];
         const activityEnd = AbortSignal.timeout(60_000);
-        const options = { signal: activityEnd, idle: 60, patience: { ...LOG_PATIENCE, pause: 1 } };
-        await readLog(api, '/log', (line) => shown.push(line), options);
+        const options = { signal: activityEnd, idle: 60, timeouts: { ...LOG_TIMEOUTS, pause: 1 } };
+        await streamActivityOutput(api, '/log', (line) => shown.push(line), options);
         if (activityEnd.aborted && trial.fault !== 'slow') return 'no end';
         return `${shown.length} lines, the last: ${shown.at(-1) ?? ''}`;
       };
@@ -258,7 +259,8 @@ export const readers: Reader[] = [
         createServer(tls, (socket) => send(socket.resume(), faulty(valid, trial, 16 << 10, 'a'))),
       );
       collectGarbage(trial);
-      return async () => pingWords(await ping({ address: '127.0.0.1', port }, [ca], signal));
+      return async () =>
+        pingResultText(await pingController({ address: '127.0.0.1', port }, [ca], signal));
     },
   },
   {

@@ -6,13 +6,13 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { toErrorInfo } from '../../../src/core/errors';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { Draw } from '../../support/random/draw';
+import { SeededRandom } from '../../support/random/draw';
 import { firstSeed } from '../../support/seed';
 import type { Fault, Reader } from './reader';
 
-export const MOST_MEGABYTES = 512;
+export const MAX_MEGABYTES = 512;
 /** If a process runs longer, its reader lacks a limit. */
-const LONGEST = 100_000;
+const TIMEOUT_MS = 100_000;
 
 export interface Request {
   file: string;
@@ -43,11 +43,11 @@ export function allReaders(): (Reader & { file: string })[] {
 /** Runs a reader in a process of its own, so that its memory can be limited and measured. */
 export async function runTrials(request: Request): Promise<Result> {
   const folder = await temporaryFolder('limits');
-  const options = [`--max-old-space-size=${MOST_MEGABYTES}`, '--expose-gc'];
+  const options = [`--max-old-space-size=${MAX_MEGABYTES}`, '--expose-gc'];
   const child = spawn(
     process.execPath,
     [...options, __filename, JSON.stringify(request), folder.path],
-    { stdio: ['ignore', 'inherit', 'inherit', 'ipc'], timeout: LONGEST, killSignal: 'SIGKILL' },
+    { stdio: ['ignore', 'inherit', 'inherit', 'ipc'], timeout: TIMEOUT_MS, killSignal: 'SIGKILL' },
   );
   let result: Result | undefined;
   child.once('message', (message) => {
@@ -68,7 +68,12 @@ async function run({ file, name, faults, scale }: Request, parent: string): Prom
   let ms = 0;
   for (const fault of faults.length === 0 ? [undefined] : faults) {
     const folder = await mkdtemp(join(parent, 'trial-'));
-    const read = await reader.prepare({ fault, scale, folder, draw: new Draw(firstSeed()) });
+    const read = await reader.prepare({
+      fault,
+      scale,
+      folder,
+      draw: new SeededRandom(firstSeed()),
+    });
     globalThis.gc?.();
     const started = performance.now();
     const restoreTime = speedUpTime(fault === 'slow' ? (reader.timeFactor ?? 1) : 1);

@@ -8,22 +8,22 @@ import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import type { OperationsClient } from '../../../src/app/workers/operationsClient';
-import { stored } from '../../support/made';
-import { fails } from '../../unit/core/fakes';
-import { clusterAt, makePlace, operationsIn } from './support';
-import type { Place } from './support';
+import { expectStored } from '../../support/made';
+import { assertFails } from '../../unit/core/fakes';
+import { clusterAt, createTestFolders, operationsIn } from './support';
+import type { TestFolders } from './support';
 
 describe('an operation asks its caller for what has to be done', function () {
   this.timeout(200_000);
   let consul: RunningConsul;
-  let place: Place;
+  let place: TestFolders;
   let client: OperationsClient;
   let other: OperationsClient;
 
   before(async () => (consul = await startConsul()));
   after(() => consul.stop());
   beforeEach(async () => {
-    place = await makePlace();
+    place = await createTestFolders();
     [client, other] = [operationsIn(place), operationsIn(place)];
   });
   afterEach(async () => {
@@ -46,7 +46,7 @@ describe('an operation asks its caller for what has to be done', function () {
     const calls: string[] = [];
     const before = (name: string) => async () => {
       calls.push(name);
-      await fails(vault().lock('prod', 'test'), 'vault.locked');
+      await assertFails(vault().lock('prod', 'test'), 'vault.locked');
       assert.deepEqual(await vault().list('prod'), []);
     };
     const windows = [client, other].map(async (one, index) =>
@@ -63,7 +63,7 @@ describe('an operation asks its caller for what has to be done', function () {
   it('and makes none where that fails, with its own error', async () => {
     const message = 'The hook "stop" ended with exit code 7.';
     const before = () => Promise.reject(agentErrors.hookFailed({ message }));
-    await fails(
+    await assertFails(
       client.call('scheduledBackup', await run(new Date(), before)),
       'agent.hookFailed',
       /exit code 7/,
@@ -84,19 +84,19 @@ describe('an operation asks its caller for what has to be done', function () {
     };
     const options = { own: true, signal: stop.signal };
     const cancelled = client.call('scheduledBackup', await run(new Date(), before), options);
-    await fails(cancelled, 'core.cancelled');
+    await assertFails(cancelled, 'core.cancelled');
     assert.ok(hasEnded, 'what comes after it must not meet it');
     assert.deepEqual(await vault().list('prod'), []);
   });
 
   it('and to put the files of a deleted one into the trash', async () => {
     const cluster = await clusterAt(place, consul.address);
-    const backup = await stored(
+    const backup = await expectStored(
       client.call('backup', { cluster, origin: { kind: 'manual' } }, { own: true }),
     );
     const remove = (discard: (path: string) => Promise<void>) =>
       client.call('remove', { plans: [{ backup, items: [] }], vault: place.vault, discard });
-    await fails(
+    await assertFails(
       remove(() => Promise.reject(new Error('The trash is full.'))),
       'vault.notRemoved',
     );

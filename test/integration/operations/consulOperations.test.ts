@@ -14,9 +14,9 @@ import { openActivityFolder } from '../../../src/app/state/activityFolder';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import type { OperationsClient } from '../../../src/app/workers/operationsClient';
 import { startFaultProxy } from '../../support/faultProxy';
-import { clusterAt, makePlace, operationsIn, silentLog } from './support';
-import type { Place } from './support';
-import { readPlan, stored } from '../../support/made';
+import { clusterAt, createTestFolders, operationsIn, silentLog } from './support';
+import type { TestFolders } from './support';
+import { expectFilePlan, expectStored } from '../../support/made';
 
 const manual = { kind: 'manual' } as const;
 const isSnapshot = (_method: string, path: string): boolean => path.startsWith('/v1/snapshot');
@@ -24,7 +24,7 @@ const isSnapshot = (_method: string, path: string): boolean => path.startsWith('
 describe('operations on a real Consul', function () {
   this.timeout(120_000);
   let consul: RunningConsul;
-  let place: Place;
+  let place: TestFolders;
   let client: OperationsClient;
 
   before(async () => {
@@ -32,7 +32,7 @@ describe('operations on a real Consul', function () {
   });
   after(() => consul.stop());
   beforeEach(async () => {
-    place = await makePlace();
+    place = await createTestFolders();
     client = operationsIn(place);
     for (const key of ['app/a', 'app/b/c', 'other']) {
       await consul.request('PUT', `/v1/kv/${key}`, { body: `value of ${key}` });
@@ -56,7 +56,7 @@ describe('operations on a real Consul', function () {
   it('backs up, checks on the way, and keeps manifest and file for the owner only', async () => {
     const updates: ProgressUpdate[] = [];
     const cluster = await clusterAt(place, consul.address);
-    const backup = await stored(
+    const backup = await expectStored(
       client.call(
         'backup',
         { cluster, label: 'first.one', origin: manual },
@@ -86,7 +86,9 @@ describe('operations on a real Consul', function () {
     const secrets = { 'encryption.passphrase': 'correct horse battery' };
     const fields = { encryption: { passphrase: { secret: 'x' } } };
     const cluster = await clusterAt(place, consul.address, fields, secrets);
-    const backup = await stored(client.call('backup', { cluster, origin: manual }, { own: true }));
+    const backup = await expectStored(
+      client.call('backup', { cluster, origin: manual }, { own: true }),
+    );
     assert.match(backup.path, /\.snap\.gpg$/);
     const home = join(place.folder, 'gnupg');
     await mkdir(home, { mode: 0o700 });
@@ -133,7 +135,9 @@ describe('operations on a real Consul', function () {
 
   it('says that a file was changed after it was written, and keeps that in the manifest', async () => {
     const cluster = await clusterAt(place, consul.address);
-    const backup = await stored(client.call('backup', { cluster, origin: manual }, { own: true }));
+    const backup = await expectStored(
+      client.call('backup', { cluster, origin: manual }, { own: true }),
+    );
     const bytes = await readFile(backup.path);
     bytes[bytes.length >> 1] = (bytes[bytes.length >> 1] ?? 0) ^ 0x40;
     await writeFile(backup.path, bytes);
@@ -144,7 +148,7 @@ describe('operations on a real Consul', function () {
     const [listed] = await list();
     assert.equal(listed?.manifest.verification?.result, 'damaged');
 
-    const plan = await readPlan(
+    const plan = await expectFilePlan(
       client.call('planRestore', {
         source: source(backup),
         cluster,
@@ -158,10 +162,12 @@ describe('operations on a real Consul', function () {
 
   it('plans without changing anything, then restores with a safety backup and a check', async () => {
     const cluster = await clusterAt(place, consul.address);
-    const backup = await stored(client.call('backup', { cluster, origin: manual }, { own: true }));
+    const backup = await expectStored(
+      client.call('backup', { cluster, origin: manual }, { own: true }),
+    );
     await consul.request('PUT', '/v1/kv/late', { body: 'written after the backup' });
     const params = { source: source(backup), cluster, safetyBackup: true };
-    const plan = await readPlan(client.call('planRestore', params, { own: true }));
+    const plan = await expectFilePlan(client.call('planRestore', params, { own: true }));
     assert.equal(plan.possible, true);
     assert.deepEqual(
       plan.comparison.find((c) => c.name === 'KVS'),
@@ -189,11 +195,15 @@ describe('operations on a real Consul', function () {
 
   it('refuses a plan whose backup has changed since, and one for another cluster', async () => {
     const cluster = await clusterAt(place, consul.address);
-    const first = await stored(client.call('backup', { cluster, origin: manual }, { own: true }));
+    const first = await expectStored(
+      client.call('backup', { cluster, origin: manual }, { own: true }),
+    );
     await consul.request('PUT', '/v1/kv/more', { body: 'x' });
-    const second = await stored(client.call('backup', { cluster, origin: manual }, { own: true }));
+    const second = await expectStored(
+      client.call('backup', { cluster, origin: manual }, { own: true }),
+    );
     const params = { source: source(first), cluster, safetyBackup: false };
-    const plan = await readPlan(client.call('planRestore', params));
+    const plan = await expectFilePlan(client.call('planRestore', params));
     const swapped = client.call('restore', { source: source(second), cluster, plan });
     assert.equal(await codeOf(swapped), 'core.planChanged');
     assert.equal((await consul.request('GET', '/v1/kv/more')).status, 200);
@@ -253,12 +263,14 @@ describe('operations on a real Consul', function () {
 
   it('adopts a file dropped into the vault, also a damaged one, and one that is encrypted', async () => {
     const cluster = await clusterAt(place, consul.address);
-    const backup = await stored(client.call('backup', { cluster, origin: manual }, { own: true }));
+    const backup = await expectStored(
+      client.call('backup', { cluster, origin: manual }, { own: true }),
+    );
     const folder = join(place.vault, 'prod');
     const clusters = [{ name: 'prod', system: 'consul' }];
     // Starts the worker before creating the files. On a busy machine, its start takes as long as a file needs to
     // settle.
-    await client.call('tidyVault', { vault: place.vault, clusters });
+    await client.call('cleanUpVault', { vault: place.vault, clusters });
     const bytes = await readFile(backup.path);
     const dropped = [join(place.vault, 'by-hand.snap'), join(folder, 'half.snap')] as const;
     await copyFile(backup.path, dropped[0]);
@@ -266,10 +278,10 @@ describe('operations on a real Consul', function () {
     const soon = new Date(Date.now() + 1_900);
     for (const file of dropped) await utimes(file, soon, soon);
 
-    const early = await client.call('tidyVault', { vault: place.vault, clusters });
+    const early = await client.call('cleanUpVault', { vault: place.vault, clusters });
     assert.deepEqual(early.adopted, [], 'a file that may still be copied is left alone');
     await sleep(4_500);
-    const { adopted } = await client.call('tidyVault', { vault: place.vault, clusters });
+    const { adopted } = await client.call('cleanUpVault', { vault: place.vault, clusters });
     assert.deepEqual(adopted.map((p) => basename(p)).sort(), ['by-hand.snap', 'half.snap']);
     const all = await list();
     const by = (name: string) => all.find((b) => b.manifest.file === name)?.manifest;
@@ -277,13 +289,15 @@ describe('operations on a real Consul', function () {
     assert.equal(by('by-hand.snap')?.origin.kind, 'adopted');
     assert.equal(by('by-hand.snap')?.snapshot?.id, backup.manifest.snapshot?.id);
     assert.equal(by('half.snap')?.verification?.result, 'damaged');
-    const again = await client.call('tidyVault', { vault: place.vault, clusters });
+    const again = await client.call('cleanUpVault', { vault: place.vault, clusters });
     assert.deepEqual(again.adopted, []);
   });
 
   it('exports the stored bytes, and not those of a file that was changed', async () => {
     const cluster = await clusterAt(place, consul.address);
-    const backup = await stored(client.call('backup', { cluster, origin: manual }, { own: true }));
+    const backup = await expectStored(
+      client.call('backup', { cluster, origin: manual }, { own: true }),
+    );
     const to = join(place.folder, 'out.snap');
     const params = { vault: place.vault, id: backup.manifest.id, to };
     await client.call('exportBackup', params);
@@ -299,7 +313,9 @@ describe('operations on a real Consul', function () {
 
   it('looks inside, adds keys up by prefix, and prints what the vendor prints', async () => {
     const cluster = await clusterAt(place, consul.address);
-    const backup = await stored(client.call('backup', { cluster, origin: manual }, { own: true }));
+    const backup = await expectStored(
+      client.call('backup', { cluster, origin: manual }, { own: true }),
+    );
     const { document, vendor } = await client.call('inspect', {
       source: { kind: 'file', path: backup.path },
       decryption: {},

@@ -7,15 +7,20 @@ import { vaultOptions } from '../../../src/app/vaultOptions';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { openFolderVault } from '../../../src/vault/folderVault';
-import { clusterAt, makePlace, operationsIn, silentLog } from './support';
-import type { Place } from './support';
-import { stored } from '../../support/made';
+import { clusterAt, createTestFolders, operationsIn, silentLog } from './support';
+import type { TestFolders } from './support';
+import { expectStored } from '../../support/made';
 
 const CHILD = join(__dirname, '../../support/crash/operationChild.js');
 const MOST_STEPS = 40;
 
 /** @returns true if the operation finished before reaching the step */
-function runUntil(place: Place, address: string, what: string, step: number): Promise<boolean> {
+function runUntil(
+  place: TestFolders,
+  address: string,
+  what: string,
+  step: number,
+): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const child = spawn(process.execPath, [CHILD, place.folder, address, what, String(step)], {
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -35,20 +40,20 @@ function runUntil(place: Place, address: string, what: string, step: number): Pr
 describe('an operation killed at any step', function () {
   this.timeout(300_000);
   let consul: RunningConsul;
-  let place: Place;
+  let place: TestFolders;
 
   before(async () => {
     consul = await startConsul();
     await consul.request('PUT', '/v1/kv/a', { body: 'kept' });
   });
   after(() => consul.stop());
-  beforeEach(async () => (place = await makePlace()));
+  beforeEach(async () => (place = await createTestFolders()));
   afterEach(() => place.remove());
 
   /** Returns the state after the cleanup at the next start. */
   async function afterwards() {
     const vault = openFolderVault(vaultOptions(place.vault, silentLog));
-    await vault.recover();
+    await vault.cleanUp();
     const backups = await vault.list('prod');
     const files = await readdir(join(place.vault, 'prod')).catch((): string[] => []);
     const client = operationsIn(place);
@@ -61,7 +66,12 @@ describe('an operation killed at any step', function () {
     const strays = files.filter(
       (f) => /\.snap$/.test(f) && !backups.some((b) => b.manifest.file === f),
     );
-    return { vault, backups, strays, partial: files.filter((f) => f.endsWith('.partial')) };
+    return {
+      vault,
+      backups,
+      findUnmanagedFiles: strays,
+      partial: files.filter((f) => f.endsWith('.partial')),
+    };
   }
 
   it('leaves no backup, or a whole one', async () => {
@@ -70,9 +80,9 @@ describe('an operation killed at any step', function () {
     for (let step = 1; ; step++) {
       assert.ok(step < MOST_STEPS, 'the steps come to an end');
       const done = await runUntil(place, consul.address, 'backup', step);
-      const { backups, partial, strays } = await afterwards();
+      const { backups, partial, findUnmanagedFiles } = await afterwards();
       assert.deepEqual(partial, [], `step ${step} leaves a partial file`);
-      assert.deepEqual(strays, [], `step ${step} leaves a file without a manifest`);
+      assert.deepEqual(findUnmanagedFiles, [], `step ${step} leaves a file without a manifest`);
       const more = backups.length - before;
       assert.ok(more === 0 || more === 1, `step ${step}`);
       seen.add(more);
@@ -90,9 +100,9 @@ describe('an operation killed at any step', function () {
     for (let step = 1; ; step++) {
       assert.ok(step < MOST_STEPS, 'the steps come to an end');
       const done = await runUntil(place, consul.address, 'delete', step);
-      const { backups, strays } = await afterwards();
+      const { backups, findUnmanagedFiles } = await afterwards();
       assert.ok(backups.length <= 1);
-      assert.deepEqual(strays, [], `step ${step}`);
+      assert.deepEqual(findUnmanagedFiles, [], `step ${step}`);
       if (done) {
         assert.equal(backups.length, 0);
         break;
@@ -110,7 +120,7 @@ describe('an operation killed at any step', function () {
       assert.ok(step < MOST_STEPS, 'the steps come to an end');
       const done = await runUntil(place, '', 'take', step);
       const vault = openFolderVault(vaultOptions(place.vault, silentLog));
-      await vault.recover();
+      await vault.cleanUp();
       const files = await readdir(join(place.vault, 'prod'));
       seen.add(files.filter((file) => file.startsWith('large')).join());
       if (!files.includes('large.snap')) continue;
@@ -125,7 +135,9 @@ describe('an operation killed at any step', function () {
   it('leaves the cluster as it was or as the backup has it, and the safety backup whole', async () => {
     const client = operationsIn(place);
     const cluster = await clusterAt(place, consul.address);
-    const first = await stored(client.call('backup', { cluster, origin: { kind: 'manual' } }));
+    const first = await expectStored(
+      client.call('backup', { cluster, origin: { kind: 'manual' } }),
+    );
     await client.dispose();
     let restored = 0;
     for (let step = 1; ; step++) {

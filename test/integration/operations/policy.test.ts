@@ -10,11 +10,11 @@ import { openActivityFolder } from '../../../src/app/state/activityFolder';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import type { OperationsClient } from '../../../src/app/workers/operationsClient';
 import { runChild } from '../../support/crash/child';
-import { coreContext, fails } from '../../unit/core/fakes';
+import { coreContext, assertFails } from '../../unit/core/fakes';
 import { temporaryVault, writeBackup } from '../../unit/vault/fixtures';
-import { clusterAt, makePlace, operationsIn, silentLog } from './support';
-import type { Place } from './support';
-import { stored } from '../../support/made';
+import { clusterAt, createTestFolders, operationsIn, silentLog } from './support';
+import type { TestFolders } from './support';
+import { expectStored } from '../../support/made';
 
 describe('a prune killed at any step', function () {
   this.timeout(300_000);
@@ -38,7 +38,7 @@ describe('a prune killed at any step', function () {
         const child = await runChild(folder, 'prune', step, 2);
         const isDone = child.signal === null;
         assert.equal(isDone ? child.code : child.signal, isDone ? 0 : 'SIGKILL', child.errors);
-        await vault.recover();
+        await vault.cleanUp();
         const left = (await vault.list('prod')).map(({ manifest }) => manifest.id).reverse();
         // The oldest backups were deleted first, and none that should be kept.
         assert.deepEqual(left, ids.slice(ids.length - left.length), `step ${step}`);
@@ -61,13 +61,13 @@ describe('a prune killed at any step', function () {
 describe('what a policy has done to a real Consul', function () {
   this.timeout(200_000);
   let consul: RunningConsul;
-  let place: Place;
+  let place: TestFolders;
   let client: OperationsClient;
 
   before(async () => (consul = await startConsul()));
   after(() => consul.stop());
   beforeEach(async () => {
-    place = await makePlace();
+    place = await createTestFolders();
     client = operationsIn(place);
   });
   afterEach(async () => {
@@ -93,7 +93,7 @@ describe('what a policy has done to a real Consul', function () {
     // A concurrent call fails with `vault.locked`. A later call finds the backup that the first one made.
     for (const ask of asks) {
       if (ask.status === 'rejected') {
-        await fails(Promise.reject(ask.reason as Error), 'vault.locked');
+        await assertFails(Promise.reject(ask.reason as Error), 'vault.locked');
       }
     }
     assert.equal(await client.call('scheduledBackup', await run(since)), undefined);
@@ -165,7 +165,7 @@ describe('what a policy has done to a real Consul', function () {
     }
     const working = await vault().lock('prod', 'backup');
     const where = { vault: place.vault, cluster: 'prod', policy: { manualCount: 1 } };
-    await fails(client.call('prune', where), 'vault.locked');
+    await assertFails(client.call('prune', where), 'vault.locked');
     await working.release();
     assert.ok((await activities()).every(({ kind }) => kind === 'backup'));
     assert.equal((await client.call('prune', where)).removed.length, 1);
@@ -173,7 +173,7 @@ describe('what a policy has done to a real Consul', function () {
 
   it('checks on schedule at a rate, and tells damage as the failure of an activity', async () => {
     const cluster = await clusterAt(place, consul.address);
-    const { manifest, path } = await stored(
+    const { manifest, path } = await expectStored(
       client.call('backup', { cluster, origin: { kind: 'manual' } }),
     );
     const check = {
@@ -200,7 +200,7 @@ describe('what a policy has done to a real Consul', function () {
     const cluster = await clusterAt(place, consul.address, {
       encryption: { publicKeys: [keyFile] },
     });
-    const { manifest, path } = await stored(
+    const { manifest, path } = await expectStored(
       client.call('backup', { cluster, origin: { kind: 'manual' } }),
     );
     assert.equal(manifest.encryption.kind, 'openpgp');

@@ -15,7 +15,7 @@ export const silentLog: Log = {
   error: () => undefined,
 };
 
-export interface Place {
+export interface TestFolders {
   folder: string;
   vault: string;
   activities: string;
@@ -23,7 +23,7 @@ export interface Place {
 }
 
 /** Creates a temporary folder for a vault and an activity log. */
-export async function makePlace(): Promise<Place> {
+export async function createTestFolders(): Promise<TestFolders> {
   const folder = await mkdtemp(join(tmpdir(), 'cluster-backup-operations-'));
   return {
     folder,
@@ -34,7 +34,7 @@ export async function makePlace(): Promise<Place> {
 }
 
 /** Runs the operations in worker processes, as the editor does. */
-export function operationsIn(place: Place): OperationsClient {
+export function operationsIn(place: TestFolders): OperationsClient {
   return new OperationsClient(
     join(__dirname, '../../../src/app/workers'),
     { activities: place.activities, state: `${place.folder}/state`, by: 'test', env: {} },
@@ -44,7 +44,7 @@ export function operationsIn(place: Place): OperationsClient {
 
 /** Returns a configured cluster. */
 export async function clusterAt(
-  place: Place,
+  place: TestFolders,
   address: string,
   fields: Record<string, unknown> = {},
   secrets: Record<string, string> = {},

@@ -7,18 +7,18 @@ import type { Operations } from '../../../src/app/operations';
 import { toErrorInfo } from '../../../src/core/errors';
 import type { ProgressUpdate, RunContext } from '../../../src/core/ports';
 import { repositoryRoot } from '../../../src/sandbox/parts/folders';
-import { makePlace, silentLog } from './support';
-import type { Place } from './support';
+import { createTestFolders, silentLog } from './support';
+import type { TestFolders } from './support';
 
 const STORED = join(repositoryRoot, 'test/support/stored/version1/vault/prod/latest.snap');
 
 describe('A file from elsewhere that is taken into a vault', () => {
-  let place: Place;
+  let place: TestFolders;
   let operations: Operations;
   let path: string;
 
   beforeEach(async () => {
-    place = await makePlace();
+    place = await createTestFolders();
     path = join(place.folder, 'from a friend.snap');
     const { activities, folder } = place;
     operations = createOperations({ activities, state: `${folder}/state`, by: 'test', env: {} });
@@ -26,7 +26,7 @@ describe('A file from elsewhere that is taken into a vault', () => {
   afterEach(() => place.remove());
 
   const take = (progress: RunContext['progress'], { signal } = new AbortController()) =>
-    operations.takeFile(
+    operations.importFile(
       { vault: place.vault, cluster: { name: 'prod', system: 'consul' }, path },
       { signal, progress, log: silentLog, clock: { now: () => new Date() } },
     );

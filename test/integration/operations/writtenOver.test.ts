@@ -8,16 +8,16 @@ import { vaultOptions } from '../../../src/app/vaultOptions';
 import type { RunContext } from '../../../src/core/ports';
 import { repositoryRoot } from '../../../src/sandbox/parts/folders';
 import { openFolderVault } from '../../../src/vault/folderVault';
-import { makePlace, silentLog } from './support';
-import type { Place } from './support';
+import { createTestFolders, silentLog } from './support';
+import type { TestFolders } from './support';
 
 const STORED = join(repositoryRoot, 'test/support/stored/version1/vault');
 /** How long a file must be unchanged before it is imported. */
-const REST_MS = 2_100;
+const SETTLE_MS = 2_100;
 
 describe('A snapshot that another program writes over each night, in the vault', function () {
   this.timeout(60_000);
-  let place: Place;
+  let place: TestFolders;
   let operations: Operations;
   let latest: string;
   let other: string;
@@ -29,7 +29,7 @@ describe('A snapshot that another program writes over each night, in the vault',
   };
 
   beforeEach(async () => {
-    place = await makePlace();
+    place = await createTestFolders();
     await cp(STORED, place.vault, { recursive: true, preserveTimestamps: true });
     latest = join(place.vault, 'prod/latest.snap');
     const { activities, folder } = place;
@@ -46,7 +46,7 @@ describe('A snapshot that another program writes over each night, in the vault',
     return found.manifest;
   };
   const tidy = () =>
-    operations.tidyVault(
+    operations.cleanUpVault(
       { vault: place.vault, clusters: [{ name: 'prod', system: 'consul' }] },
       context,
     );
@@ -59,7 +59,7 @@ describe('A snapshot that another program writes over each night, in the vault',
     }));
     await copyFile(other, latest);
     assert.equal((await dropped()).verification, undefined, 'nothing is known of it yet');
-    await delay(REST_MS);
+    await delay(SETTLE_MS);
     assert.deepEqual((await tidy()).adopted, [latest]);
     const now = await dropped();
     assert.notEqual(now.id, before.id);
@@ -72,7 +72,7 @@ describe('A snapshot that another program writes over each night, in the vault',
   it('is not damaged for a check that comes first', async () => {
     const { id } = await dropped();
     await copyFile(other, latest);
-    await delay(REST_MS);
+    await delay(SETTLE_MS);
     const source = { kind: 'backup', vault: place.vault, id } as const;
     const { verification } = await operations.verify({ source, decryption: {} }, context);
     assert.equal(verification.result, 'ok');
@@ -82,12 +82,12 @@ describe('A snapshot that another program writes over each night, in the vault',
   it('stays the backup that it was where it was only touched, or cut', async () => {
     const before = await dropped();
     await utimes(latest, new Date(), new Date());
-    await delay(REST_MS);
+    await delay(SETTLE_MS);
     assert.deepEqual((await tidy()).adopted, []);
     const touched = await dropped();
     assert.deepEqual([touched.id, touched.verification?.result], [before.id, 'ok']);
     await truncate(latest, 700);
-    await delay(REST_MS);
+    await delay(SETTLE_MS);
     await tidy();
     const cut = await dropped();
     assert.deepEqual([cut.id, cut.bytes, cut.verification?.result], [before.id, 700, 'damaged']);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import { httpRequest } from '../../../src/sandbox/parts/http';
-import { startConsulStandIn } from '../../../src/sandbox/consulStandIn';
+import { startConsulMock } from '../../../src/sandbox/consulStandIn';
 import { sampleKeys, seed } from '../../../src/sandbox/seed';
 
 describe('The Consul that tests and the try-out start', function () {
@@ -43,7 +43,7 @@ describe('The stand-in for Consul', function () {
 
   it('makes snapshots that a real Consul restores, and restores those of a real Consul', async () => {
     const consul = await startConsul();
-    const standIn = await startConsulStandIn();
+    const mockServer = await startConsulMock();
     const put = async (address: string, path: string, body: string | Buffer): Promise<void> => {
       const reply = await httpRequest(`${address}${path}`, { method: 'PUT', body });
       assert.equal(reply.status, 200, `${path}: ${reply.body.toString()}`);
@@ -54,27 +54,27 @@ describe('The stand-in for Consul', function () {
       JSON.parse((await get(address, '/v1/kv/?keys')).toString());
     try {
       const expected = [...sampleKeys().keys()].sort();
-      await seed((path, body) => put(standIn.address, path, body));
-      assert.deepEqual(await keysOf(standIn.address), expected);
+      await seed((path, body) => put(mockServer.address, path, body));
+      assert.deepEqual(await keysOf(mockServer.address), expected);
 
-      await put(consul.address, '/v1/snapshot', await get(standIn.address, '/v1/snapshot'));
+      await put(consul.address, '/v1/snapshot', await get(mockServer.address, '/v1/snapshot'));
       assert.deepEqual(await keysOf(consul.address), expected);
       const web = await get(consul.address, '/v1/catalog/service/web');
       assert.equal((JSON.parse(web.toString()) as unknown[]).length, 2);
 
       const real = await get(consul.address, '/v1/snapshot');
-      await put(standIn.address, '/v1/kv/added-later', 'x');
-      await put(standIn.address, '/v1/snapshot', real);
-      assert.deepEqual(await keysOf(standIn.address), expected);
+      await put(mockServer.address, '/v1/kv/added-later', 'x');
+      await put(mockServer.address, '/v1/snapshot', real);
+      assert.deepEqual(await keysOf(mockServer.address), expected);
 
       const damaged = Buffer.from(real.subarray(0, real.length - 20));
-      const refused = await httpRequest(`${standIn.address}/v1/snapshot`, {
+      const refused = await httpRequest(`${mockServer.address}/v1/snapshot`, {
         method: 'PUT',
         body: damaged,
       });
       assert.equal(refused.status, 500);
     } finally {
-      await standIn.stop();
+      await mockServer.stop();
       await consul.stop();
     }
   });

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { HostedBackup } from '../../../src/core/model';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { dcosStandIn, upsunStandIn } from '../../../src/sandbox/standIns';
-import type { StandInCluster } from '../../../src/sandbox/standIns';
-import { Workplace } from '../cli/support';
+import { startDcosMockCluster, startUpsunMockCluster } from '../../../src/sandbox/standIns';
+import type { MockCluster } from '../../../src/sandbox/standIns';
+import { CliWorkspace } from '../cli/support';
 
 interface Listed {
   hosted: HostedBackup[];
@@ -13,17 +13,14 @@ interface Listed {
 describe('The stand-ins that the try-out offers', function () {
   this.timeout(120_000);
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let clusters: StandInCluster[];
-  let at: Workplace;
+  let clusters: MockCluster[];
+  let at: CliWorkspace;
 
   before(async () => {
     folder = await temporaryFolder('try-out-stand-ins');
-    clusters = [await dcosStandIn(), await upsunStandIn(100)];
-    const env = Object.assign(
-      {},
-      ...clusters.map((cluster) => cluster.env),
-    ) as StandInCluster['env'];
-    at = new Workplace(folder.path, env);
+    clusters = [await startDcosMockCluster(), await startUpsunMockCluster(100)];
+    const env = Object.assign({}, ...clusters.map((cluster) => cluster.env)) as MockCluster['env'];
+    at = new CliWorkspace(folder.path, env);
     await at.configure(Object.fromEntries(clusters.map(({ name, entry }) => [name, entry])));
   });
   after(async () => {

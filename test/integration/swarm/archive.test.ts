@@ -7,8 +7,8 @@ import { ensureDebianPackage } from '../../../src/sandbox/parts/debian';
 import { repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { ensureGpg } from '../../../src/sandbox/parts/gpg';
 import { smallCluster, swarmArchive } from '../../support/snapshots/swarm';
-import { checked } from '../../support/snapshots/swarmDamage';
-import { Workplace } from '../cli/support';
+import { checkSwarmArchive } from '../../support/snapshots/swarmDamage';
+import { CliWorkspace } from '../cli/support';
 
 const exec = promisify(execFile);
 
@@ -65,7 +65,7 @@ line'`,
       await shell(`tar -c ${options} --numeric-owner -C tree -f ${place}.tar .`);
       const tar = await readFile(join(folder, `${place}.tar`));
       const archive = await swarmArchive({ volumes: [{ node: 'n1', name: 'data', tar }] }, 10_007);
-      const { report, code, message } = await checked(archive);
+      const { report, code, message } = await checkSwarmArchive(archive);
       assert.equal(code, undefined, message);
       const [files, bytes] = (
         await shell(
@@ -98,7 +98,7 @@ line'`,
   }
 
   it('are inspected and verified by the command line, encrypted by gpg as well', async () => {
-    const place = new Workplace(join(folder, 'cli'));
+    const place = new CliWorkspace(join(folder, 'cli'));
     await mkdir(place.folder);
     const plain = await swarmArchive(await smallCluster());
     await writeFile(join(place.folder, 'x.swarm.tar'), plain);

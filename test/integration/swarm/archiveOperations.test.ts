@@ -11,12 +11,12 @@ import type { ArchiveFindings } from '../../../src/systems/swarm/sheet';
 import type { RunContext } from '../../../src/core/ports';
 import { CREATED, smallCluster, swarmArchive } from '../../support/snapshots/swarm';
 import { membersOf } from '../../support/snapshots/swarmDamage';
-import { makePlace, silentLog } from '../operations/support';
-import type { Place } from '../operations/support';
+import { createTestFolders, silentLog } from '../operations/support';
+import type { TestFolders } from '../operations/support';
 
 describe('swarm archives in the operations', function () {
   this.timeout(300_000);
-  let place: Place;
+  let place: TestFolders;
   let operations: Operations;
   let archive: Buffer;
   const context: RunContext = {
@@ -26,7 +26,7 @@ describe('swarm archives in the operations', function () {
     clock: { now: () => new Date() },
   };
   before(async () => {
-    place = await makePlace();
+    place = await createTestFolders();
     operations = createOperations({
       activities: place.activities,
       state: join(place.folder, 'state'),
@@ -133,7 +133,7 @@ describe('swarm archives in the operations', function () {
     // Waits, because a file that just changed may still be being copied.
     await sleep(2_500);
     const clusters = [{ name: 'prod', system: 'swarm' }];
-    const { adopted } = await operations.tidyVault({ vault: place.vault, clusters }, context);
+    const { adopted } = await operations.cleanUpVault({ vault: place.vault, clusters }, context);
     assert.equal(adopted.length, 2);
     const backups = await openFolderVault(vaultOptions(place.vault, silentLog)).list();
     assert.deepEqual(

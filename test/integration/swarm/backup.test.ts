@@ -10,13 +10,13 @@ import {
   context,
   createService,
   inVolume,
-  refused,
+  expectError,
   save,
   specOf,
-  Station,
-  traces,
+  AdapterFixture,
+  leftoverIds,
 } from './support';
-import type { Saved } from './support';
+import type { SavedBackup } from './support';
 
 const run = promisify(execFile);
 const STACK = 'com.docker.stack.namespace=shop';
@@ -24,13 +24,13 @@ const STACK = 'com.docker.stack.namespace=shop';
 describe('Docker Swarm: a backup of a whole swarm', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
-  let station: Station;
-  let saved: Saved;
+  let station: AdapterFixture;
+  let saved: SavedBackup;
   let folder: string;
   let manifest: SwarmManifest;
 
   before(async () => {
-    station = await Station.make();
+    station = await AdapterFixture.make();
     engine = await startEngine({ hostname: 'node1' });
     await engine.importBusybox('shell:1');
     await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
@@ -75,7 +75,7 @@ describe('Docker Swarm: a backup of a whole swarm', function () {
   it('is whole by our own check and by sha256sum', async () => {
     assert.equal(saved.report.format, 'swarm');
     await run('sha256sum', ['--strict', '-c', 'SHA256SUMS'], { cwd: folder });
-    assert.equal(await traces(engine), '');
+    assert.equal(await leftoverIds(engine), '');
   });
 
   it('says what is in it and what is not', () => {
@@ -140,10 +140,13 @@ describe('Docker Swarm: a backup of a whole swarm', function () {
     const volume = { only: [{ kind: 'volume', name: 'node1/lonely' }] };
     assert.deepEqual(names(await save(adapter, { mode: 'live', scope: volume })), ['volume']);
     const lost = { only: [{ kind: 'volume', name: 'nowhere' }] };
-    await refused(adapter.backup({ mode: 'live', scope: lost }, context()), 'swarm.unknownItem');
+    await expectError(
+      adapter.backup({ mode: 'live', scope: lost }, context()),
+      'swarm.unknownItem',
+    );
   });
 
-  function names({ bytes }: Saved): string[] {
+  function names({ bytes }: SavedBackup): string[] {
     const text = bytes.subarray(512, 512 + 100_000).toString();
     const { definitions } = JSON.parse(text.slice(0, text.indexOf('\n}\n') + 2)) as SwarmManifest;
     return Object.keys(definitions);
@@ -155,7 +158,7 @@ describe('Docker Swarm: a backup of a whole swarm', function () {
     const adapter = station.adapter({ host: engine.host });
     const source = await adapter.backup({ mode: 'live' }, context(stop.signal));
     let seen = 0;
-    await refused(
+    await expectError(
       (async () => {
         for await (const chunk of source.stream as AsyncIterable<Buffer>) {
           seen += chunk.length;
@@ -165,7 +168,7 @@ describe('Docker Swarm: a backup of a whole swarm', function () {
       'core.cancelled',
     );
     await adapter.close();
-    assert.equal(await traces(engine), '');
+    assert.equal(await leftoverIds(engine), '');
     assert.deepEqual(await adapter.interrupted?.(), []);
     assert.ok(seen < 40_000_000);
   });
@@ -176,6 +179,6 @@ describe('Docker Swarm: a backup of a whole swarm', function () {
     source.stream.on('error', () => undefined);
     for await (const _ of source.stream) break;
     await adapter.close();
-    assert.equal(await traces(engine), '');
+    assert.equal(await leftoverIds(engine), '');
   });
 });

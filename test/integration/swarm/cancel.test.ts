@@ -6,20 +6,20 @@ import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { Progress } from '../../../src/core/ports';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { OperationsClient } from '../../../src/app/workers/operationsClient';
-import { pausedOn, startedAt } from '../../support/swarm/paused';
-import { Site } from './restoreSite';
-import { createService, inVolume, refused, specOf, traces, untilRunning } from './support';
+import { listPausedContainers, containerStartTimes } from '../../support/swarm/paused';
+import { SwarmFixture } from './restoreSite';
+import { createService, inVolume, expectError, specOf, leftoverIds, untilRunning } from './support';
 
-const MOST_FASTER = 10;
+const MAX_UNCANCELLED_RUNS = 10;
 
 describe('Docker Swarm: a backup in a process of its own, cancelled', function () {
   this.timeout(600_000);
   let engine: RunningEngine;
-  let site: Site;
+  let site: SwarmFixture;
   let client: OperationsClient;
 
   before(async () => {
-    site = await Site.make();
+    site = await SwarmFixture.make();
     engine = await startEngine({ hostname: 'node1' });
     await engine.importBusybox('shell:1');
     await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
@@ -46,11 +46,11 @@ describe('Docker Swarm: a backup in a process of its own, cancelled', function (
   });
 
   /** Makes a backup, which the progress callback may cancel. */
-  async function backUp(told: Progress, signal?: AbortSignal): Promise<void> {
+  async function backUp(onProgress: Progress, signal?: AbortSignal): Promise<void> {
     await client.call(
       'backup',
       { cluster: site.cluster(engine), mode: 'consistent', origin: { kind: 'manual' } },
-      { own: true, progress: told, ...(signal && { signal }) },
+      { own: true, progress: onProgress, ...(signal && { signal }) },
     );
   }
 
@@ -58,7 +58,7 @@ describe('Docker Swarm: a backup in a process of its own, cancelled', function (
 
   it('leaves nothing behind in whichever phase it is', async () => {
     const original = await specOf(engine, 'web');
-    const started = await startedAt(engine.socket);
+    const started = await containerStartTimes(engine.socket);
     const phases = new Set<string>();
     await backUp(({ phase }) => phases.add(phase));
     // In this phase it is too late to cancel.
@@ -74,20 +74,23 @@ describe('Docker Swarm: a backup in a process of its own, cancelled', function (
           () => true,
           () => false,
         );
-        if (!isDone) await refused(run, 'core.cancelled');
+        if (!isDone) await expectError(run, 'core.cancelled');
         return !isDone;
       };
       // The worker may finish before the cancellation reaches it.
       while (!(await cancelled())) {
-        assert.ok(++faster <= MOST_FASTER, `${faster} runs ended before they were cancelled`);
+        assert.ok(
+          ++faster <= MAX_UNCANCELLED_RUNS,
+          `${faster} runs ended before they were cancelled`,
+        );
         kept = await files();
       }
       assert.deepEqual(await specOf(engine, 'web'), original, wanted);
-      assert.deepEqual(await pausedOn(engine.socket), [], wanted);
-      assert.equal(await traces(engine), '', wanted);
+      assert.deepEqual(await listPausedContainers(engine.socket), [], wanted);
+      assert.equal(await leftoverIds(engine), '', wanted);
       assert.deepEqual(await files(), kept, wanted);
     }
-    assert.deepEqual(await startedAt(engine.socket), started);
+    assert.deepEqual(await containerStartTimes(engine.socket), started);
   });
 
   it('is made by a schedule with nobody to ask, once for its moment', async () => {

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { startSwarm } from '../../../src/sandbox/parts/dockerSwarm';
 import type { RunningSwarm } from '../../../src/sandbox/parts/dockerSwarm';
-import { ask } from '../../support/swarm/engineApi';
-import type { Place } from './restoreSite';
-import { changeOf, Site } from './restoreSite';
+import { engineRequest } from '../../support/swarm/engineApi';
+import type { EngineHosts } from './restoreSite';
+import { changeOf, SwarmFixture } from './restoreSite';
 
 // Engines support both since 23.0. Swarm plugins are experimental.
 describe('Docker Swarm: volumes of the cluster and services of plugins', function () {
   this.timeout(300_000);
   let swarm: RunningSwarm;
-  let site: Site;
-  let place: Place;
+  let site: SwarmFixture;
+  let place: EngineHosts;
 
   before(async () => {
-    site = await Site.make();
+    site = await SwarmFixture.make();
     swarm = await startSwarm(2, { engine: { release: 'newest', args: ['--experimental'] } });
     const [first, ...others] = swarm.engines;
     assert.ok(first);
@@ -26,7 +26,7 @@ describe('Docker Swarm: volumes of the cluster and services of plugins', functio
 
   it('are in a backup once, and come back', async () => {
     const socket = swarm.engines[0]?.socket ?? '';
-    await ask(socket, 'POST', '/volumes/create', {
+    await engineRequest(socket, 'POST', '/volumes/create', {
       Name: 'disk',
       Driver: 'csi',
       ClusterVolumeSpec: {
@@ -35,7 +35,7 @@ describe('Docker Swarm: volumes of the cluster and services of plugins', functio
         CapacityRange: { RequiredBytes: 1e9 },
       },
     });
-    await ask(socket, 'POST', '/services/create', {
+    await engineRequest(socket, 'POST', '/services/create', {
       Name: 'plugin',
       TaskTemplate: {
         Runtime: 'plugin',
@@ -52,8 +52,8 @@ describe('Docker Swarm: volumes of the cluster and services of plugins', functio
     assert.ok(ids.includes('service/plugin'), ids.join());
     assert.ok(plan.changes?.every(({ action }) => action === 'leave'));
 
-    await ask(socket, 'DELETE', '/volumes/disk?force=1');
-    await ask(socket, 'DELETE', '/services/plugin');
+    await engineRequest(socket, 'DELETE', '/volumes/disk?force=1');
+    await engineRequest(socket, 'DELETE', '/services/plugin');
     const choices = { accept: ['nodeLabelGone'] };
     const results = await site.restore(backup, place, { choices });
     assert.deepEqual(

@@ -6,11 +6,11 @@ import { waitFor } from '../../../src/sandbox/parts/wait';
 import { composeOf } from '../../../src/systems/swarm/archive/compose/composeOf';
 import { DEFINITION_KINDS, STACK_LABEL } from '../../../src/systems/swarm/archive/layout';
 import type { Definition } from '../../../src/systems/swarm/archive/layout';
-import { differences, nameMapOf, portable } from '../../../src/systems/swarm/archive/portable';
+import { differingPaths, nameMapOf, portable } from '../../../src/systems/swarm/archive/portable';
 import { definition } from '../../support/swarm/definitions';
-import { ask, readDefinitions } from '../../support/swarm/engineApi';
+import { engineRequest, readDefinitions } from '../../support/swarm/engineApi';
 import { SHOP, SHOP_FILES } from '../../support/swarm/shop';
-import { replayBody, type TargetIds } from '../../../src/systems/swarm/archive/replayBody';
+import { buildCreateRequest, type TargetIds } from '../../../src/systems/swarm/archive/replayBody';
 
 const payload = Buffer.from('hush').toString('base64');
 const ofStack = (all: Definition[], stack = 'shop'): Definition[] =>
@@ -69,18 +69,18 @@ describe('a stack as a Compose file and as portable definitions, on a real engin
   /** Recreates the definitions, and expects no unresolved references. */
   const replay = async (
     ones: Definition[],
-    options: (one: Definition) => Parameters<typeof replayBody>[3] = () => ({}),
+    options: (one: Definition) => Parameters<typeof buildCreateRequest>[3] = () => ({}),
   ): Promise<void> => {
     const names = nameMapOf(first);
     for (const kind of DEFINITION_KINDS) {
       const target = await targetIds();
       for (const one of ones.filter((each) => each.kind === kind)) {
-        const { body, unresolved } = replayBody(one, names, target, {
+        const { body, unresolved } = buildCreateRequest(one, names, target, {
           ...(kind === 'secret' ? { data: payload } : {}),
           ...options(one),
         });
         assert.deepEqual(unresolved, [], one.id);
-        await ask(engine.socket, 'POST', `/${kind}s/create`, body);
+        await engineRequest(engine.socket, 'POST', `/${kind}s/create`, body);
       }
     }
   };
@@ -96,7 +96,7 @@ describe('a stack as a Compose file and as portable definitions, on a real engin
         .sort(),
     );
     return ofStack(first).flatMap((one) =>
-      differences(
+      differingPaths(
         portable(one, nameMapOf(first)),
         portable(definition(after, one.id), nameMapOf(after)),
       ).map((path) => `${one.id}: ${path}`),
@@ -130,10 +130,10 @@ describe('a stack as a Compose file and as portable definitions, on a real engin
     let added = 0;
     for (const one of first.filter(({ kind }) => kind === 'service')) {
       const path = `/services/${one.name}?insertDefaults=true`;
-      const value = (await ask(engine.socket, 'GET', path)) as Record<string, unknown>;
+      const value = (await engineRequest(engine.socket, 'GET', path)) as Record<string, unknown>;
       added += JSON.stringify(value['Spec']).length - JSON.stringify(one.value['Spec']).length;
       assert.deepEqual(
-        differences(portable(one, names), portable({ ...one, value }, names)),
+        differingPaths(portable(one, names), portable({ ...one, value }, names)),
         [],
         one.id,
       );
@@ -162,20 +162,23 @@ describe('a stack as a Compose file and as portable definitions, on a real engin
     const name = (one: Definition): string => `${one.name}-again`;
     // Their ports can't be published twice.
     for (const one of ones.filter(({ kind }) => kind === 'service')) {
-      await ask(engine.socket, 'DELETE', `/services/${one.name}`);
+      await engineRequest(engine.socket, 'DELETE', `/services/${one.name}`);
     }
     await replay(ones, (one) => ({ name: name(one) }));
     const after = await read();
     for (const one of ones) {
       const again = definition(after, `${one.kind}/${name(one)}`);
-      const found = differences(portable(one, nameMapOf(first)), portable(again, nameMapOf(after)));
+      const found = differingPaths(
+        portable(one, nameMapOf(first)),
+        portable(again, nameMapOf(after)),
+      );
       assert.deepEqual(found, ['Name'], one.id);
     }
   });
 
   it('names the loss of services made by hand that Compose can not say', async () => {
     const label = { [STACK_LABEL]: 'hand' };
-    const network = await ask(engine.socket, 'POST', '/networks/create', {
+    const network = await engineRequest(engine.socket, 'POST', '/networks/create', {
       Name: 'hand_net',
       Driver: 'overlay',
       Labels: label,
@@ -187,7 +190,7 @@ describe('a stack as a Compose file and as portable definitions, on a real engin
         Networks: [{ Target: (network as { Id: string }).Id, Aliases: [name] }],
       };
       const body = { Name: `hand_${name}`, Labels: label, TaskTemplate, ...spec };
-      await ask(engine.socket, 'POST', '/services/create', body);
+      await engineRequest(engine.socket, 'POST', '/services/create', body);
     };
     await create('fine', { Mode: { Replicated: { Replicas: 0 } } }, {});
     await create(
@@ -218,10 +221,10 @@ describe('a stack as a Compose file and as portable definitions, on a real engin
   });
 
   it('replays services made by hand, the swarm, a node and a volume: no field differs', async () => {
-    const [node] = (await ask(engine.socket, 'GET', '/nodes')) as { ID: string }[];
+    const [node] = (await engineRequest(engine.socket, 'GET', '/nodes')) as { ID: string }[];
     assert.ok(node);
     const common = definition(await read(), 'network/common').value['Id'] as string;
-    await ask(engine.socket, 'POST', '/services/create', {
+    await engineRequest(engine.socket, 'POST', '/services/create', {
       Name: 'old',
       Networks: [{ Target: common }],
       TaskTemplate: {
@@ -246,7 +249,7 @@ describe('a stack as a Compose file and as portable definitions, on a real engin
       Mode: { Replicated: { Replicas: 0 } },
       EndpointSpec: { Ports: [{ TargetPort: 81 }] },
     });
-    await ask(engine.socket, 'POST', '/services/create', {
+    await engineRequest(engine.socket, 'POST', '/services/create', {
       Name: 'job',
       TaskTemplate: {
         ContainerSpec: { Image: 'busybox:test', Args: ['true'] },
@@ -268,7 +271,7 @@ describe('a stack as a Compose file and as portable definitions, on a real engin
     const same = async (id: string, again: string, other: string[]): Promise<void> => {
       const after = await read();
       assert.deepEqual(
-        differences(
+        differingPaths(
           portable(definition(made, id), names),
           portable(definition(after, again), nameMapOf(after)),
         ),
@@ -279,21 +282,21 @@ describe('a stack as a Compose file and as portable definitions, on a real engin
 
     for (const name of ['old', 'job']) {
       const one = definition(made, `service/${name}`);
-      const { body, unresolved } = replayBody(one, names, target, { name: `${name}2` });
+      const { body, unresolved } = buildCreateRequest(one, names, target, { name: `${name}2` });
       const missing = name === 'old' ? [{ kind: 'node', name: 'gone' }] : [];
       assert.deepEqual(unresolved, missing, name);
-      await ask(engine.socket, 'POST', '/services/create', body);
+      await engineRequest(engine.socket, 'POST', '/services/create', body);
       await same(one.id, `service/${name}2`, ['Name']);
     }
     const old = definition(made, 'service/old');
-    await ask(engine.socket, 'DELETE', '/services/old');
-    const pinned = replayBody(old, names, target, { name: 'old3', pinPorts: true }).body;
-    await ask(engine.socket, 'POST', '/services/create', pinned);
+    await engineRequest(engine.socket, 'DELETE', '/services/old');
+    const pinned = buildCreateRequest(old, names, target, { name: 'old3', pinPorts: true }).body;
+    await engineRequest(engine.socket, 'POST', '/services/create', pinned);
     await same(old.id, 'service/old3', ['EndpointSpec.Ports[0].PublishedPort', 'Name']);
 
     const data = definition(made, `volume/${engine.hostname}/shop_data`);
-    const again = replayBody(data, names, target, { name: 'data2' }).body;
-    await ask(engine.socket, 'POST', '/volumes/create', again);
+    const again = buildCreateRequest(data, names, target, { name: 'data2' }).body;
+    await engineRequest(engine.socket, 'POST', '/volumes/create', again);
     await same(data.id, `volume/${engine.hostname}/data2`, ['Name']);
 
     for (const [id, path, change] of [
@@ -303,18 +306,18 @@ describe('a stack as a Compose file and as portable definitions, on a real engin
       const update = async (body: unknown, tries = 5): Promise<void> => {
         const { Version } = definition(await read(), id).value as { Version: { Index: number } };
         try {
-          await ask(engine.socket, 'POST', `${path}?version=${Version.Index}`, body);
+          await engineRequest(engine.socket, 'POST', `${path}?version=${Version.Index}`, body);
         } catch (error) {
           // Retries if the swarm itself changed the object meanwhile, as it does with a node's state.
           if (tries === 0 || !String(error).includes('out of sequence')) throw error;
           await update(body, tries - 1);
         }
       };
-      const { body } = replayBody(definition(made, id), names, target);
+      const { body } = buildCreateRequest(definition(made, id), names, target);
       await update({ ...body, ...change });
       const after = await read();
       const now = portable(definition(after, id), nameMapOf(after));
-      const [found] = differences(portable(definition(made, id), names), now);
+      const [found] = differingPaths(portable(definition(made, id), names), now);
       assert.match(found ?? '', /^Labels/, id);
       await update(body);
       await same(id, id, []);

@@ -5,10 +5,10 @@ import type { BackupRequest } from '../../../src/core/ports';
 import { ensureCompose } from '../../../src/sandbox/parts/dockerCompose';
 import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { silent } from '../../../src/sandbox/parts/log';
+import { noLog } from '../../../src/sandbox/parts/log';
 import { run } from '../../../src/sandbox/parts/processes';
-import { changeOf, Site } from './restoreSite';
-import { context, Station } from './support';
+import { changeOf, SwarmFixture } from './restoreSite';
+import { context, AdapterFixture } from './support';
 
 const PROJECT = `
 name: shop
@@ -44,7 +44,7 @@ describe('Compose projects on an engine in no swarm', function () {
   this.timeout(300_000);
   let source: RunningEngine;
   let target: RunningEngine;
-  let site: Site;
+  let site: SwarmFixture;
   let folder: string;
   let program: string;
 
@@ -57,8 +57,8 @@ describe('Compose projects on an engine in no swarm', function () {
     engine.docker('ps', '-a', '--no-trunc', '--format', '{{.Names}} {{.ID}} {{.State}}');
 
   before(async () => {
-    program = await ensureCompose(silent);
-    site = await Site.make();
+    program = await ensureCompose(noLog);
+    site = await SwarmFixture.make();
     folder = join(site.folder, 'shop');
     await mkdir(folder);
     await writeFile(join(folder, 'compose.yaml'), PROJECT);
@@ -79,7 +79,7 @@ describe('Compose projects on an engine in no swarm', function () {
   });
 
   it('shows a project as a stack with its containers and networks', async () => {
-    const station = await Station.make();
+    const station = await AdapterFixture.make();
     try {
       const groups = (await station.adapter({ host: source.host }).contents?.(context())) ?? [];
       const stack = groups.flatMap(({ items }) => items).find(({ id }) => id === 'stack/shop');

@@ -8,10 +8,18 @@ import { promisify } from 'node:util';
 import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { openScratch } from '../../../src/app/state/scratch';
+import { openEncryptedTempFile } from '../../../src/app/state/scratch';
 import type { BackupSource } from '../../../src/core/ports';
-import { pausedOn, startedAt } from '../../support/swarm/paused';
-import { context, createService, inVolume, refused, save, Station, traces } from './support';
+import { listPausedContainers, containerStartTimes } from '../../support/swarm/paused';
+import {
+  context,
+  createService,
+  inVolume,
+  expectError,
+  save,
+  AdapterFixture,
+  leftoverIds,
+} from './support';
 
 const run = promisify(execFile);
 
@@ -23,11 +31,11 @@ const READING = 3_000_000;
 describe('Docker Swarm: a consistent backup', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
-  let station: Station;
+  let station: AdapterFixture;
   let started: Record<string, string>;
 
   before(async () => {
-    station = await Station.make();
+    station = await AdapterFixture.make();
     engine = await startEngine({ hostname: 'node1' });
     await engine.importBusybox('shell:1');
     await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
@@ -41,7 +49,7 @@ describe('Docker Swarm: a consistent backup', function () {
       async () => (await inVolume(engine, 'log', 'cat zcount')) !== '' || undefined,
       { timeoutMs: 60_000 },
     );
-    started = await startedAt(engine.socket);
+    started = await containerStartTimes(engine.socket);
   });
   after(async () => {
     await station.remove();
@@ -49,9 +57,9 @@ describe('Docker Swarm: a consistent backup', function () {
   });
   afterEach(async () => {
     await station.close();
-    assert.deepEqual(await pausedOn(engine.socket), []);
-    assert.equal(await traces(engine), '');
-    const now = await startedAt(engine.socket);
+    assert.deepEqual(await listPausedContainers(engine.socket), []);
+    assert.equal(await leftoverIds(engine), '');
+    const now = await containerStartTimes(engine.socket);
     for (const [id, at] of Object.entries(started)) assert.equal(now[id], at, 'a task has ended');
   });
 
@@ -115,14 +123,14 @@ describe('Docker Swarm: a consistent backup', function () {
   });
 
   it('resumes containers before the vault has taken what was read', async () => {
-    const scratch = () => openScratch(join(station.state, 'scratch'));
-    const adapter = station.adapter({ host: engine.host }, scratch);
+    const openTempFile = () => openEncryptedTempFile(join(station.state, 'scratch'));
+    const adapter = station.adapter({ host: engine.host }, openTempFile);
     const saved = await save(adapter, both);
     assert.deepEqual(saved.readLive, [], saved.notes.join('\n'));
     const [first, second] = await counters(saved.bytes, 'kept');
     assert.ok(first === second || first === second + 1, `${first} and ${second}`);
     await during(await adapter.backup(both, context()), async () => {
-      assert.deepEqual(await pausedOn(engine.socket), []);
+      assert.deepEqual(await listPausedContainers(engine.socket), []);
     });
   });
 
@@ -131,10 +139,10 @@ describe('Docker Swarm: a consistent backup', function () {
     const adapter = station.adapter({ host: engine.host });
     const source = await adapter.backup(both, context(stop.signal));
     const cancelled = during(source, async () => {
-      assert.equal((await pausedOn(engine.socket)).length, 1);
+      assert.equal((await listPausedContainers(engine.socket)).length, 1);
       stop.abort();
     });
-    await refused(cancelled, 'core.cancelled');
+    await expectError(cancelled, 'core.cancelled');
     await adapter.close();
   });
 
@@ -142,9 +150,9 @@ describe('Docker Swarm: a consistent backup', function () {
     const adapter = station.adapter({ host: engine.host, timeouts: { pause: 1 } });
     const source = await adapter.backup(both, context());
     await during(source, async () => {
-      assert.equal((await pausedOn(engine.socket)).length, 1);
+      assert.equal((await listPausedContainers(engine.socket)).length, 1);
       await delay(1_500);
-      assert.deepEqual(await pausedOn(engine.socket), []);
+      assert.deepEqual(await listPausedContainers(engine.socket), []);
     });
     assert.deepEqual(source.readLive, ['volume/node1/data', 'volume/node1/log']);
     assert.deepEqual(source.incomplete, []);
@@ -231,7 +239,7 @@ describe('Docker Swarm: a consistent backup', function () {
     const source = await adapter.backup(request, context());
     await during(source, () => inVolume(engine, 'checked', 'rm ok'));
     assert.deepEqual(source.readLive, []);
-    const before = await startedAt(engine.socket);
+    const before = await containerStartTimes(engine.socket);
     await inVolume(engine, 'checked', 'touch ok');
     const notes = source.notes.filter((note) => note.includes('is not healthy now')).sort();
     const commands = await Promise.all(notes.map(runPrinted));
@@ -240,7 +248,7 @@ describe('Docker Swarm: a consistent backup', function () {
       'docker service update --force checked',
     ]);
     await waitFor('the checks', allHealthy, { timeoutMs: 60_000 });
-    const now = await startedAt(engine.socket);
+    const now = await containerStartTimes(engine.socket);
     assert.equal(Object.entries(before).filter(([id, at]) => now[id] !== at).length, 2);
     await engine.docker('service', 'rm', 'checked');
     await engine.docker('rm', '--force', 'Lone.box_1', 'aa');
@@ -264,7 +272,7 @@ describe('Docker Swarm: a consistent backup', function () {
     const adapter = station.adapter({ host: engine.host });
     const command = `docker unpause ${names.join(' ')}`;
     assert.equal(await runPrinted((await adapter.status(context())).warnings.join()), command);
-    assert.deepEqual(await pausedOn(engine.socket), []);
+    assert.deepEqual(await listPausedContainers(engine.socket), []);
     await engine.docker('pause', ...names);
     assert.equal(await runPrinted((await adapter.interrupted?.())?.join() ?? ''), command);
     await engine.docker('pause', ...names);

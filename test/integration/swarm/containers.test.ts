@@ -6,10 +6,13 @@ import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { SwarmConnections } from '../../../src/systems/swarm/connections';
-import { ReplaceJournal, replaceFolder } from '../../../src/systems/swarm/containers/replace';
-import { ask } from '../../support/swarm/engineApi';
-import { actions, changeOf, Site, wipe } from './restoreSite';
-import { inVolume, refused } from './support';
+import {
+  ReplaceJournal,
+  replaceJournalFolder,
+} from '../../../src/systems/swarm/containers/replace';
+import { engineRequest } from '../../support/swarm/engineApi';
+import { actions, changeOf, SwarmFixture, wipeEngine } from './restoreSite';
+import { inVolume, expectError } from './support';
 
 type Value = Record<string, unknown>;
 
@@ -23,7 +26,7 @@ async function inspected({ socket }: RunningEngine, name: string): Promise<Value
     State: Value;
     NetworkSettings: { Networks: Record<string, Value> };
   };
-  const { Id, Config, HostConfig, Mounts, State, NetworkSettings } = (await ask(
+  const { Id, Config, HostConfig, Mounts, State, NetworkSettings } = (await engineRequest(
     socket,
     'GET',
     `/containers/${name}/json`,
@@ -31,7 +34,8 @@ async function inspected({ socket }: RunningEngine, name: string): Promise<Value
   const { Binds: _, Mounts: __, ...host } = HostConfig;
   const hostname = Config['Hostname'] === Id.slice(0, 12) ? 'its id' : Config['Hostname'];
   const shared = /^container:(.*)$/.exec(String(host['NetworkMode']))?.[1];
-  const other = shared && ((await ask(socket, 'GET', `/containers/${shared}/json`)) as Value);
+  const other =
+    shared && ((await engineRequest(socket, 'GET', `/containers/${shared}/json`)) as Value);
   return {
     config: {
       ...Config,
@@ -59,12 +63,12 @@ describe('Docker without a swarm', function () {
   this.timeout(300_000);
   let source: RunningEngine;
   let target: RunningEngine;
-  let site: Site;
+  let site: SwarmFixture;
   let backup: SourceRef;
   let folder: string;
 
   before(async () => {
-    site = await Site.make();
+    site = await SwarmFixture.make();
     [source, target] = await Promise.all([
       startEngine({ hostname: 'alpha' }),
       startEngine({ hostname: 'beta' }),
@@ -151,7 +155,7 @@ describe('Docker without a swarm', function () {
     const plan = await site.plan(backup, target, { choices });
     const change = changeOf(plan, 'container/alpha/cache');
     assert.deepEqual([change.action, change.destructive], ['update', true]);
-    await site.carryOut(backup, target, plan);
+    await site.runPlan(backup, target, plan);
     assert.deepEqual(await inspected(target, 'cache'), await inspected(source, 'cache'));
     assert.equal(await target.docker('ps', '-aq', '--filter', 'name=cache-'), '');
   });
@@ -172,7 +176,7 @@ describe('Docker without a swarm', function () {
       conflict: 'replace' as const,
     };
     const plan = await site.plan(backup, target, { choices });
-    await refused(site.carryOut(backup, target, plan), 'core.restoreIncomplete');
+    await expectError(site.runPlan(backup, target, plan), 'core.restoreIncomplete');
     assert.equal(await target.docker('inspect', '-f', '{{.Id}}', 'db'), id);
     assert.equal(await target.docker('inspect', '-f', '{{.State.Running}}', 'db'), 'true\n');
     assert.equal(await target.docker('ps', '-aq', '--filter', 'name=db-'), '');
@@ -182,7 +186,7 @@ describe('Docker without a swarm', function () {
   for (const done of [false, true]) {
     const what = done ? 'removes the previous container' : 'puts the previous container back';
     it(`${what} after a restore that was cut off ${done ? 'behind' : 'before'} the start`, async () => {
-      await wipe(target);
+      await wipeEngine(target);
       const { docker } = target;
       const make = async (name: string) =>
         (
@@ -203,9 +207,9 @@ describe('Docker without a swarm', function () {
       const made = await make('web');
       const { connected } = site.cluster(target);
       const engines = new SwarmConnections(connected, {}, site.state);
-      const journal = await ReplaceJournal.begin(replaceFolder(engines.journals), site.log);
+      const journal = await ReplaceJournal.begin(replaceJournalFolder(engines.journals), site.log);
       await journal.add({ id, name: 'web', node: 'beta', running: true, made, done });
-      journal.leave();
+      journal.leaveForCleanup();
       await waitFor(
         'the run to look dead',
         async () => (await site.resume(target)).length > 0 || undefined,
@@ -224,11 +228,11 @@ describe('Docker without a swarm', function () {
   }
 
   it('names a missing image, a taken port and a missing folder before anything is done', async () => {
-    await wipe(target);
+    await wipeEngine(target);
     await target.docker('run', '-d', '--name', 'other', '-p', '8080:1', 'shell:1', 'sleep', '9999');
     const taken = await site.plan(backup, target);
     assert.equal(changeOf(taken, 'container/alpha/front').code, 'portTaken');
-    await wipe(target);
+    await wipeEngine(target);
     await target.docker('rmi', '-f', 'shell:1');
     const without = await site.plan(backup, target);
     assert.equal(changeOf(without, 'container/alpha/db').code, 'imageMissing');

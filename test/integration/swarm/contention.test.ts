@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { startEngine, type RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { pausedOn, startedAt } from '../../support/swarm/paused';
-import { createService, inVolume, save, Station, traces } from './support';
+import { listPausedContainers, containerStartTimes } from '../../support/swarm/paused';
+import { createService, inVolume, save, AdapterFixture, leftoverIds } from './support';
 
 const scope = { only: [{ kind: 'volume', name: 'data' }] };
 
@@ -9,11 +9,11 @@ describe('Docker Swarm: several backups of one cluster at once', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   /** Two users or machines with separate state folders. */
-  let one: Station;
-  let other: Station;
+  let one: AdapterFixture;
+  let other: AdapterFixture;
 
   before(async () => {
-    [one, other] = await Promise.all([Station.make(), Station.make()]);
+    [one, other] = await Promise.all([AdapterFixture.make(), AdapterFixture.make()]);
     engine = await startEngine({ hostname: 'node1' });
     await engine.importBusybox('shell:1');
     await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
@@ -27,11 +27,11 @@ describe('Docker Swarm: several backups of one cluster at once', function () {
   });
   afterEach(async () => {
     await Promise.all([one.close(), other.close()]);
-    assert.equal(await traces(engine), '');
+    assert.equal(await leftoverIds(engine), '');
   });
 
   it('leave nothing paused, and each says whether its volume was quiet', async () => {
-    const started = await startedAt(engine.socket);
+    const started = await containerStartTimes(engine.socket);
     const request = { mode: 'consistent', scope };
     const results = await Promise.all(
       [one, other, one].map((station) => save(station.adapter({ host: engine.host }), request)),
@@ -41,8 +41,8 @@ describe('Docker Swarm: several backups of one cluster at once', function () {
       assert.equal(/Read live: volume data/.test(notes.join()), readLive.length > 0);
     }
     assert.ok(results.some(({ readLive }) => readLive.length === 0));
-    assert.deepEqual(await pausedOn(engine.socket), []);
-    assert.deepEqual(await startedAt(engine.socket), started);
+    assert.deepEqual(await listPausedContainers(engine.socket), []);
+    assert.deepEqual(await containerStartTimes(engine.socket), started);
   });
 
   it('do not wait for each other when they are live', async () => {

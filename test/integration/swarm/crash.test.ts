@@ -8,18 +8,18 @@ import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { crashPoints } from '../../support/crash/points';
-import { pausedOn, startedAt } from '../../support/swarm/paused';
-import { context, createService, inVolume, Station, traces } from './support';
+import { listPausedContainers, containerStartTimes } from '../../support/swarm/paused';
+import { context, createService, inVolume, AdapterFixture, leftoverIds } from './support';
 
 const CHILD = join(__dirname, '../../support/crash/swarmChild.js');
 
 describe('Docker Swarm: a consistent backup killed at any change it makes', function () {
   this.timeout(600_000);
   let engine: RunningEngine;
-  let station: Station;
+  let station: AdapterFixture;
 
   before(async () => {
-    station = await Station.make();
+    station = await AdapterFixture.make();
     engine = await startEngine({ hostname: 'node1' });
     await engine.importBusybox('shell:1');
     await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
@@ -46,7 +46,7 @@ describe('Docker Swarm: a consistent backup killed at any change it makes', func
 
   it('leaves every container running, and the next start cleans up', async () => {
     const socket = join(station.state, 'engine.sock');
-    const before = await startedAt(engine.socket);
+    const before = await containerStartTimes(engine.socket);
     const changes = await runUntil(0);
     const pause = 'POST /containers/*/pause';
     assert.equal(changes.filter((change) => change === pause).length, 2);
@@ -62,28 +62,28 @@ describe('Docker Swarm: a consistent backup killed at any change it makes', func
       const where = `${moment} step ${step}, ${change}`;
       await rm(socket, { force: true });
       await runUntil(step, moment);
-      if ((await pausedOn(engine.socket)).length > 0) seen.paused++;
+      if ((await listPausedContainers(engine.socket)).length > 0) seen.paused++;
       // The child was a proxy between the guard and the engine.
       await rm(socket, { force: true });
       await symlink(engine.socket, socket);
       await waitFor(
         `all containers to run, ${where}`,
-        async () => (await pausedOn(engine.socket)).length === 0 || undefined,
+        async () => (await listPausedContainers(engine.socket)).length === 0 || undefined,
         { timeoutMs: 2_000, everyMs: 20 },
       );
-      if ((await traces(engine)) !== '') seen.traces++;
+      if ((await leftoverIds(engine)) !== '') seen.traces++;
 
       const adapter = station.adapter({ host: `unix://${socket}` });
       // A record counts as abandoned once its pause should have ended.
       const resumed = async () => {
         if (((await adapter.interrupted?.()) ?? []).length > 0) await adapter.resume?.(context());
-        return (await traces(engine)) === '' || undefined;
+        return (await leftoverIds(engine)) === '' || undefined;
       };
       await waitFor(`nothing to be left, ${where}`, resumed, { timeoutMs: 20_000 });
       assert.deepEqual(await adapter.interrupted?.(), [], where);
       await station.close();
     }
-    assert.deepEqual(await startedAt(engine.socket), before);
+    assert.deepEqual(await containerStartTimes(engine.socket), before);
     assert.ok(seen.paused >= 1 && seen.traces >= 2, JSON.stringify(seen));
   });
 });

@@ -6,8 +6,8 @@ import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { importVendorImages } from '../../../src/sandbox/parts/vendorImages';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { shapes } from '../cli/shapes';
-import { Workplace } from '../cli/support';
+import { outputSchemas } from '../cli/shapes';
+import { CliWorkspace } from '../cli/support';
 
 const POSTGRES = 'psql -U postgres -XAtq -v ON_ERROR_STOP=1';
 const MARIADB = 'MYSQL_PWD="$(cat /run/secrets/db_password)" mariadb -u root -NB';
@@ -41,7 +41,7 @@ describe('The examples of databases in the documentation', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
   let id: string;
 
   const containerOf = async (service: string) =>
@@ -77,10 +77,10 @@ describe('The examples of databases in the documentation', function () {
     for (const { service, fill } of Object.values(EXAMPLES)) {
       await waitFor(service, () => inService(service, fill), { timeoutMs: 120_000 });
     }
-    at = new Workplace(join(folder.path, 'work'));
+    at = new CliWorkspace(join(folder.path, 'work'));
     await at.configure({ prod: { system: 'swarm', host: engine.host } });
     const made = await at.json(['create', 'prod', '--no-part', 'volumes']);
-    ({ id } = shapes.create.parse(made).backup.manifest);
+    ({ id } = outputSchemas.create.parse(made).backup.manifest);
     for (const { service, lose } of Object.values(EXAMPLES)) await inService(service, lose);
   });
   after(async () => {

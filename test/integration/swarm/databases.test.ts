@@ -6,12 +6,12 @@ import { temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { MARIADB, POSTGRES } from '../../support/databases/servers';
 import type { DatabaseServer } from '../../support/databases/servers';
-import { query, untilReady, Writer } from '../../support/databases/writer';
+import { query, waitForDatabase, DatabaseWriter } from '../../support/databases/writer';
 import { roundsOf } from '../../support/random/rounds';
-import { ask } from '../../support/swarm/engineApi';
+import { engineRequest } from '../../support/swarm/engineApi';
 import { pausesOf } from '../../support/swarm/pauses';
-import { shapes } from '../cli/shapes';
-import { Workplace } from '../cli/support';
+import { outputSchemas } from '../cli/shapes';
+import { CliWorkspace } from '../cli/support';
 
 const IMAGE = 'databases:1';
 /** The same image, but it declares an unnamed volume for the data. */
@@ -38,7 +38,7 @@ describe('Docker Swarm: databases that are written to during a consistent backup
   this.timeout(120_000 + rounds * 120_000);
   let engine: RunningEngine;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
 
   before(async () => {
     folder = await temporaryFolder('swarm-databases');
@@ -46,7 +46,7 @@ describe('Docker Swarm: databases that are written to during a consistent backup
     await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
     await importDatabases(engine, IMAGE);
     await importDatabases(engine, DECLARES, ['VOLUME /data']);
-    at = new Workplace(folder.path);
+    at = new CliWorkspace(folder.path);
     await at.configure({ prod: { system: 'swarm', host: engine.host } });
   });
   after(async () => {
@@ -55,12 +55,16 @@ describe('Docker Swarm: databases that are written to during a consistent backup
   });
 
   const containerOf = async (id: string) =>
-    (await ask(engine.socket, 'GET', `/containers/${id}/json`)) as Container;
+    (await engineRequest(engine.socket, 'GET', `/containers/${id}/json`)) as Container;
 
   /** Every task that the service ever had, and when its container was started. */
   const tasksOf = async (service: string) => {
     const filters = encodeURIComponent(JSON.stringify({ service: [service] }));
-    const tasks = (await ask(engine.socket, 'GET', `/tasks?filters=${filters}`)) as Task[];
+    const tasks = (await engineRequest(
+      engine.socket,
+      'GET',
+      `/tasks?filters=${filters}`,
+    )) as Task[];
     return Promise.all(
       tasks.map(async ({ ID, Status }) => {
         const container = Status.ContainerStatus?.ContainerID ?? '';
@@ -99,7 +103,7 @@ describe('Docker Swarm: databases that are written to during a consistent backup
       ...[IMAGE, 'sh', '-ec', server.script],
     );
     try {
-      await untilReady(engine, copy, server);
+      await waitForDatabase(engine, copy, server);
       const rows = await query(engine, copy, server, 'SELECT n FROM written ORDER BY n;');
       return rows.trim().split('\n').map(Number);
     } catch (error) {
@@ -115,24 +119,24 @@ describe('Docker Swarm: databases that are written to during a consistent backup
       const container = await startService(name, server, image);
       const { Mounts } = await containerOf(container);
       const volume = Mounts.find(({ Destination }) => Destination === '/data')?.Name ?? '';
-      await untilReady(engine, container, server);
-      const writer = await Writer.start(engine, container, server);
+      await waitForDatabase(engine, container, server);
+      const writer = await DatabaseWriter.start(engine, container, server);
       const tasks = await tasksOf(name);
       const pauses: number[] = [];
       // This case repeats a server, so one round is enough to show that its unnamed volume is kept.
       const many = name === 'unnamed' ? 1 : rounds;
       for (let round = 1; round <= many; round++) {
-        await writer.more(20);
+        await writer.waitForRows(20);
         const begun = Date.now();
         const create = ['create', 'prod', '--mode', 'consistent', '--only', `volume:${volume}`];
-        const { manifest } = shapes.create.parse(await at.json(create)).backup;
+        const { manifest } = outputSchemas.create.parse(await at.json(create)).backup;
         assert.deepEqual(await tasksOf(name), tasks, 'no task ended');
         const pause = (await pausesOf(engine, container, begun)).at(-1);
         assert.ok(pause, 'the database was paused');
         pauses.push(pause.to - pause.from);
         assert.deepEqual([manifest.incomplete, manifest.notes], [undefined, undefined]);
         // The writer continues on the same connection.
-        await writer.more(20);
+        await writer.waitForRows(20);
 
         const copy = `${name}-${round}`;
         const restored = await at.run([

@@ -3,17 +3,22 @@ import fc from 'fast-check';
 import { openEngine } from '../../../src/systems/shared/docker/engine/client';
 import type { DockerEngine } from '../../../src/systems/shared/docker/engine/engine';
 import { parseDockerConnection } from '../../../src/systems/shared/docker/engine/fields';
-import { resolveTarget } from '../../../src/systems/shared/docker/engine/target';
-import { isOlder } from '../../../src/systems/shared/docker/engine/apiText';
-import type { HeldEntry } from '../../../src/systems/shared/docker/cluster/journal';
+import { resolveEngineTarget } from '../../../src/systems/shared/docker/engine/target';
+import { isOlderApiVersion } from '../../../src/systems/shared/docker/engine/apiText';
+import type { StoppedService } from '../../../src/systems/shared/docker/cluster/journal';
 import {
-  holdService,
-  releaseService,
+  stopService,
+  restartService,
 } from '../../../src/systems/shared/docker/cluster/heldServices';
 import { startEngine, type RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { ask } from '../../support/swarm/engineApi';
-import { cameWith, everyField, leaves, type Named } from '../../support/swarm/everyField';
+import { engineRequest } from '../../support/swarm/engineApi';
+import {
+  apiVersionOfField,
+  everyField,
+  leaves,
+  type ReferencedIds,
+} from '../../support/swarm/everyField';
 import { specOf } from './support';
 
 type Value = Record<string, unknown>;
@@ -23,12 +28,12 @@ const NEEDED =
   /^(Name|TaskTemplate|ContainerSpec|Image|Mode|Replicated|Placement|Constraints|Type|Source|Target|TargetPort|Kind|Value|Limits|MemoryBytes|Soft|Hard|Test|Runtime|Configs|CredentialSpec|Config|File|Spread|SpreadDescriptor|Options|(Discrete|Named)ResourceSpec|(Secret|Config)(ID|Name))$/;
 
 /** Removes the fields for which `keeps` returns false. */
-function thinned(value: unknown, keeps: () => boolean): unknown {
-  if (Array.isArray(value)) return value.map((item) => thinned(item, keeps));
+function withSomeFields(value: unknown, keeps: () => boolean): unknown {
+  if (Array.isArray(value)) return value.map((item) => withSomeFields(item, keeps));
   if (typeof value !== 'object' || value === null) return value;
   return Object.fromEntries(
     Object.entries(value).flatMap(([key, item]) =>
-      NEEDED.test(key) || keeps() ? [[key, thinned(item, keeps)]] : [],
+      NEEDED.test(key) || keeps() ? [[key, withSomeFields(item, keeps)]] : [],
     ),
   );
 }
@@ -37,14 +42,14 @@ describe('Docker Swarm: a service that is held and brought back', function () {
   this.timeout(300_000);
   let machine: RunningEngine;
   let engine: DockerEngine;
-  let named: Named;
+  let named: ReferencedIds;
   const { signal } = new AbortController();
 
   before(async () => {
     machine = await startEngine({ hostname: 'alpha' });
     await machine.docker('swarm', 'init', '--advertise-addr', machine.address);
     const make = async (path: string, body: Value): Promise<string> => {
-      const made = (await ask(machine.socket, 'POST', `/${path}/create`, body)) as Value;
+      const made = (await engineRequest(machine.socket, 'POST', `/${path}/create`, body)) as Value;
       return String(made.ID ?? made.Id);
     };
     named = {
@@ -52,7 +57,10 @@ describe('Docker Swarm: a service that is held and brought back', function () {
       secret: await make('secrets', { Name: 'secret', Data: 'e30=' }),
       config: await make('configs', { Name: 'config', Data: 'e30=' }),
     };
-    engine = openEngine(await resolveTarget(parseDockerConnection({ host: machine.host }), {}), {});
+    engine = openEngine(
+      await resolveEngineTarget(parseDockerConnection({ host: machine.host }), {}),
+      {},
+    );
   });
   after(async () => {
     await engine.close();
@@ -65,21 +73,23 @@ describe('Docker Swarm: a service that is held and brought back', function () {
    * @returns its spec before, while it was held, and afterwards
    */
   async function heldAndReleased(spec: Value): Promise<[Value, Value, Value]> {
-    const { ID } = (await ask(machine.socket, 'POST', '/services/create', spec)) as { ID: string };
+    const { ID } = (await engineRequest(machine.socket, 'POST', '/services/create', spec)) as {
+      ID: string;
+    };
     try {
       const before = await specOf(machine, ID);
-      const entries: HeldEntry[] = [];
-      const note = (entry: HeldEntry) => Promise.resolve(void entries.push(entry));
+      const entries: StoppedService[] = [];
+      const note = (entry: StoppedService) => Promise.resolve(void entries.push(entry));
       const held = { since: new Date().toISOString(), by: 'run' };
-      assert.equal(await holdService(engine, ID, held, note, signal), true);
+      assert.equal(await stopService(engine, ID, held, note, signal), true);
       const between = await specOf(machine, ID);
       const [entry] = entries;
       assert.ok(entry);
-      assert.equal(await releaseService(engine, entry, 'run', signal), true);
+      assert.equal(await restartService(engine, entry, 'run', signal), true);
       return [before, between, await specOf(machine, ID)];
     } finally {
       await untilTasksAreGone(ID);
-      await ask(machine.socket, 'DELETE', `/services/${ID}`);
+      await engineRequest(machine.socket, 'DELETE', `/services/${ID}`);
     }
   }
 
@@ -90,7 +100,7 @@ describe('Docker Swarm: a service that is held and brought back', function () {
   async function untilTasksAreGone(service: string): Promise<void> {
     const filters = encodeURIComponent(JSON.stringify({ service: [service] }));
     const areGone = async () => {
-      const tasks = await ask(machine.socket, 'GET', `/tasks?filters=${filters}`);
+      const tasks = await engineRequest(machine.socket, 'GET', `/tasks?filters=${filters}`);
       const states = (tasks as { DesiredState: string }[]).map(({ DesiredState }) => DesiredState);
       return !states.includes('remove') || undefined;
     };
@@ -98,22 +108,22 @@ describe('Docker Swarm: a service that is held and brought back', function () {
   }
 
   /** Returns the spec with every field that this engine supports. */
-  async function known(): Promise<Value> {
+  async function supportedSpec(): Promise<Value> {
     const spec = everyField(named);
     const api = (await machine.docker('version', '--format', '{{.Server.APIVersion}}')).trim();
     const { ContainerSpec } = spec.TaskTemplate as { ContainerSpec: { Mounts: unknown[] } };
-    if (isOlder(api, '1.42')) ContainerSpec.Mounts.pop();
+    if (isOlderApiVersion(api, '1.42')) ContainerSpec.Mounts.pop();
     return spec;
   }
 
   it('has every field that the engine knows, as it was', async () => {
-    const spec = await known();
+    const spec = await supportedSpec();
     const [before, between, after] = await heldAndReleased(spec);
     const api = await engine.apiVersion(signal);
     const read = leaves(before);
     const missing = [...leaves(spec)].flatMap(([path, value]) => {
-      const since = cameWith(path);
-      if (since !== undefined && isOlder(api, since)) return [];
+      const since = apiVersionOfField(path);
+      if (since !== undefined && isOlderApiVersion(api, since)) return [];
       return read.get(path) === value || typeof value === 'object' ? [] : [path];
     });
     assert.deepEqual(missing, [], 'the engine does not have what was to be tried');
@@ -122,11 +132,11 @@ describe('Docker Swarm: a service that is held and brought back', function () {
   });
 
   it('has whichever fields it had, and no others', async () => {
-    const whole = await known();
+    const whole = await supportedSpec();
     let tried = 0;
     await fc.assert(
       fc.asyncProperty(fc.infiniteStream(fc.boolean()), async (answers) => {
-        const spec = thinned(whole, () => answers.next().value === true) as Value;
+        const spec = withSomeFields(whole, () => answers.next().value === true) as Value;
         const [before, , after] = await heldAndReleased(spec);
         assert.deepEqual(after, before);
         tried++;

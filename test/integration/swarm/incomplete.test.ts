@@ -6,8 +6,16 @@ import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { runInNode } from '../../../src/sandbox/parts/dockerNode';
 import { formatById } from '../../../src/systems/formats';
-import { changeOf, Site } from './restoreSite';
-import { context, inVolume, manifestOf, refused, save, Station, traces } from './support';
+import { changeOf, SwarmFixture } from './restoreSite';
+import {
+  context,
+  inVolume,
+  manifestOf,
+  expectError,
+  save,
+  AdapterFixture,
+  leftoverIds,
+} from './support';
 
 /**
  * The kernel reports this file's size as one page but returns a few bytes, as if it were truncated during every read.
@@ -17,9 +25,9 @@ const ALWAYS_CUT = '/sys/kernel/uevent_seqnum';
 describe('Docker Swarm: a backup without what could not be read', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
-  let station: Station;
+  let station: AdapterFixture;
   before(async () => {
-    station = await Station.make();
+    station = await AdapterFixture.make();
     engine = await startEngine({ hostname: 'node1' });
     await engine.importBusybox('shell:1');
     await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
@@ -65,9 +73,9 @@ describe('Docker Swarm: a backup without what could not be read', function () {
     assert.match(saved.notes.join('\n'), /Left out: volume busy on node1\. .*became shorter/);
     assert.equal(saved.report.counts['Volume'], 1);
     assert.match(String(saved.report.facts['left']), /volume busy \(node1\)/);
-    assert.equal(await traces(engine), '');
+    assert.equal(await leftoverIds(engine), '');
 
-    const site = await Site.make();
+    const site = await SwarmFixture.make();
     try {
       const path = join(site.folder, 'incomplete.swarm.tar');
       await writeFile(path, saved.bytes);
@@ -78,7 +86,7 @@ describe('Docker Swarm: a backup without what could not be read', function () {
       assert.deepEqual([busy.action, busy.code], ['cannot', 'noContent']);
       assert.match(busy.reason ?? '', /lacks its content/);
       assert.equal(changeOf(plan, 'volume/node1/calm').action, 'create');
-      await refused(site.carryOut(ref, engine, plan), 'core.restoreIncomplete');
+      await expectError(site.runPlan(ref, engine, plan), 'core.restoreIncomplete');
       assert.equal(await inVolume(engine, 'calm', 'cat file'), 'calm\n');
     } finally {
       await site.remove();

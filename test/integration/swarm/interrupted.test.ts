@@ -6,19 +6,27 @@ import type { RunningSwarm } from '../../../src/sandbox/parts/dockerSwarm';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { swarmConnectionSchema } from '../../../src/systems/swarm/definition';
 import { SwarmConnections } from '../../../src/systems/swarm/connections';
-import { leaveHeld } from '../../support/swarm/heldService';
-import { context, createService, refused, specOf, Station, traces, untilRunning } from './support';
+import { leaveScaledToZero } from '../../support/swarm/heldService';
+import {
+  context,
+  createService,
+  expectError,
+  specOf,
+  AdapterFixture,
+  leftoverIds,
+  untilRunning,
+} from './support';
 
 describe('Docker Swarm: services that an earlier release left scaled to zero', function () {
   this.timeout(300_000);
   let swarm: RunningSwarm;
   let main: RunningEngine;
-  let station: Station;
+  let station: AdapterFixture;
   const names = ['web', 'everywhere'];
   let original: Record<string, unknown>[];
 
   before(async () => {
-    station = await Station.make();
+    station = await AdapterFixture.make();
     swarm = await startSwarm(1);
     const [first] = swarm.engines;
     assert.ok(first);
@@ -29,7 +37,7 @@ describe('Docker Swarm: services that an earlier release left scaled to zero', f
     original = await specs();
     const connection = swarmConnectionSchema.parse({ host: main.host });
     const cluster = { name: 'prod', system: 'swarm', connection, secrets: {} };
-    await leaveHeld(new SwarmConnections(cluster, {}, station.state), names);
+    await leaveScaledToZero(new SwarmConnections(cluster, {}, station.state), names);
     assert.notDeepEqual(await specs(), original);
   });
   after(async () => {
@@ -51,8 +59,8 @@ describe('Docker Swarm: services that an earlier release left scaled to zero', f
     assert.match(warnings.join(), /web has been scaled to zero/);
     await main.stopDaemon();
     const resumed = adapter().resume?.(context()) ?? Promise.resolve();
-    await refused(resumed, 'docker.unreachable');
-    await refused(adapter().backup({ mode: 'live' }, context()), 'docker.unreachable');
+    await expectError(resumed, 'docker.unreachable');
+    await expectError(adapter().backup({ mode: 'live' }, context()), 'docker.unreachable');
     await stillHeld();
     await main.startDaemon();
   });
@@ -68,7 +76,7 @@ describe('Docker Swarm: services that an earlier release left scaled to zero', f
     );
     assert.deepEqual(await specs(), original);
     assert.deepEqual(await adapter().interrupted?.(), []);
-    assert.equal(await traces(main), '');
+    assert.equal(await leftoverIds(main), '');
     await main.docker('service', 'rollback', '--detach', 'web');
     assert.deepEqual(await specs(), original);
     await untilRunning(main, 'web', 2);

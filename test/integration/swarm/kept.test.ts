@@ -3,8 +3,8 @@ import { ensureDebianPackage } from '../../../src/sandbox/parts/debian';
 import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { runInNode } from '../../../src/sandbox/parts/dockerNode';
-import { silent } from '../../../src/sandbox/parts/log';
-import { Site } from './restoreSite';
+import { noLog } from '../../../src/sandbox/parts/log';
+import { SwarmFixture } from './restoreSite';
 
 const long = (letter: string) => letter.repeat(120);
 
@@ -24,7 +24,7 @@ const FILL = `
 describe('Docker Swarm: what is kept of a volume’s files', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
-  let site: Site;
+  let site: SwarmFixture;
 
   const inFolder = async (volume: string, script: string): Promise<string> => {
     const path = (await engine.docker('volume', 'inspect', '-f', '{{.Mountpoint}}', volume)).trim();
@@ -32,10 +32,10 @@ describe('Docker Swarm: what is kept of a volume’s files', function () {
   };
 
   before(async () => {
-    await ensureDebianPackage('attr', 'setfattr', silent);
-    await ensureDebianPackage('libcap2-bin', 'setcap', silent);
-    await ensureDebianPackage('python3-minimal', 'python3', silent);
-    site = await Site.make();
+    await ensureDebianPackage('attr', 'setfattr', noLog);
+    await ensureDebianPackage('libcap2-bin', 'setcap', noLog);
+    await ensureDebianPackage('python3-minimal', 'python3', noLog);
+    site = await SwarmFixture.make();
     engine = await startEngine({ hostname: 'alpha' });
     await engine.docker('volume', 'create', 'data');
     await inFolder('data', FILL);

@@ -3,20 +3,20 @@ import { startSwarm } from '../../../src/sandbox/parts/dockerSwarm';
 import type { RunningSwarm } from '../../../src/sandbox/parts/dockerSwarm';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { ask } from '../../support/swarm/engineApi';
-import type { Place } from './restoreSite';
-import { changeOf, Site } from './restoreSite';
+import { engineRequest } from '../../support/swarm/engineApi';
+import type { EngineHosts } from './restoreSite';
+import { changeOf, SwarmFixture } from './restoreSite';
 import { createService, untilRunning } from './support';
 
 describe('Docker Swarm: networks that a list of the swarm does not show', function () {
   this.timeout(300_000);
   let swarm: RunningSwarm;
-  let site: Site;
-  let place: Place;
+  let site: SwarmFixture;
+  let place: EngineHosts;
   let first: RunningEngine;
 
   before(async () => {
-    site = await Site.make();
+    site = await SwarmFixture.make();
     swarm = await startSwarm(2, { workers: 1 });
     const [one, ...others] = swarm.engines;
     assert.ok(one);
@@ -34,7 +34,7 @@ describe('Docker Swarm: networks that a list of the swarm does not show', functi
       `${name} to be gone`,
       async () => {
         // Uses the API, because Docker's own tool asks for confirmation before it removes an ingress network.
-        await ask(engine.socket, 'DELETE', `/networks/${name}`).catch(() => undefined);
+        await engineRequest(engine.socket, 'DELETE', `/networks/${name}`).catch(() => undefined);
         const names = await engine.docker('network', 'ls', '--format', '{{.Name}}');
         return !names.split('\n').includes(name) || undefined;
       },

@@ -11,16 +11,16 @@ import { startSwarm } from '../../../src/sandbox/parts/dockerSwarm';
 import type { RunningSwarm } from '../../../src/sandbox/parts/dockerSwarm';
 import { adapterContract } from '../../contract/adapter';
 import { formatById } from '../../../src/systems/formats';
-import { pausedOn, startedAt } from '../../support/swarm/paused';
+import { listPausedContainers, containerStartTimes } from '../../support/swarm/paused';
 import {
   context,
   createService,
   inVolume,
   manifestOf,
-  refused,
+  expectError,
   save,
-  Station,
-  traces,
+  AdapterFixture,
+  leftoverIds,
 } from './support';
 
 const run = promisify(execFile);
@@ -28,9 +28,9 @@ const run = promisify(execFile);
 describe('Docker Swarm: an engine that is in no swarm, then in one', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
-  let station: Station;
+  let station: AdapterFixture;
   before(async () => {
-    station = await Station.make();
+    station = await AdapterFixture.make();
     engine = await startEngine({ hostname: 'node1' });
     await engine.importBusybox('shell:1');
     await engine.docker('volume', 'create', 'data');
@@ -51,7 +51,7 @@ describe('Docker Swarm: an engine that is in no swarm, then in one', function ()
     assert.equal(manifest.swarm, undefined);
     assert.deepEqual(manifest.definitions, { volume: 1 });
     assert.match(manifest.notes.join(), /in no swarm/);
-    await refused(
+    await expectError(
       adapter().backup({ mode: 'live', scope: { parts: ['raft'] } }, context()),
       'swarm.noManager',
     );
@@ -69,7 +69,7 @@ describe('Docker Swarm: an engine that is in no swarm, then in one', function ()
     assert.equal(manifest.left[0]?.name, 'broken');
     assert.equal(manifest.left[0].reason, 'notKept');
     assert.match(manifest.left[0].message, /no such file/);
-    assert.equal(await traces(engine), '');
+    assert.equal(await leftoverIds(engine), '');
     await engine.docker('volume', 'rm', 'broken');
   });
 
@@ -88,7 +88,7 @@ describe('Docker Swarm: an engine that is in no swarm, then in one', function ()
     assert.notDeepEqual(await adapter().interrupted?.(), []);
     await adapter().resume?.(context());
     assert.deepEqual(await adapter().interrupted?.(), []);
-    assert.equal(await traces(engine), '');
+    assert.equal(await leftoverIds(engine), '');
   });
 
   for (const autolock of [false, true]) {
@@ -106,7 +106,7 @@ describe('Docker Swarm: an engine that is in no swarm, then in one', function ()
 
       // The engine is running, but the configured host is wrong.
       const astray = { host: 'unix:///no/such.sock', swarmFolder };
-      await refused(
+      await expectError(
         station.adapter(astray).backup({ mode: 'live', scope }, context()),
         'swarm.engineRunning',
       );
@@ -126,7 +126,7 @@ describe('Docker Swarm: an engine that is in no swarm, then in one', function ()
       if (!autolock) return;
       const locked = await adapter().status(context());
       assert.match(locked.reason ?? '', /locked/);
-      await refused(adapter().backup({ mode: 'live' }, context()), 'swarm.locked');
+      await expectError(adapter().backup({ mode: 'live' }, context()), 'swarm.locked');
     });
   }
 });
@@ -134,9 +134,9 @@ describe('Docker Swarm: an engine that is in no swarm, then in one', function ()
 describe('Docker Swarm: volumes on several nodes', function () {
   this.timeout(300_000);
   let swarm: RunningSwarm;
-  let station: Station;
+  let station: AdapterFixture;
   before(async () => {
-    station = await Station.make();
+    station = await AdapterFixture.make();
     swarm = await startSwarm(3, { workers: 2 });
     const [manager] = swarm.engines;
     for (const engine of swarm.engines) await engine.importBusybox('shell:1');
@@ -177,14 +177,14 @@ describe('Docker Swarm: volumes on several nodes', function () {
     );
 
     const wrong = [{ host: second.host, node: third.hostname }];
-    await refused(
+    await expectError(
       station.adapter({ host: manager.host, engines: wrong }).status(context()),
       'swarm.wrongNode',
     );
     const lost = [{ host: 'unix:///no/such.sock', node: third.hostname }];
     const status = await station.adapter({ host: manager.host, engines: lost }).status(context());
     assert.match(status.warnings.join(), new RegExp(third.hostname));
-    await refused(
+    await expectError(
       station.adapter({ host: second.host }).backup({ mode: 'live' }, context()),
       'swarm.noManager',
     );
@@ -195,15 +195,16 @@ describe('Docker Swarm: volumes on several nodes', function () {
     assert.ok(manager && second && third);
     const engines = [{ host: second.host }, { host: third.host }];
     const adapter = station.adapter({ host: manager.host, engines });
-    const started = () => Promise.all(swarm.engines.map(({ socket }) => startedAt(socket)));
+    const started = () =>
+      Promise.all(swarm.engines.map(({ socket }) => containerStartTimes(socket)));
     const before = await started();
     const saved = await save(adapter, { mode: 'consistent' });
     assert.equal(manifestOf(saved).volumes.length, 3);
     assert.deepEqual(saved.readLive, [], saved.notes.join('\n'));
     assert.deepEqual(await started(), before);
     for (const engine of swarm.engines) {
-      assert.deepEqual(await pausedOn(engine.socket), []);
-      assert.equal(await traces(engine), '');
+      assert.deepEqual(await listPausedContainers(engine.socket), []);
+      assert.equal(await leftoverIds(engine), '');
     }
   });
 });
@@ -211,9 +212,9 @@ describe('Docker Swarm: volumes on several nodes', function () {
 describe('Docker Swarm: the contract of adapters', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
-  let station: Station;
+  let station: AdapterFixture;
   before(async () => {
-    station = await Station.make();
+    station = await AdapterFixture.make();
     engine = await startEngine({ hostname: 'node1' });
     await engine.importBusybox('shell:1');
     await engine.docker('swarm', 'init', '--advertise-addr', engine.address);

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { differences, nameMapOf, portable } from '../../../src/systems/swarm/archive/portable';
+import { differingPaths, nameMapOf, portable } from '../../../src/systems/swarm/archive/portable';
 import { readDefinitions } from '../../support/swarm/engineApi';
-import { actions, changeOf, Site } from './restoreSite';
-import { createService, save, Station, untilRunning } from './support';
+import { actions, changeOf, SwarmFixture } from './restoreSite';
+import { createService, save, AdapterFixture, untilRunning } from './support';
 
 const LABEL = 'com.docker.stack.namespace=edge';
 const STACK = ['--label', LABEL, '--container-label', LABEL];
@@ -14,11 +14,11 @@ describe('Docker Swarm: services on the networks that every node has', function 
   this.timeout(300_000);
   let source: RunningEngine;
   let target: RunningEngine;
-  let site: Site;
-  let station: Station;
+  let site: SwarmFixture;
+  let station: AdapterFixture;
 
   before(async () => {
-    [site, station] = await Promise.all([Site.make(), Station.make()]);
+    [site, station] = await Promise.all([SwarmFixture.make(), AdapterFixture.make()]);
     [source, target] = await Promise.all([
       startEngine({ hostname: 'alpha' }),
       startEngine({ hostname: 'beta' }),
@@ -83,7 +83,7 @@ describe('Docker Swarm: services on the networks that every node has', function 
         assert.ok(found);
         return portable(found, nameMapOf(all));
       };
-      assert.deepEqual(differences(find(was), find(is)), []);
+      assert.deepEqual(differingPaths(find(was), find(is)), []);
       assert.deepEqual(find(is).body['TaskTemplate'], find(was).body['TaskTemplate']);
       assert.ok(JSON.stringify(find(is).body).includes(`"Target":"${network}"`));
     }

@@ -6,19 +6,19 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { context, refused, save, Station } from './support';
+import { context, expectError, save, AdapterFixture } from './support';
 import { callsIn, runPrinted, sectionOf } from '../cli/pages';
-import { Workplace } from '../cli/support';
+import { CliWorkspace } from '../cli/support';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { ensureDebianPackage } from '../../../src/sandbox/parts/debian';
 import { ensureGpg } from '../../../src/sandbox/parts/gpg';
-import { silent } from '../../../src/sandbox/parts/log';
+import { noLog } from '../../../src/sandbox/parts/log';
 
 const run = promisify(execFile);
 const PAGE = join(__dirname, '../../../../docs/swarm-recovery.md');
 
 /** Returns the page's first block of commands after a text. */
-async function commandsBehind(text: string): Promise<string> {
+async function commandsAfter(text: string): Promise<string> {
   const page = await readFile(PAGE, 'utf8');
   const at = page.indexOf(text);
   assert.ok(at >= 0, text);
@@ -30,12 +30,12 @@ async function commandsBehind(text: string): Promise<string> {
 describe('Docker Swarm: the Raft state by hand, as docs/swarm-recovery.md has it', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
-  let station: Station;
+  let station: AdapterFixture;
   let swarm: string;
   const id = async () => (await engine.docker('info', '-f', '{{.Swarm.Cluster.ID}}')).trim();
 
   beforeEach(async () => {
-    station = await Station.make();
+    station = await AdapterFixture.make();
     engine = await startEngine({ hostname: 'node1' });
     await engine.importBusybox('shell:1');
     await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
@@ -88,27 +88,27 @@ describe('Docker Swarm: the Raft state by hand, as docs/swarm-recovery.md has it
     return last;
   }
 
-  async function isTheRealSwarm(listed: string): Promise<void> {
+  async function assertOriginalSwarm(listed: string): Promise<void> {
     assert.match(listed, /\bweb\b/);
     assert.equal(await id(), swarm);
     assert.equal((await stat(join(engine.dataRoot, 'swarm'))).mode & 0o777, 0o700);
   }
 
   /** Simulates replacing a lost machine with a new one. */
-  async function begin(): Promise<void> {
+  async function replaceMachine(): Promise<void> {
     await engine.docker('swarm', 'leave', '--force');
     await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
     assert.notEqual(await id(), swarm);
   }
 
   it('is copied for root alone, and gives the real swarm', async () => {
-    const nodes = await follow(await commandsBehind('## By hand, without autolock'), '');
+    const nodes = await follow(await commandsAfter('## By hand, without autolock'), '');
     assert.match(nodes, /node1/);
     const { stdout } = await run('sh', ['-c', 'ls swarm-*.tar'], { cwd: engine.folder });
     const copy = join(engine.folder, stdout.trim());
     assert.equal((await stat(copy)).mode & 0o777, 0o600);
-    await begin();
-    await isTheRealSwarm(await follow(await commandsBehind('**From a copy**'), copy));
+    await replaceMachine();
+    await assertOriginalSwarm(await follow(await commandsAfter('**From a copy**'), copy));
   });
 
   it('is unlocked by hand and by the command line', async () => {
@@ -122,16 +122,16 @@ describe('Docker Swarm: the Raft state by hand, as docs/swarm-recovery.md has it
     await inline('docker node update --label-add KEY=VALUE NODE');
     assert.match(await inline('docker swarm join-token manager'), /docker swarm join --token/);
     const key = /SWMKEY\S+/.exec(await inline('docker swarm update --autolock=true'))?.[0] ?? '';
-    const head = await commandsBehind('where autolock is on:');
+    const head = await commandsAfter('where autolock is on:');
     await waitFor(
       'the locked key',
       async () => (await follow(head, '')).includes('BEGIN ENCRYPTED PRIVATE KEY') || undefined,
       { timeoutMs: 30_000 },
     );
-    const unlock = await commandsBehind('## With autolock');
+    const unlock = await commandsAfter('## With autolock');
     await follow(unlock.replace('docker swarm unlock', `echo ${key} | $&`), '');
     await follow('systemctl restart docker', '');
-    const at = new Workplace(join(engine.folder, 'operator'), { UNLOCK_KEY: key });
+    const at = new CliWorkspace(join(engine.folder, 'operator'), { UNLOCK_KEY: key });
     await at.configure({ prod: { system: 'swarm', host: engine.host } });
     const calls = callsIn(
       await sectionOf('swarm-recovery.md', 'Docker Swarm: recover from losing the quorum'),
@@ -146,11 +146,7 @@ describe('Docker Swarm: the Raft state by hand, as docs/swarm-recovery.md has it
 
     for (const name of ['cryptography', 'nacl']) {
       assert.ok(page.includes(`python3-${name}`));
-      await ensureDebianPackage(
-        `python3-${name}`,
-        `/usr/lib/python3/dist-packages/${name}`,
-        silent,
-      );
+      await ensureDebianPackage(`python3-${name}`, `/usr/lib/python3/dist-packages/${name}`, noLog);
     }
     await writeFile(join(engine.folder, 'open.py'), /```python\n([^]*?)```/.exec(page)?.[1] ?? '');
     // Without a terminal, the script reads the key from its input.
@@ -167,10 +163,10 @@ describe('Docker Swarm: the Raft state by hand, as docs/swarm-recovery.md has it
         (await engine.docker('swarm', 'join-token', '--quiet', 'manager')).trim();
       await other.docker('swarm', 'join', '--token', await token(), `${engine.address}:2377`);
       await other.stopDaemon();
-      await follow(await commandsBehind('## By hand, without autolock'), '');
+      await follow(await commandsAfter('## By hand, without autolock'), '');
       const [remove, again] = await Promise.all([
-        commandsBehind("Remove the others' entries"),
-        commandsBehind('On each machine that is to be a manager again'),
+        commandsAfter("Remove the others' entries"),
+        commandsAfter('On each machine that is to be a manager again'),
       ]);
       const entries = await engine.docker('node', 'ls', '--format', '{{.Hostname}} {{.ID}}');
       const gone = /^node2 (\S+)$/m.exec(entries)?.[1];
@@ -202,9 +198,9 @@ describe('Docker Swarm: the Raft state by hand, as docs/swarm-recovery.md has it
     assert.ok(saved.notes.some((note) => note.includes(`node1 at ${engine.address}`)));
     const file = join(engine.folder, 'backup.swarm.tar');
     await writeFile(file, saved.bytes, { mode: 0o600 });
-    await begin();
-    const commands = await commandsBehind('**From a backup with the part `raft`**');
-    await isTheRealSwarm(await follow(commands, file));
+    await replaceMachine();
+    const commands = await commandsAfter('**From a backup with the part `raft`**');
+    await assertOriginalSwarm(await follow(commands, file));
 
     // Follows the instructions in the error message.
     await engine.stopDaemon();
@@ -220,12 +216,12 @@ describe('Docker Swarm: the Raft state by hand, as docs/swarm-recovery.md has it
     );
     // The state that is backed up below comes out of the encrypted file.
     await follow(
-      `rm -r ${swarmFolder}/*\n${await commandsBehind('To decrypt an encrypted backup')}`,
+      `rm -r ${swarmFolder}/*\n${await commandsAfter('To decrypt an encrypted backup')}`,
       file,
     );
     const adapter = station.adapter({ host: engine.host, swarmFolder });
     const whole = { parts: ['definitions', 'volumes', 'raft'] };
-    const error = await refused(
+    const error = await expectError(
       adapter.backup({ mode: 'live', scope: whole }, context()),
       'docker.unreachable',
     );

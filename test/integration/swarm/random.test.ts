@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { Draw } from '../../support/random/draw';
+import { SeededRandom } from '../../support/random/draw';
 import { repeatText, seedsOf } from '../../support/random/rounds';
-import { fillSwarm, IMAGES, swarmState } from '../../support/random/swarmState';
-import { shapes } from '../cli/shapes';
-import { Workplace } from '../cli/support';
+import { fillSwarm, IMAGES, readSwarmState } from '../../support/random/swarmState';
+import { outputSchemas } from '../cli/shapes';
+import { CliWorkspace } from '../cli/support';
 
 describe('Docker Swarm: random swarms, backed up and restored to an empty one', function () {
   this.timeout(180_000);
@@ -25,16 +25,17 @@ describe('Docker Swarm: random swarms, backed up and restored to an empty one', 
       try {
         const [source, target] = engines;
         assert.ok(source && target, JSON.stringify(started));
-        const draw = new Draw(seed);
+        const draw = new SeededRandom(seed);
         await fillSwarm(source, draw);
-        const at = new Workplace(join(folder.path, 'place'), { PASS: 'a passphrase' });
+        const at = new CliWorkspace(join(folder.path, 'place'), { PASS: 'a passphrase' });
         const encryption = draw.chance(0.5) ? { encryption: { passphrase: { env: 'PASS' } } } : {};
         await at.configure({
           from: { system: 'swarm', host: source.host, ...encryption },
           to: { system: 'swarm', host: target.host, ...encryption },
         });
-        const before = await swarmState(source);
-        const { id } = shapes.create.parse(await at.json(['create', 'from'])).backup.manifest;
+        const before = await readSwarmState(source);
+        const { id } = outputSchemas.create.parse(await at.json(['create', 'from'])).backup
+          .manifest;
         const args = [
           'restore',
           id,
@@ -46,7 +47,7 @@ describe('Docker Swarm: random swarms, backed up and restored to an empty one', 
         ];
         const { code, out, err } = await at.run([...args, '--yes']);
         assert.equal(code, 0, `${repeatText(seed)}\n${out}${err}`);
-        assert.deepEqual(await swarmState(target), before, repeatText(seed));
+        assert.deepEqual(await readSwarmState(target), before, repeatText(seed));
       } finally {
         await Promise.all(engines.map((engine) => engine.stop()));
         await folder.remove();

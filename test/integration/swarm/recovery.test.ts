@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { SwarmOptions } from '../../../src/sandbox/parts/dockerSwarm';
 import { createService, untilRunning } from './support';
-import { stepOf, Walk } from './walk';
+import { stepOf, RecoveryFixture } from './walk';
 
 type Trio = [RunningEngine, RunningEngine, RunningEngine];
 
@@ -38,22 +38,27 @@ describe('The walk back from lost quorum', function () {
   });
   after(() => Promise.allSettled(walks));
 
-  function goes(
+  function scenario(
     title: string,
     count: number,
     options: SwarmOptions,
-    story: Parameters<typeof Walk.on>[2],
+    story: Parameters<typeof RecoveryFixture.on>[2],
   ): void {
-    const index = starts.push(() => Walk.on(count, options, story)) - 1;
+    const index = starts.push(() => RecoveryFixture.on(count, options, story)) - 1;
     it(title, () => walks[index]);
   }
 
-  goes('brings the services back on the manager that is left, and the others into it', 3, {}, all);
-  goes(
+  scenario(
+    'brings the services back on the manager that is left, and the others into it',
+    3,
+    {},
+    all,
+  );
+  scenario(
     'does so with autolock on, where force-new-cluster alone loses the manager',
     ...([3, AUTOLOCK, withAutolock] as const),
   );
-  goes(
+  scenario(
     'rebuilds an autolocked manager that was not restarted without stopping its engine',
     3,
     AUTOLOCK,
@@ -71,7 +76,7 @@ describe('The walk back from lost quorum', function () {
       assert.equal(one.pid(), daemon);
     },
   );
-  goes(
+  scenario(
     'unlocks managers that were all restarted, and rebuilds nothing',
     3,
     AUTOLOCK,
@@ -96,7 +101,7 @@ describe('The walk back from lost quorum', function () {
       await until((r) => r.state === 'healthy');
     },
   );
-  goes('has no use for a worker', 2, { workers: 1 }, async ({ read, take, swarm }) => {
+  scenario('has no use for a worker', 2, { workers: 1 }, async ({ read, take, swarm }) => {
     const worker = swarm.workers[0] as RunningEngine;
     const walk = await read([worker]);
     assert.equal(walk.state, 'lost');
@@ -112,7 +117,7 @@ describe('The walk back from lost quorum', function () {
 });
 
 async function all(
-  { read, take, until, logged }: Walk,
+  { read, take, until, logged }: RecoveryFixture,
   ...engines: RunningEngine[]
 ): Promise<void> {
   const [one, two, three] = engines as Trio;
@@ -180,7 +185,7 @@ async function all(
 }
 
 async function withAutolock(
-  { read, take, until, logged }: Walk,
+  { read, take, until, logged }: RecoveryFixture,
   ...engines: RunningEngine[]
 ): Promise<void> {
   const [one, two, three] = engines as Trio;

@@ -5,11 +5,11 @@ import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { runInNode } from '../../../src/sandbox/parts/dockerNode';
 import type { SourceRef } from '../../../src/app/parts';
-import type { Looks } from '../../../src/core/plan';
-import { differences, nameMapOf, portable } from '../../../src/systems/swarm/archive/portable';
+import type { CachedReads } from '../../../src/core/plan';
+import { differingPaths, nameMapOf, portable } from '../../../src/systems/swarm/archive/portable';
 import { readDefinitions } from '../../support/swarm/engineApi';
-import { actions, changeOf, Site, wipe } from './restoreSite';
-import { createService, inVolume, refused } from './support';
+import { actions, changeOf, SwarmFixture, wipeEngine } from './restoreSite';
+import { createService, inVolume, expectError } from './support';
 
 const STACK = 'com.docker.stack.namespace=shop';
 const payloads = { 'secret/shop_key': Buffer.from('hush, a secret').toString('base64') };
@@ -31,11 +31,11 @@ describe('Docker Swarm: a restore', function () {
   this.timeout(300_000);
   let source: RunningEngine;
   let target: RunningEngine;
-  let site: Site;
+  let site: SwarmFixture;
   let backup: SourceRef;
 
   before(async () => {
-    site = await Site.make();
+    site = await SwarmFixture.make();
     [source, target] = await Promise.all([
       startEngine({ hostname: 'alpha' }),
       startEngine({ hostname: 'beta' }),
@@ -94,7 +94,7 @@ describe('Docker Swarm: a restore', function () {
     assert.equal(item.questions?.[0]?.answer, 'initSwarm');
     assert.equal(changeOf(plan, 'secret/shop_key').code, 'payloadMissing');
     assert.equal(changeOf(plan, 'service/shop_web').code, 'dependencyMissing');
-    await refused(site.carryOut(backup, target, plan), 'core.notRestorable');
+    await expectError(site.runPlan(backup, target, plan), 'core.notRestorable');
   });
 
   it('brings everything onto a second, empty engine: specs field by field, files byte by byte', async () => {
@@ -125,7 +125,7 @@ describe('Docker Swarm: a restore', function () {
       if (one.kind === 'node' || one.kind === 'volume') continue;
       const other = after.find(({ id }) => id === one.id);
       assert.ok(other, one.id);
-      assert.deepEqual(differences(portable(one, was), portable(other, is)), [], one.id);
+      assert.deepEqual(differingPaths(portable(one, was), portable(other, is)), [], one.id);
       compared++;
     }
     assert.ok(compared >= 5, String(compared));
@@ -200,7 +200,7 @@ describe('Docker Swarm: a restore', function () {
         const choices = { only, conflict: 'replace' as const };
         const plan = await site.plan(backup, target, { choices });
         assert.equal(changeOf(plan, 'volume/alpha/lonely').code, 'volumeInUse');
-        await refused(site.carryOut(backup, target, plan), 'core.notRestorable');
+        await expectError(site.runPlan(backup, target, plan), 'core.notRestorable');
         assert.equal(await target.docker('exec', holder, 'cat', '/v/file'), 'more\n');
         const accepted = { choices: { ...choices, accept: ['volumeInUse'] } };
         await site.restore(backup, target, accepted);
@@ -216,7 +216,7 @@ describe('Docker Swarm: a restore', function () {
       const given = { choices, payloads, safetyBackup: true };
       const plan = await site.plan(backup, target, given);
       assert.equal(changeOf(plan, 'volume/alpha/lonely').destructive, true);
-      const { safetyBackup, changes = [] } = await site.carryOut(backup, target, plan, given);
+      const { safetyBackup, changes = [] } = await site.runPlan(backup, target, plan, given);
       assert.deepEqual(
         changes.filter(({ result }) => result === 'failed'),
         [],
@@ -250,7 +250,7 @@ describe('Docker Swarm: a restore', function () {
       const anew = await site.plan(backup, target, { choices });
       assert.equal(changeOf(anew, 'volume/alpha/lonely').action, 'update');
       const old = Object.entries(first.looks ?? {}).map(([key, look]) => [key, { ...look, at: 0 }]);
-      const late = { ...first, looks: Object.fromEntries(old) as Looks };
+      const late = { ...first, looks: Object.fromEntries(old) as CachedReads };
       const again = await site.plan(backup, target, { choices, known: late });
       assert.equal(changeOf(again, 'volume/alpha/lonely').action, 'update');
       // When restoring under a new name, the volume with the old name is not inspected.
@@ -266,13 +266,13 @@ describe('Docker Swarm: a restore', function () {
       const choices = { conflict: 'replace' as const, only: [{ kind: 'volume', name: 'lonely' }] };
       const plan = await site.plan(backup, target, { choices });
       await target.docker('volume', 'rm', 'lonely');
-      await refused(site.carryOut(backup, target, plan), 'core.planChanged');
+      await expectError(site.runPlan(backup, target, plan), 'core.planChanged');
     });
   });
 
   describe('onto a cluster that lacks something', () => {
     beforeEach(async () => {
-      await wipe(target);
+      await wipeEngine(target);
     });
 
     it('sees that the image is nowhere, and creates the service all the same when that is accepted', async () => {

@@ -8,9 +8,9 @@ import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { swarmArchive, tarWith } from '../../support/snapshots/swarm';
-import { ask } from '../../support/swarm/engineApi';
-import { actions, changeOf, Site, wipe } from './restoreSite';
-import { createService, inVolume, refused, specOf, traces, untilRunning } from './support';
+import { engineRequest } from '../../support/swarm/engineApi';
+import { actions, changeOf, SwarmFixture, wipeEngine } from './restoreSite';
+import { createService, inVolume, expectError, specOf, leftoverIds, untilRunning } from './support';
 
 const payloads = { 'secret/shop_key': Buffer.from('hush, a secret').toString('base64') };
 const failed = (results: readonly ChangeResult[]) =>
@@ -20,7 +20,7 @@ describe('Docker Swarm: a restore onto another cluster', function () {
   this.timeout(300_000);
   let source: RunningEngine;
   let target: RunningEngine;
-  let site: Site;
+  let site: SwarmFixture;
   let backup: SourceRef;
 
   /** Creates a stack with every kind of object that a service can reference. */
@@ -35,7 +35,7 @@ describe('Docker Swarm: a restore onto another cluster', function () {
   }
 
   before(async () => {
-    site = await Site.make();
+    site = await SwarmFixture.make();
     [source, target] = await Promise.all([
       startEngine({ hostname: 'alpha' }),
       startEngine({ hostname: 'alpha' }),
@@ -64,7 +64,7 @@ describe('Docker Swarm: a restore onto another cluster', function () {
     await target.stop();
     await site.remove();
   });
-  beforeEach(() => wipe(target));
+  beforeEach(() => wipeEngine(target));
 
   /** What a task of the restored service reads. */
   async function whatTaskReads(): Promise<string> {
@@ -116,7 +116,7 @@ describe('Docker Swarm: a restore onto another cluster', function () {
 
   it('changes the settings of the swarm only when it is chosen by itself, and never its CA or tokens', async () => {
     const swarm = async () => {
-      const value = (await ask(target.socket, 'GET', '/swarm')) as {
+      const value = (await engineRequest(target.socket, 'GET', '/swarm')) as {
         JoinTokens: object;
         RootRotationInProgress: boolean;
         TLSInfo: object;
@@ -139,7 +139,7 @@ describe('Docker Swarm: a restore onto another cluster', function () {
     const chosen = await site.plan(backup, target, { choices });
     assert.deepEqual(actions(chosen), ['swarm update']);
     assert.equal(changeOf(chosen, 'swarm').destructive, true);
-    await site.carryOut(backup, target, chosen);
+    await site.runPlan(backup, target, chosen);
     const info = await target.docker('info', '-f', '{{json .Swarm.Cluster.Spec}}');
     assert.match(info, /"TaskHistoryRetentionLimit":3/);
     const { JoinTokens, RootRotationInProgress, TLSInfo } = await swarm();
@@ -172,7 +172,7 @@ describe('Docker Swarm: a restore onto another cluster', function () {
       ['cannot', 'inUse'],
     );
     assert.match(changeOf(used, 'network/shop_net').reason ?? '', /container user/);
-    await refused(site.carryOut(backup, target, used), 'core.notRestorable');
+    await expectError(site.runPlan(backup, target, used), 'core.notRestorable');
     await target.docker('rm', '-f', 'user');
     assert.equal(
       (await target.docker('network', 'inspect', '-f', '{{.Id}}', 'shop_net')).trim(),
@@ -181,7 +181,7 @@ describe('Docker Swarm: a restore onto another cluster', function () {
 
     const plan = await site.plan(backup, target, { choices });
     assert.equal(changeOf(plan, 'network/shop_net').destructive, true);
-    assert.deepEqual(failed((await site.carryOut(backup, target, plan)).changes ?? []), []);
+    assert.deepEqual(failed((await site.runPlan(backup, target, plan)).changes ?? []), []);
     const now = await target.docker('network', 'inspect', 'shop_net');
     assert.ok(!now.includes(id));
     assert.match(now, /"Internal": false/);
@@ -205,7 +205,7 @@ describe('Docker Swarm: a restore onto another cluster', function () {
     const empty = await asked('');
     assert.equal(changeOf(empty, 'secret/shop_key').code, 'payloadMissing');
     assert.equal(changeOf(empty, 'service/shop_web').code, 'dependencyMissing');
-    const error = await refused(site.carryOut(backup, target, empty), 'core.restoreIncomplete');
+    const error = await expectError(site.runPlan(backup, target, empty), 'core.restoreIncomplete');
     const become = new Map(error.changes?.map(({ id, result }) => [id, result]));
     assert.deepEqual(
       ['config/shop_site', 'volume/alpha/shop_data', 'secret/shop_key', 'service/shop_web'].map(
@@ -237,12 +237,12 @@ describe('Docker Swarm: a restore onto another cluster', function () {
       docker('rm', '-f', holder);
       docker('volume', 'rm', 'shop_data');
     };
-    const before = site.carryOut(backup, target, plan, { ...given, progress });
-    const error = await refused(before, 'core.restoreIncomplete');
+    const before = site.runPlan(backup, target, plan, { ...given, progress });
+    const error = await expectError(before, 'core.restoreIncomplete');
     assert.ok(isGone);
     assert.match(error.message, /was removed after the plan was made/);
     assert.equal(await target.docker('volume', 'ls', '-q'), '');
-    assert.equal(await traces(target), '');
+    assert.equal(await leftoverIds(target), '');
   });
 
   it('refuses a volume whose sparse file claims more than any disk has, before a byte of it is written', async () => {
@@ -261,7 +261,7 @@ describe('Docker Swarm: a restore onto another cluster', function () {
     const plan = await site.plan({ kind: 'file', path }, target);
     assert.equal(plan.possible, false);
     assert.match(plan.items.find(({ code }) => code === 'swarm.hostile')?.detail ?? '', /bomb/);
-    await refused(site.carryOut({ kind: 'file', path }, target, plan), 'core.notRestorable');
+    await expectError(site.runPlan({ kind: 'file', path }, target, plan), 'core.notRestorable');
     assert.equal(await target.docker('volume', 'ls', '-q'), '');
   });
 });

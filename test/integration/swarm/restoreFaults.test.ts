@@ -12,8 +12,8 @@ import { waitFor } from '../../../src/sandbox/parts/wait';
 import { isClusterBackupError } from '../../../src/core/errors';
 import { swarmArchive, tarWith } from '../../support/snapshots/swarm';
 import { hasHelper } from '../../support/swarm/engineApi';
-import { actions, changeOf, Site, wipe } from './restoreSite';
-import { inVolume, refused } from './support';
+import { actions, changeOf, SwarmFixture, wipeEngine } from './restoreSite';
+import { inVolume, expectError } from './support';
 
 const sumOf = (engine: RunningEngine, volume: string): Promise<string> =>
   inVolume(engine, volume, 'find . -type f | sort | xargs sha256sum');
@@ -22,12 +22,12 @@ describe('Docker Swarm: a restore that is disturbed', function () {
   this.timeout(300_000);
   let source: RunningEngine;
   let target: RunningEngine;
-  let site: Site;
+  let site: SwarmFixture;
   let backup: SourceRef & { kind: 'backup' };
   const sums = new Map<string, string>();
 
   before(async () => {
-    site = await Site.make();
+    site = await SwarmFixture.make();
     [source, target] = await Promise.all([
       startEngine({ hostname: 'alpha' }),
       startEngine({ hostname: 'alpha' }),
@@ -56,7 +56,7 @@ describe('Docker Swarm: a restore that is disturbed', function () {
   });
   beforeEach(async () => {
     if (target.pid() === undefined) await target.startDaemon();
-    await wipe(target);
+    await wipeEngine(target);
   });
 
   const volumes = async () =>
@@ -88,14 +88,14 @@ describe('Docker Swarm: a restore that is disturbed', function () {
   it('is cancelled in the middle of a volume: the half is taken away, the rest is done by the next run', async () => {
     const control = new AbortController();
     const plan = await site.plan(backup, target);
-    const running = site.carryOut(backup, target, plan, { signal: control.signal });
+    const running = site.runPlan(backup, target, plan, { signal: control.signal });
     const half = async () => {
       if (!(await hasHelper(target.socket, 'v2'))) return undefined;
       control.abort();
       return true;
     };
     const [error] = await Promise.all([
-      refused(running, 'core.cancelled'),
+      expectError(running, 'core.cancelled'),
       waitFor('a container at the second volume', half, { timeoutMs: 60_000, everyMs: 1 }),
     ]);
     assert.match(error.message, /Done before: .*volume\/alpha\/v1/);
@@ -134,7 +134,7 @@ describe('Docker Swarm: a restore that is disturbed', function () {
 
   it('loses its engine half-way: what was done is told, and the next run completes it', async () => {
     const plan = await site.plan(backup, target);
-    const running = site.carryOut(backup, target, plan).then(
+    const running = site.runPlan(backup, target, plan).then(
       () => assert.fail('it went well'),
       (error: unknown) => error,
     );
@@ -158,7 +158,7 @@ describe('Docker Swarm: a restore that is disturbed', function () {
   it('does nothing when the addresses of a network were taken since the plan was made', async () => {
     const plan = await site.plan(backup, target);
     await target.docker('network', 'create', '-d', 'overlay', '--subnet', '10.88.0.0/16', 'wide');
-    const error = await refused(site.carryOut(backup, target, plan), 'core.planChanged');
+    const error = await expectError(site.runPlan(backup, target, plan), 'core.planChanged');
     assert.match(error.message, /network\/net/);
     assert.deepEqual(await volumes(), []);
     const again = await site.plan(backup, target);
@@ -175,8 +175,8 @@ describe('Docker Swarm: a restore that is disturbed', function () {
       const args = ['network', 'create', '-d', 'overlay', '--subnet', '10.88.0.0/16', 'wide'];
       execFileSync(target.cli, ['--host', target.host, ...args]);
     };
-    const error = await refused(
-      site.carryOut(backup, target, plan, { progress }),
+    const error = await expectError(
+      site.runPlan(backup, target, plan, { progress }),
       'core.restoreIncomplete',
     );
     const become = new Map(error.changes?.map((one) => [one.id, one]));
@@ -221,7 +221,7 @@ describe('Docker Swarm: a restore that is disturbed', function () {
       const plan = await site.plan(ref, target);
       assert.equal(plan.possible, false, name);
       assert.equal(changeOf(plan, 'volume/alpha/evil').code, 'unsafeContent', name);
-      await refused(site.carryOut(ref, target, plan), 'core.notRestorable');
+      await expectError(site.runPlan(ref, target, plan), 'core.notRestorable');
       assert.deepEqual(await volumes(), []);
     }
   });
@@ -255,7 +255,7 @@ describe('Docker Swarm: a restore that is disturbed', function () {
       const only = ['v1', 'v2'].map((name) => ({ kind: 'volume', name }));
       const plan = await site.plan(backup, target, { choices: { only } });
       await damage();
-      await assert.rejects(site.carryOut(backup, target, plan), (error) => {
+      await assert.rejects(site.runPlan(backup, target, plan), (error) => {
         assert.ok(isClusterBackupError(error));
         assert.equal(error.code, 'core.restoreIncomplete');
         assert.match(error.message, /v2 \(The content of .* has changed since it was verified/);
@@ -276,7 +276,7 @@ describe('Docker Swarm: a restore that is disturbed', function () {
     const plan = await site.plan({ kind: 'file', path }, target);
     assert.equal(plan.possible, true);
     await write('Yg==');
-    await refused(site.carryOut({ kind: 'file', path }, target, plan), 'core.planChanged');
+    await expectError(site.runPlan({ kind: 'file', path }, target, plan), 'core.planChanged');
     assert.equal(await target.docker('config', 'ls', '-q'), '');
   });
 

@@ -3,7 +3,7 @@ import type { SourceRef } from '../../../src/app/parts';
 import type { ConflictPolicy, RestoreChoices } from '../../../src/core/model';
 import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { actions, changeOf, Site } from './restoreSite';
+import { actions, changeOf, SwarmFixture } from './restoreSite';
 import { inVolume } from './support';
 
 const VOLUME = 'volume/alpha/data';
@@ -28,7 +28,7 @@ const LIST = (path: string) => `
 describe('Docker Swarm: restoring single files and folders', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
-  let site: Site;
+  let site: SwarmFixture;
   let backup: SourceRef;
   const only = (paths: string[], conflict?: ConflictPolicy): { choices: RestoreChoices } => ({
     choices: {
@@ -39,7 +39,7 @@ describe('Docker Swarm: restoring single files and folders', function () {
   const sh = (script: string) => inVolume(engine, 'data', script);
 
   before(async () => {
-    site = await Site.make();
+    site = await SwarmFixture.make();
     engine = await startEngine({ hostname: 'alpha' });
     await sh(FILL);
     await inVolume(
@@ -90,7 +90,7 @@ describe('Docker Swarm: restoring single files and folders', function () {
     assert.deepEqual(actions(plan), [
       ...['a/', 'a/b/', 'a/b/c/', 'a/b/c/file'].map((path) => `${VOLUME}/${path} create`),
     ]);
-    await site.carryOut(backup, engine, plan, only(['a/b/c/file']));
+    await site.runPlan(backup, engine, plan, only(['a/b/c/file']));
     assert.equal(await sh(LIST('a')), before);
     await sh(`rm -r etc/empty "etc/$(printf 'caf\\351')" 'etc/ü 100%41' etc/gone`);
     const paths = ['etc/empty/', 'etc/caf%E9', 'etc/ü 100%2541', 'etc/gone'];
@@ -110,7 +110,7 @@ describe('Docker Swarm: restoring single files and folders', function () {
     const { reason, linkTo } = changeOf(plan, `${VOLUME}/other/zweite`);
     assert.equal(linkTo, `${VOLUME}/other/first`);
     assert.equal(reason, `It becomes another name of the existing file ${linkTo}.`);
-    await site.carryOut(backup, engine, plan, only(['other/zweite']));
+    await site.runPlan(backup, engine, plan, only(['other/zweite']));
     assert.equal((await sh('stat -c %h other/first other/zweite')).trim(), '2\n2');
     await sh('rm other/zweite; echo other > other/first');
     const other = await site.plan(backup, engine, only(['other/zweite']));
@@ -142,7 +142,7 @@ describe('Docker Swarm: restoring single files and folders', function () {
     const paths = ['etc/app.conf', 'a/b/c/file'];
     const replace = await site.plan(backup, engine, only(paths, 'replace'));
     assert.equal(changeOf(replace, `${VOLUME}/etc/app.conf`).destructive, true);
-    await site.carryOut(backup, engine, replace, only(paths, 'replace'));
+    await site.runPlan(backup, engine, replace, only(paths, 'replace'));
     assert.equal(await sh('cat etc/app.conf a/b/c/file'), 'one\ndeep\n');
   });
 
@@ -154,7 +154,7 @@ describe('Docker Swarm: restoring single files and folders', function () {
       plan.items.find(({ code }) => code === 'swarm.lostTimes')?.detail ?? '',
       /2 files/,
     );
-    await site.carryOut(backup, engine, plan, { choices });
+    await site.runPlan(backup, engine, plan, { choices });
     const again = await site.plan(backup, engine, { choices });
     assert.equal(changeOf(again, 'volume/alpha/photos').action, 'leave');
     await inVolume(engine, 'photos', 'echo other > scan; touch -d @0 scan');

@@ -8,18 +8,18 @@ import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { hasHelper } from '../../support/swarm/engineApi';
-import { changeOf, Site } from './restoreSite';
-import { inVolume, traces } from './support';
+import { changeOf, SwarmFixture } from './restoreSite';
+import { inVolume, leftoverIds } from './support';
 
 describe('Docker Swarm: what a killed restore leaves on an engine', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
-  let site: Site;
+  let site: SwarmFixture;
   let backup: SourceRef & { kind: 'backup' };
   const only = [{ kind: 'volume', name: 'data' }];
 
   before(async () => {
-    site = await Site.make();
+    site = await SwarmFixture.make();
     engine = await startEngine({ hostname: 'alpha' });
     await engine.importBusybox('shell:1');
     await engine.docker('volume', 'create', 'data');
@@ -48,7 +48,7 @@ describe('Docker Swarm: what a killed restore leaves on an engine', function () 
     );
     child.kill('SIGKILL');
     await ended;
-    assert.notEqual(await traces(engine), '');
+    assert.notEqual(await leftoverIds(engine), '');
   }
 
   /** Retries, because the killed process's lock is released a moment later. */
@@ -69,12 +69,12 @@ describe('Docker Swarm: what a killed restore leaves on an engine', function () 
       const choices = { only, conflict: 'replace' as const, accept: ['volumeInUse'] };
       await killedAtHelper(choices, /Restoring/);
       assert.match((await resumed()).join(), /Removed temporary objects of a restore on alpha/);
-      assert.equal(await traces(engine), '');
+      assert.equal(await leftoverIds(engine), '');
       assert.deepEqual(await site.resume(engine), []);
       // The volume's user keeps running, and a second run restores the content.
       assert.equal(await engine.docker('exec', holder, 'cat', '/v/mine'), 'mine\n');
       await site.restore(backup, engine, { choices });
-      assert.equal(await traces(engine), '');
+      assert.equal(await leftoverIds(engine), '');
     } finally {
       await engine.docker('rm', '-f', holder);
     }
@@ -86,7 +86,7 @@ describe('Docker Swarm: what a killed restore leaves on an engine', function () 
       (await resumed()).join(),
       /Removed temporary objects of a look at volumes on alpha/,
     );
-    assert.equal(await traces(engine), '');
+    assert.equal(await leftoverIds(engine), '');
   });
 
   it('is removed by the next restore, and does not keep a volume from being replaced', async () => {
@@ -96,10 +96,10 @@ describe('Docker Swarm: what a killed restore leaves on an engine', function () 
     assert.equal(changeOf(plan, 'volume/alpha/data').code, undefined);
     await waitFor(
       'the lock of the killed one to be free',
-      () => site.carryOut(backup, engine, plan, given).catch(() => undefined),
+      () => site.runPlan(backup, engine, plan, given).catch(() => undefined),
       { timeoutMs: 60_000 },
     );
-    assert.equal(await traces(engine), '');
+    assert.equal(await leftoverIds(engine), '');
     assert.match(await inVolume(engine, 'data', 'ls'), /^big\n$/);
   });
 });

@@ -5,25 +5,25 @@ import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { startSwarm } from '../../../src/sandbox/parts/dockerSwarm';
 import type { RunningSwarm } from '../../../src/sandbox/parts/dockerSwarm';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { ask } from '../../support/swarm/engineApi';
-import { changeOf, Site } from './restoreSite';
-import type { Place } from './restoreSite';
-import { createService, inVolume, refused, traces } from './support';
+import { engineRequest } from '../../support/swarm/engineApi';
+import { changeOf, SwarmFixture } from './restoreSite';
+import type { EngineHosts } from './restoreSite';
+import { createService, inVolume, expectError, leftoverIds } from './support';
 
 describe('Docker Swarm: a restore of several nodes', function () {
   this.timeout(300_000);
   let swarm: RunningSwarm;
-  let site: Site;
+  let site: SwarmFixture;
   let backup: SourceRef;
   let manager: RunningEngine;
   let worker: RunningEngine;
-  let both: Place;
+  let both: EngineHosts;
   const only = [{ kind: 'volume', name: 'cache' }];
   const idOn = ({ hostname }: RunningEngine) => `volume/${hostname}/cache`;
   const told = (engine: RunningEngine, volume = 'cache') => inVolume(engine, volume, 'cat who');
 
   before(async () => {
-    site = await Site.make();
+    site = await SwarmFixture.make();
     swarm = await startSwarm(2, { workers: 1 });
     const [first, second] = swarm.engines;
     assert.ok(first && second);
@@ -50,7 +50,7 @@ describe('Docker Swarm: a restore of several nodes', function () {
     await waitFor(
       'the volume and all that uses it to be gone',
       async () => {
-        const tasks = (await ask(manager.socket, 'GET', '/tasks')) as unknown[] | null;
+        const tasks = (await engineRequest(manager.socket, 'GET', '/tasks')) as unknown[] | null;
         let isGone = tasks === null || tasks.length === 0;
         for (const engine of swarm.engines) {
           const users = await list(engine, 'ps', '-aq', '--filter', `volume=${volume}`);
@@ -76,7 +76,7 @@ describe('Docker Swarm: a restore of several nodes', function () {
       assert.equal(await told(engine), `${engine.hostname}\n`);
       const task = (await engine.docker('ps', '-q', '--filter', 'volume=cache')).trim();
       assert.equal(await engine.docker('exec', task, 'cat', '/v/who'), `${engine.hostname}\n`);
-      assert.equal(await traces(engine), '');
+      assert.equal(await leftoverIds(engine), '');
     }
     await manager.docker('service', 'rm', 'cache');
   });
@@ -91,7 +91,7 @@ describe('Docker Swarm: a restore of several nodes', function () {
       item?.questions?.map(({ answer }) => answer),
       [`node:${worker.hostname}`],
     );
-    await refused(site.carryOut(backup, { host: manager.host }, plan), 'core.restoreIncomplete');
+    await expectError(site.runPlan(backup, { host: manager.host }, plan), 'core.restoreIncomplete');
     assert.equal(await told(manager), `${manager.hostname}\n`);
     assert.equal(await worker.docker('volume', 'ls', '-q'), '');
   });

@@ -8,13 +8,17 @@ import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { hasHelper } from '../../support/swarm/engineApi';
-import { changeOf, Site, wipe } from './restoreSite';
-import { createService, inVolume, running, traces, untilRunning } from './support';
+import { changeOf, SwarmFixture, wipeEngine } from './restoreSite';
+import { createService, inVolume, countRunningTasks, leftoverIds, untilRunning } from './support';
 
 const QUICK = ['--stop-grace-period', '1s'];
 
 /** Returns the content of a file in each task of a service, sorted. */
-async function held(engine: RunningEngine, service: string, path: string): Promise<string[]> {
+async function readInTasks(
+  engine: RunningEngine,
+  service: string,
+  path: string,
+): Promise<string[]> {
   const filter = `label=com.docker.swarm.service.name=${service}`;
   const ids = (await engine.docker('ps', '-q', '--filter', filter)).split('\n').filter(Boolean);
   const texts = await Promise.all(ids.map((id) => engine.docker('exec', id, 'cat', path)));
@@ -32,10 +36,10 @@ async function write(engine: RunningEngine, service: string, path: string): Prom
 describe('Docker Swarm: a restore and the services that use its volumes', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
-  let site: Site;
+  let site: SwarmFixture;
 
   before(async () => {
-    site = await Site.make();
+    site = await SwarmFixture.make();
     engine = await startEngine({ hostname: 'alpha' });
     await engine.importBusybox('shell:1');
     await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
@@ -44,7 +48,7 @@ describe('Docker Swarm: a restore and the services that use its volumes', functi
     await engine.stop();
     await site.remove();
   });
-  beforeEach(() => wipe(engine));
+  beforeEach(() => wipeEngine(engine));
 
   const backup = async (): Promise<SourceRef & { kind: 'backup' }> =>
     (await site.backUp(engine)) as SourceRef & { kind: 'backup' };
@@ -52,7 +56,7 @@ describe('Docker Swarm: a restore and the services that use its volumes', functi
     waitFor(
       `all tasks of ${service}`,
       async () =>
-        (await held(engine, service, '/etc/hostname').catch(() => [])).length === replicas ||
+        (await readInTasks(engine, service, '/etc/hostname').catch(() => [])).length === replicas ||
         undefined,
       { timeoutMs: 60_000 },
     );
@@ -61,7 +65,7 @@ describe('Docker Swarm: a restore and the services that use its volumes', functi
     waitFor(
       `the tasks of ${service} to have ${texts.join(', ')} at ${path}`,
       async () => {
-        const found = await held(engine, service, path).catch(() => []);
+        const found = await readInTasks(engine, service, path).catch(() => []);
         return isDeepStrictEqual(found, texts) || undefined;
       },
       { timeoutMs: 60_000 },
@@ -75,7 +79,7 @@ describe('Docker Swarm: a restore and the services that use its volumes', functi
     const ref = await backup();
     const same = await site.plan(ref, engine);
     assert.deepEqual(new Set(same.changes?.map(({ action }) => action)), new Set(['leave']));
-    await wipe(engine);
+    await wipeEngine(engine);
 
     const results = await site.restore(ref, engine);
     const volumes = results.filter(({ id }) => id.startsWith('volume/'));
@@ -89,7 +93,7 @@ describe('Docker Swarm: a restore and the services that use its volumes', functi
 
     // Repeats the restore over a service that now has other data.
     await engine.docker('service', 'rm', 'store');
-    await wipe(engine);
+    await wipeEngine(engine);
     await createService(engine, 'store', mount);
     await untilAll('store', 2);
     const choices = { conflict: 'replace' as const };
@@ -98,7 +102,7 @@ describe('Docker Swarm: a restore and the services that use its volumes', functi
       plan.items.find(({ code }) => code === 'swarm.unnamedDeleted')?.detail ?? '',
       /store at \/data\/db on alpha/,
     );
-    await site.carryOut(ref, engine, plan, { choices });
+    await site.runPlan(ref, engine, plan, { choices });
     await untilHeld('store', '/data/db/id', ['task 0', 'task 1']);
   });
 
@@ -114,17 +118,17 @@ describe('Docker Swarm: a restore and the services that use its volumes', functi
     const change = changeOf(plan, 'volume/alpha/data');
     assert.deepEqual([change.action, change.stops], ['update', ['db']]);
     assert.equal(plan.possible, true);
-    const { changes = [] } = await site.carryOut(ref, engine, plan, { choices });
+    const { changes = [] } = await site.runPlan(ref, engine, plan, { choices });
     const result = changes.find(({ id }) => id === change.id);
     assert.equal(result?.result, 'done');
     assert.match(result.message ?? '', /The service db was started again/);
     await untilRunning(engine, 'db', 1);
     await untilAll('db', 1);
-    assert.deepEqual(await held(engine, 'db', '/v/file'), ['before']);
+    assert.deepEqual(await readInTasks(engine, 'db', '/v/file'), ['before']);
     assert.equal(await inVolume(engine, 'data', 'ls'), 'file\n');
     const labels = await engine.docker('service', 'inspect', '-f', '{{json .Spec.Labels}}', 'db');
     assert.equal(labels.trim(), '{}');
-    assert.equal(await traces(engine), '');
+    assert.equal(await leftoverIds(engine), '');
   });
 
   it('is killed while a service is stopped: the next start brings it back', async () => {
@@ -143,7 +147,8 @@ describe('Docker Swarm: a restore and the services that use its volumes', functi
     await waitFor(
       'the service to be stopped and the volume to be filled',
       async () =>
-        ((await running(engine, 'db')) === 0 && (await hasHelper(engine.socket, 'data'))) ||
+        ((await countRunningTasks(engine, 'db')) === 0 &&
+          (await hasHelper(engine.socket, 'data'))) ||
         undefined,
       { timeoutMs: 60_000, everyMs: 1 },
     );

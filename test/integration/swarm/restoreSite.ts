@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { swarmConnectionSchema } from '../../../src/systems/swarm/definition';
-import { openSource, withParts } from '../../../src/app/parts';
+import { openSource, withClusterParts } from '../../../src/app/parts';
 import type { SourceRef } from '../../../src/app/parts';
 import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
 import type { BackupScope, RestoreChoices, ChangeResult } from '../../../src/core/model';
@@ -15,11 +15,11 @@ import type { RestorePlan } from '../../../src/core/plan';
 import type { Log, RunContext } from '../../../src/core/ports';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { stored } from '../../support/made';
-import { ask } from '../../support/swarm/engineApi';
+import { expectStored } from '../../support/made';
+import { engineRequest } from '../../support/swarm/engineApi';
 
 /** Records log lines, so that tests can search them for secrets. */
-export class Lines implements Log {
+export class RecordingLog implements Log {
   readonly all: string[] = [];
   private readonly note = (line: string) => void this.all.push(line);
   debug = this.note;
@@ -29,12 +29,12 @@ export class Lines implements Log {
 }
 
 /** A cluster's entry: the main engine, and those of its other nodes. */
-export interface Place {
+export interface EngineHosts {
   host: string;
   engines?: { host: string; node?: string }[];
 }
 
-export interface Given {
+export interface RestoreTestOptions {
   choices?: RestoreChoices;
   payloads?: Record<string, string>;
   signal?: AbortSignal;
@@ -45,18 +45,18 @@ export interface Given {
 }
 
 /** A vault and a state folder, and the core's operations on clusters in it. */
-export class Site {
-  readonly log = new Lines();
+export class SwarmFixture {
+  readonly log = new RecordingLog();
 
   private constructor(readonly folder: string) {}
 
-  static async make(): Promise<Site> {
-    return new Site(await mkdtemp(join(tmpdir(), 'cluster-backup-swarm-')));
+  static async make(): Promise<SwarmFixture> {
+    return new SwarmFixture(await mkdtemp(join(tmpdir(), 'cluster-backup-swarm-')));
   }
 
   /** Opens an existing folder. */
-  static at(folder: string): Site {
-    return new Site(folder);
+  static at(folder: string): SwarmFixture {
+    return new SwarmFixture(folder);
   }
 
   get state(): string {
@@ -67,7 +67,7 @@ export class Site {
     return rm(this.folder, { recursive: true, force: true });
   }
 
-  cluster(engine: Place, name = 'prod'): ResolvedCluster {
+  cluster(engine: EngineHosts, name = 'prod'): ResolvedCluster {
     return {
       connected: {
         name,
@@ -84,16 +84,16 @@ export class Site {
     };
   }
 
-  backUp(engine: Place, scope?: BackupScope): Promise<SourceRef> {
+  backUp(engine: EngineHosts, scope?: BackupScope): Promise<SourceRef> {
     return this.with(engine, async (parts) => {
-      const { manifest } = await stored(
+      const { manifest } = await expectStored(
         backUp(parts, { mode: 'live', scope, origin: { kind: 'manual' } }, this.context({})),
       );
       return { kind: 'backup', vault: join(this.folder, 'vault'), id: manifest.id };
     });
   }
 
-  plan(ref: SourceRef, engine: Place, given: Given = {}): Promise<RestorePlan> {
+  plan(ref: SourceRef, engine: EngineHosts, given: RestoreTestOptions = {}): Promise<RestorePlan> {
     return this.with(engine, async (parts) =>
       planRestore(
         await openSource(ref, this.log),
@@ -109,11 +109,11 @@ export class Site {
     );
   }
 
-  carryOut(
+  runPlan(
     ref: SourceRef,
-    engine: Place,
+    engine: EngineHosts,
     plan: RestorePlan,
-    given: Given = {},
+    given: RestoreTestOptions = {},
   ): Promise<RestoreResult> {
     return this.with(engine, async (parts) =>
       restore(
@@ -126,17 +126,21 @@ export class Site {
   }
 
   /** Plans and runs a restore. */
-  async restore(ref: SourceRef, engine: Place, given: Given = {}): Promise<ChangeResult[]> {
+  async restore(
+    ref: SourceRef,
+    engine: EngineHosts,
+    given: RestoreTestOptions = {},
+  ): Promise<ChangeResult[]> {
     const plan = await this.plan(ref, engine, given);
-    return (await this.carryOut(ref, engine, plan, given)).changes ?? [];
+    return (await this.runPlan(ref, engine, plan, given)).changes ?? [];
   }
 
   /** Cleans up after a killed run, as the next start does. */
-  resume(engine: Place): Promise<string[]> {
+  resume(engine: EngineHosts): Promise<string[]> {
     return this.with(engine, (parts) => resumeInterrupted(parts, this.context({})));
   }
 
-  context({ signal, progress }: Given): RunContext {
+  context({ signal, progress }: RestoreTestOptions): RunContext {
     return {
       signal: signal ?? new AbortController().signal,
       progress: progress ?? (() => undefined),
@@ -145,8 +149,8 @@ export class Site {
     };
   }
 
-  private with<T>(engine: Place, run: Parameters<typeof withParts<T>>[3]): Promise<T> {
-    return withParts(this.cluster(engine), { env: {}, state: this.state }, this.log, run);
+  private with<T>(engine: EngineHosts, run: Parameters<typeof withClusterParts<T>>[3]): Promise<T> {
+    return withClusterParts(this.cluster(engine), { env: {}, state: this.state }, this.log, run);
   }
 }
 
@@ -167,13 +171,18 @@ export function changeOf(plan: RestorePlan, id: string) {
 const BUILT_IN = ['bridge', 'host', 'none', 'ingress', 'docker_gwbridge'];
 
 /** Removes everything from an engine except its images and its swarm. */
-export async function wipe({ socket }: RunningEngine): Promise<void> {
+export async function wipeEngine({ socket }: RunningEngine): Promise<void> {
   type Item = Record<'ID' | 'Id' | 'Name', string>;
-  const info = (await ask(socket, 'GET', '/info')) as { Swarm: { LocalNodeState: string } };
+  const info = (await engineRequest(socket, 'GET', '/info')) as {
+    Swarm: { LocalNodeState: string };
+  };
   const isSwarm = info.Swarm.LocalNodeState !== 'inactive';
-  const list = async (path: string) => ((await ask(socket, 'GET', path)) as Item[] | null) ?? [];
+  const list = async (path: string) =>
+    ((await engineRequest(socket, 'GET', path)) as Item[] | null) ?? [];
   const everything = async (): Promise<string[]> => {
-    const { Volumes } = (await ask(socket, 'GET', '/volumes')) as { Volumes: Item[] | null };
+    const { Volumes } = (await engineRequest(socket, 'GET', '/volumes')) as {
+      Volumes: Item[] | null;
+    };
     const own = (await list('/networks')).filter(({ Name }) => !BUILT_IN.includes(Name));
     const ofSwarm = async (kind: string) =>
       isSwarm ? (await list(`/${kind}`)).map(({ ID }) => `/${kind}/${ID}`) : [];
@@ -194,7 +203,8 @@ export async function wipe({ socket }: RunningEngine): Promise<void> {
     async () => {
       left = await everything();
       for (const path of left) {
-        if (!path.startsWith('/tasks/')) await ask(socket, 'DELETE', path).catch(() => undefined);
+        if (!path.startsWith('/tasks/'))
+          await engineRequest(socket, 'DELETE', path).catch(() => undefined);
       }
       return left.length === 0 || undefined;
     },

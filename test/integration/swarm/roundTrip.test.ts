@@ -5,8 +5,8 @@ import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { shapes } from '../cli/shapes';
-import { Workplace } from '../cli/support';
+import { outputSchemas } from '../cli/shapes';
+import { CliWorkspace } from '../cli/support';
 import { createService, inVolume, specOf } from './support';
 
 const FILES = 'find . -exec stat -c "%n %F %a %u:%g %s %Y" {} + | sort; cat orders/first';
@@ -15,7 +15,7 @@ describe('Docker Swarm: back up, change, restore, compare', function () {
   this.timeout(240_000);
   let engine: RunningEngine;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
 
   before(async () => {
     folder = await temporaryFolder('swarm-round-trip');
@@ -29,7 +29,7 @@ describe('Docker Swarm: back up, change, restore, compare', function () {
     await createService(engine, 'web', [
       ...['--config', 'site', '--env', 'A=b', '--mount', 'type=volume,source=data,target=/data'],
     ]);
-    at = new Workplace(folder.path);
+    at = new CliWorkspace(folder.path);
     await at.configure({ prod: { system: 'swarm', host: engine.host } });
   });
   after(async () => {
@@ -42,7 +42,7 @@ describe('Docker Swarm: back up, change, restore, compare', function () {
     const spec = await specOf(engine, 'web');
     const made = await at.run(['create', 'prod', '--json']);
     assert.equal(made.code, 0, made.err);
-    const { id } = shapes.create.parse(JSON.parse(made.out)).backup.manifest;
+    const { id } = outputSchemas.create.parse(JSON.parse(made.out)).backup.manifest;
 
     await engine.docker('service', 'rm', 'web');
     await engine.docker('config', 'rm', 'site');

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { shapes } from '../cli/shapes';
-import { Workplace } from '../cli/support';
+import { outputSchemas } from '../cli/shapes';
+import { CliWorkspace } from '../cli/support';
 import { createService, inVolume } from './support';
 
 const VALUE = 'hush-5f1c "quoted" $HOME\n';
@@ -15,16 +15,16 @@ describe('The values of secrets, dumps and images', function () {
   let engine: RunningEngine;
   let empty: RunningEngine;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
   let id: string;
   /** All that was printed. */
-  let said = '';
+  let output = '';
 
   const run = async (...args: string[]) => {
     const result = await at.run(args, {
       CLUSTER_BACKUP_SECRET_PROD_PASSPHRASE: 'a long passphrase',
     });
-    said += result.out + result.err;
+    output += result.out + result.err;
     return result;
   };
   const inTask = async (on: RunningEngine, service: string, ...command: string[]) => {
@@ -53,7 +53,7 @@ describe('The values of secrets, dumps and images', function () {
       ...['--label', 'cluster-backup.dump.broken=echo half; exit 3'],
     ]);
     await createService(engine, 'web', ['--secret', 'password']);
-    at = new Workplace(join(folder.path, 'work'));
+    at = new CliWorkspace(join(folder.path, 'work'));
     await at.configure({
       prod: { system: 'swarm', host: engine.host },
       next: { system: 'swarm', host: empty.host, encryption: 'none' },
@@ -79,7 +79,7 @@ describe('The values of secrets, dumps and images', function () {
     const made = await run('create', 'prod', '--part', 'secrets', '--part', 'images', '--json');
     // The broken dump.
     assert.equal(made.code, 4, made.err);
-    const { manifest } = shapes.create.parse(JSON.parse(made.out)).backup;
+    const { manifest } = outputSchemas.create.parse(JSON.parse(made.out)).backup;
     ({ id } = manifest);
     assert.deepEqual(manifest.incomplete, ['dump/db/broken']);
     const notes = manifest.notes?.join('\n') ?? '';
@@ -114,7 +114,7 @@ describe('The values of secrets, dumps and images', function () {
 
   it('are offered if the volume is not in the backup: the printed command loads the dump', async () => {
     const made = await run('create', 'prod', '--no-part', 'volumes', '--json');
-    const { manifest } = shapes.create.parse(JSON.parse(made.out)).backup;
+    const { manifest } = outputSchemas.create.parse(JSON.parse(made.out)).backup;
     const restored = await run(
       'restore',
       manifest.id,
@@ -143,7 +143,7 @@ describe('The values of secrets, dumps and images', function () {
   });
 
   it('stand in no output and in no file but the encrypted backup', async () => {
-    assert.ok(!said.includes('hush-5f1c'));
+    assert.ok(!output.includes('hush-5f1c'));
     const found = await engine.docker('version').then(() => grep(at.folder, 'hush-5f1c'));
     assert.deepEqual(found, []);
   });

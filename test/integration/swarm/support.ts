@@ -7,18 +7,18 @@ import type {
   BackupRequest,
   ItemisedAdapter,
   RunContext,
-  Scratch,
+  EncryptedTempFile,
   SnapshotReport,
 } from '../../../src/core/ports';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { ask } from '../../support/swarm/engineApi';
+import { engineRequest } from '../../support/swarm/engineApi';
 import { run } from '../../../src/sandbox/parts/processes';
 import type { SwarmManifest } from '../../../src/systems/swarm/archive/layout';
 import { formatById } from '../../../src/systems/formats';
 
 const silent = () => undefined;
 /** Delays between attempts. In production they add up to 15 seconds. */
-const PAUSES = [50, 100, 200, 400];
+const RETRY_DELAYS_MS = [50, 100, 200, 400];
 
 /** A context that records the reported phases. */
 export function context(signal = new AbortController().signal): RunContext & { phases: string[] } {
@@ -35,24 +35,27 @@ export function context(signal = new AbortController().signal): RunContext & { p
 }
 
 /** A temporary state folder, and adapters that are closed with it. */
-export class Station {
+export class AdapterFixture {
   readonly #opened: ItemisedAdapter[] = [];
 
   private constructor(readonly state: string) {}
 
-  static async make(): Promise<Station> {
-    return new Station(await mkdtemp(join(tmpdir(), 'cb-swarm-')));
+  static async make(): Promise<AdapterFixture> {
+    return new AdapterFixture(await mkdtemp(join(tmpdir(), 'cb-swarm-')));
   }
 
-  adapter(connection: Record<string, unknown>, scratch?: () => Scratch): ItemisedAdapter {
+  adapter(
+    connection: Record<string, unknown>,
+    openTempFile?: () => EncryptedTempFile,
+  ): ItemisedAdapter {
     const cluster = {
       name: 'prod',
       system: 'swarm',
       connection: swarmConnectionSchema.parse(connection),
       secrets: {},
     };
-    const places = { state: this.state, ...(scratch && { scratch }) };
-    const adapter = createSwarmAdapter(cluster, {}, places, PAUSES);
+    const places = { state: this.state, ...(openTempFile && { openTempFile }) };
+    const adapter = createSwarmAdapter(cluster, {}, places, RETRY_DELAYS_MS);
     this.#opened.push(adapter);
     return adapter;
   }
@@ -67,7 +70,7 @@ export class Station {
   }
 }
 
-export interface Saved {
+export interface SavedBackup {
   bytes: Buffer;
   report: SnapshotReport;
   notes: string[];
@@ -80,7 +83,7 @@ export async function save(
   adapter: ItemisedAdapter,
   request: BackupRequest = { mode: 'live' },
   run = context(),
-): Promise<Saved> {
+): Promise<SavedBackup> {
   const source = await adapter.backup(request, run);
   const checker = (await formatById('swarm')).checker();
   const chunks: Buffer[] = [];
@@ -98,19 +101,22 @@ export async function save(
 }
 
 /** The manifest is the first member of an archive. */
-export function manifestOf({ bytes }: Saved): SwarmManifest {
+export function manifestOf({ bytes }: SavedBackup): SwarmManifest {
   const text = bytes.subarray(512, 512 + 100_000).toString();
   return JSON.parse(text.slice(0, text.indexOf('\n}\n') + 2)) as SwarmManifest;
 }
 
-export { refused } from '../../support/refused';
-export { createService, running, untilRunning } from '../../support/swarm/services';
+export { expectError } from '../../support/refused';
+export { createService, countRunningTasks, untilRunning } from '../../support/swarm/services';
 
 /** Returns the IDs of all containers and images that we created and did not remove, as one text. */
-export async function traces(engine: RunningEngine): Promise<string> {
+export async function leftoverIds(engine: RunningEngine): Promise<string> {
   const filters = encodeURIComponent(JSON.stringify({ label: ['cluster-backup.run'] }));
   const list = async (path: string) =>
-    (await ask(engine.socket, 'GET', path)) as { Id: string; RepoTags?: string[] | null }[];
+    (await engineRequest(engine.socket, 'GET', path)) as {
+      Id: string;
+      RepoTags?: string[] | null;
+    }[];
   const containers = await list(`/containers/json?all=1&filters=${filters}`);
   const labelled = await list(`/images/json?all=1&filters=${filters}`);
   const named = (await list('/images/json')).filter(({ RepoTags }) =>
@@ -125,7 +131,7 @@ export async function inVolume(
   volume: string,
   script: string,
 ): Promise<string> {
-  await ask(engine.socket, 'POST', '/volumes/create', { Name: volume });
+  await engineRequest(engine.socket, 'POST', '/volumes/create', { Name: volume });
   return run('sh', ['-ec', script], { cwd: join(engine.dataRoot, 'volumes', volume, '_data') });
 }
 
@@ -134,7 +140,7 @@ export async function specOf(
   engine: RunningEngine,
   service: string,
 ): Promise<Record<string, unknown>> {
-  const { Spec } = (await ask(engine.socket, 'GET', `/services/${service}`)) as {
+  const { Spec } = (await engineRequest(engine.socket, 'GET', `/services/${service}`)) as {
     Spec: Record<string, unknown>;
   };
   return Spec;

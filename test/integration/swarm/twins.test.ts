@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { startSwarm } from '../../../src/sandbox/parts/dockerSwarm';
 import type { RunningSwarm } from '../../../src/sandbox/parts/dockerSwarm';
-import { context, inVolume, manifestOf, save, Station } from './support';
+import { context, inVolume, manifestOf, save, AdapterFixture } from './support';
 
 describe('Docker Swarm: two nodes with one host name', function () {
   this.timeout(300_000);
   let swarm: RunningSwarm;
-  let station: Station;
+  let station: AdapterFixture;
   before(async () => {
-    station = await Station.make();
+    station = await AdapterFixture.make();
     swarm = await startSwarm(2, { engine: { hostname: 'twin' }, workers: 1 });
     for (const [index, engine] of swarm.engines.entries()) {
       await engine.importBusybox('shell:1');

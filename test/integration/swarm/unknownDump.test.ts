@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { context, save, Station } from './support';
+import { context, save, AdapterFixture } from './support';
 
 describe('A dump that can’t be made', function () {
   this.timeout(120_000);
   let engine: RunningEngine;
-  let station: Station;
+  let station: AdapterFixture;
 
   before(async () => {
-    station = await Station.make();
+    station = await AdapterFixture.make();
     engine = await startEngine({ hostname: 'node1' });
     await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
   });

@@ -2,21 +2,21 @@ import assert from 'node:assert/strict';
 import { openEngine } from '../../../src/systems/shared/docker/engine/client';
 import type { DockerEngine } from '../../../src/systems/shared/docker/engine/engine';
 import { parseDockerConnection } from '../../../src/systems/shared/docker/engine/fields';
-import { resolveTarget } from '../../../src/systems/shared/docker/engine/target';
+import { resolveEngineTarget } from '../../../src/systems/shared/docker/engine/target';
 import { HelperContainers } from '../../../src/systems/shared/docker/cluster/helperContainers';
 import { startEngine, type RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { changeOf, Site } from './restoreSite';
-import { inVolume, refused } from './support';
+import { changeOf, SwarmFixture } from './restoreSite';
+import { inVolume, expectError } from './support';
 
 // Engine 20.10 reports the change time of a volume's folder as its creation time. Newer engines do not.
 describe('Docker Swarm: a volume that is written to stays the same volume', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
-  let site: Site;
+  let site: SwarmFixture;
 
   before(async () => {
-    site = await Site.make();
+    site = await SwarmFixture.make();
     engine = await startEngine({ hostname: 'alpha' });
     await engine.importBusybox('shell:1');
     await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
@@ -37,7 +37,7 @@ describe('Docker Swarm: a volume that is written to stays the same volume', func
     await inVolume(engine, 'data', 'echo x > more; rm more');
   };
   const ofEngine = async (): Promise<DockerEngine> =>
-    openEngine(await resolveTarget(parseDockerConnection({ host: engine.host }), {}), {});
+    openEngine(await resolveEngineTarget(parseDockerConnection({ host: engine.host }), {}), {});
 
   it('is not taken for another one, and not removed, when it is read just then', async () => {
     const real = await ofEngine();
@@ -84,7 +84,7 @@ describe('Docker Swarm: a volume that is written to stays the same volume', func
     const helpers = new HelperContainers(losing, 'run2');
     try {
       const signal = AbortSignal.timeout(60_000);
-      await refused(helpers.create({ volume: 'gone' }, signal), 'swarm.volumeLost');
+      await expectError(helpers.create({ volume: 'gone' }, signal), 'swarm.volumeLost');
       assert.ok(!(await engine.docker('volume', 'ls', '-q')).includes('gone'));
     } finally {
       await helpers.close(site.log);

@@ -12,18 +12,18 @@ import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { startSwarm } from '../../../src/sandbox/parts/dockerSwarm';
 import type { RunningSwarm, SwarmOptions } from '../../../src/sandbox/parts/dockerSwarm';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { makePlace } from '../operations/support';
-import type { Place } from '../operations/support';
+import { createTestFolders } from '../operations/support';
+import type { TestFolders } from '../operations/support';
 import { context } from './support';
 
 /** A swarm, and the steps that a user takes to recover its lost quorum. */
-export class Walk {
+export class RecoveryFixture {
   readonly logged: string[] = [];
   readonly #operations: Operations;
 
   private constructor(
     readonly swarm: RunningSwarm,
-    private readonly place: Place,
+    private readonly place: TestFolders,
   ) {
     this.#operations = createOperations({
       activities: place.activities,
@@ -37,12 +37,12 @@ export class Walk {
   static async on(
     count: number,
     options: SwarmOptions,
-    story: (walk: Walk, ...engines: RunningEngine[]) => Promise<void>,
+    story: (walk: RecoveryFixture, ...engines: RunningEngine[]) => Promise<void>,
   ): Promise<void> {
-    const place = await makePlace();
+    const place = await createTestFolders();
     const swarm = await startSwarm(count, options);
     try {
-      await story(new Walk(swarm, place), ...swarm.engines);
+      await story(new RecoveryFixture(swarm, place), ...swarm.engines);
     } finally {
       await swarm.stop();
       await place.remove();

@@ -8,12 +8,12 @@ import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { startRegistry } from '../../../src/sandbox/parts/dockerRegistry';
 import type { RunningRegistry } from '../../../src/sandbox/parts/dockerRegistry';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { silent } from '../../../src/sandbox/parts/log';
+import { noLog } from '../../../src/sandbox/parts/log';
 import { run } from '../../../src/sandbox/parts/processes';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { ExposureWatch, filesWith, formsOf } from '../../support/exposure';
-import { shapes } from '../cli/shapes';
-import { Workplace } from '../cli/support';
+import { ExposureWatch, findFilesContaining, encodingsOf } from '../../support/exposure';
+import { outputSchemas } from '../cli/shapes';
+import { CliWorkspace } from '../cli/support';
 
 const PASSPHRASE = 'correct-horse-71c2';
 /** By the names of their files. */
@@ -153,7 +153,7 @@ describe('A complete stack, from one encrypted file and a registry', function ()
       'restore',
     ]);
     const env = { TMPDIR: temporary, CLUSTER_BACKUP_SECRET_BACKUPS: PASSPHRASE };
-    const at = new Workplace(join(work, 'before'), env);
+    const at = new CliWorkspace(join(work, 'before'), env);
     await at.configure({
       prod: {
         system: 'swarm',
@@ -164,16 +164,20 @@ describe('A complete stack, from one encrypted file and a registry', function ()
     const create = ['create', 'prod', '--part', 'secrets', '--mode', 'consistent', '--json'];
     const made = await at.run(create);
     assert.equal(made.code, 0, made.err + made.out);
-    const { path } = shapes.create.parse(JSON.parse(made.out)).backup;
+    const { path } = outputSchemas.create.parse(JSON.parse(made.out)).backup;
     const logs = [made.out, made.err, source.output()];
 
     await remove(source);
-    assert.equal((await filesWith(HIDDEN, project)).length, 3, 'the search finds the values');
+    assert.equal(
+      (await findFilesContaining(HIDDEN, project)).length,
+      3,
+      'the search finds the values',
+    );
     for (const file of [...Object.keys(SECRETS), 'start.sh', 'index.html']) {
       await rm(join(project, file));
     }
     const target = await start('empty');
-    const other = new Workplace(join(work, 'after'), env);
+    const other = new CliWorkspace(join(work, 'after'), env);
     await other.configure({ next: { system: 'swarm', host: target.host } });
     const file = join(other.folder, basename(path));
     await copyFile(path, file);
@@ -187,7 +191,8 @@ describe('A complete stack, from one encrypted file and a registry', function ()
     assert.deepEqual(await watch.stop(), [], 'no file has a value');
     assert.deepEqual([...watch.inArguments], [], 'no program has a value in its arguments');
     assert.deepEqual([...watch.seen].sort(), ['create', 'restore']);
-    for (const form of formsOf(HIDDEN)) assert.ok(!logs.join('\n').includes(form), 'no log has it');
+    for (const form of encodingsOf(HIDDEN))
+      assert.ok(!logs.join('\n').includes(form), 'no log has it');
     return target;
   };
 
@@ -209,7 +214,7 @@ describe('A complete stack, from one encrypted file and a registry', function ()
   });
 
   it('does so as a Compose project without a swarm, and Compose changes nothing', async () => {
-    const program = await ensureCompose(silent);
+    const program = await ensureCompose(noLog);
     const source = await start('second');
     const project = await writeProject('shop');
     const up = (engine: RunningEngine) =>

@@ -16,9 +16,9 @@ import type { UcpCertificate, UcpRule, UcpVolume } from '../../../src/systems/uc
 import { smallCluster, swarmArchive, tarWith } from '../../support/snapshots/swarm';
 import { ucpArchive, ucpMembers } from '../../support/snapshots/ucp';
 import { encryptBytes, passphrase } from '../../unit/openpgp/fixtures';
-import { Workplace } from '../cli/support';
-import { makePlace, silentLog } from '../operations/support';
-import type { Place } from '../operations/support';
+import { CliWorkspace } from '../cli/support';
+import { createTestFolders, silentLog } from '../operations/support';
+import type { TestFolders } from '../operations/support';
 
 const exec = promisify(execFile);
 
@@ -36,7 +36,7 @@ interface UcpDocument {
 
 describe('backups of UCP and MKE, opened', function () {
   this.timeout(300_000);
-  let place: Place;
+  let place: TestFolders;
   let home: string;
   let operations: Operations;
   let archive: Buffer;
@@ -62,7 +62,7 @@ describe('backups of UCP and MKE, opened', function () {
     openPath(await write(name, bytes), decryption);
 
   before(async () => {
-    place = await makePlace();
+    place = await createTestFolders();
     operations = createOperations({
       activities: place.activities,
       state: join(place.folder, 'state'),
@@ -162,7 +162,7 @@ describe('backups of UCP and MKE, opened', function () {
     // Waits, because a file that just changed may still be being copied.
     await sleep(2_500);
     const clusters = [{ name: 'prod', system: 'ucp' }];
-    const { adopted } = await operations.tidyVault({ vault: place.vault, clusters }, context);
+    const { adopted } = await operations.cleanUpVault({ vault: place.vault, clusters }, context);
     assert.equal(adopted.length, stored.size);
     const backups = await openFolderVault(vaultOptions(place.vault, silentLog)).list();
     const shown = backups.map(({ manifest: m }) =>
@@ -186,7 +186,7 @@ describe('backups of UCP and MKE, opened', function () {
     await mkdir(join(vault, 'prod'), { recursive: true });
     await writeFile(path, archive);
     await sleep(2_500);
-    await operations.tidyVault({ vault, clusters: [{ name: 'prod', system: 'ucp' }] }, context);
+    await operations.cleanUpVault({ vault, clusters: [{ name: 'prod', system: 'ucp' }] }, context);
     const beside = `${path}.manifest.json`;
     const told = {
       ...(JSON.parse(await readFile(beside, 'utf8')) as object),
@@ -200,7 +200,7 @@ describe('backups of UCP and MKE, opened', function () {
     assert.equal(opened.product.title, 'Docker UCP 3.2.5');
     assert.deepEqual(opened.manifest?.source, { node: 'manager1' });
     assert.equal(opened.manifest.label, 'nightly');
-    const { out } = await new Workplace(place.folder).run(['inspect', path]);
+    const { out } = await new CliWorkspace(place.folder).run(['inspect', path]);
     assert.match(out, /Product +Docker UCP 3\.2\.5\n/);
     assert.match(out, /Made on manager +manager1\n/);
     assert.match(out, /Label +nightly\n/);
@@ -224,9 +224,9 @@ describe('backups of UCP and MKE, opened', function () {
   });
 
   describe('on the command line', () => {
-    let at: Workplace;
+    let at: CliWorkspace;
     before(async () => {
-      at = new Workplace(place.folder, { PW: passphrase });
+      at = new CliWorkspace(place.folder, { PW: passphrase });
       for (const [name, bytes] of stored) await write(name, bytes);
     });
 

@@ -6,8 +6,8 @@ import { waitFor } from '../../../src/sandbox/parts/wait';
 import { setFault } from '../../standins/ucp/image';
 import type { UcpFault } from '../../standins/ucp/image';
 import { testContext } from '../../unit/systems/shared/context';
-import { UcpSite, listByGnuPg, refused, words } from './site';
-import { stored } from '../../support/made';
+import { UcpFixture, listByGnuPg, expectError, words } from './site';
+import { expectStored } from '../../support/made';
 
 const PASSPHRASE = 'correct horse battery';
 const KEY = './ucp-controller-server-certs/key.pem';
@@ -27,14 +27,14 @@ interface Inspected {
 describe('Backing up UCP and MKE by their own container', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
-  let site: UcpSite;
+  let site: UcpFixture;
   const us = { kind: 'passphrase', passphrase: PASSPHRASE } as const;
 
   before(async () => {
     engine = await startEngine({ hostname: 'manager1' });
   });
   beforeEach(async () => {
-    site = await UcpSite.make(engine);
+    site = await UcpFixture.make(engine);
   });
   afterEach(async () => {
     await setFault(engine, undefined);
@@ -65,7 +65,7 @@ describe('Backing up UCP and MKE by their own container', function () {
   for (const { version, stops, image } of FAMILIES) {
     describe(version, () => {
       before(async () => {
-        const installer = await UcpSite.make(engine);
+        const installer = await UcpFixture.make(engine);
         await installer.install(version);
         await installer.remove();
       });
@@ -73,7 +73,7 @@ describe('Backing up UCP and MKE by their own container', function () {
       it('is backed up, encrypted by us, and opens with GnuPG and tar alone', async () => {
         const before = await site.parts();
         const context = testContext();
-        const { manifest, path } = await stored(
+        const { manifest, path } = await expectStored(
           site.operations.backup({ cluster: site.cluster({}, us), origin }, context),
         );
         const names = await listByGnuPg(path, PASSPHRASE);
@@ -133,10 +133,10 @@ describe('Backing up UCP and MKE by their own container', function () {
         if (stops) assert.deepEqual(meanwhile.running, []);
         else assert.deepEqual(meanwhile, before);
 
-        const other = await UcpSite.make(engine);
+        const other = await UcpFixture.make(engine);
         const second = other.operations.backup({ cluster: other.cluster(), origin }, testContext());
         // Up to 3.1, the controller is stopped by now, but its label still exists.
-        const { message } = await refused(second, 'ucp.busy');
+        const { message } = await expectError(second, 'ucp.busy');
         assert.match(message, /backup of .*ucp:.* runs since .*another run of Cluster Backup/);
         const plan = await other.adapter().planBackup?.({ mode: 'container' }, testContext());
         assert.deepEqual(
@@ -146,7 +146,7 @@ describe('Backing up UCP and MKE by their own container', function () {
         await other.remove();
 
         stop.abort();
-        await refused(backup, 'core.cancelled');
+        await expectError(backup, 'core.cancelled');
         await site.assertClean();
         assert.deepEqual(await site.parts(), before);
       });
@@ -158,7 +158,9 @@ describe('Backing up UCP and MKE by their own container', function () {
       it(`is stored as it comes and opens with GnuPG and tar alone (${version})`, async () => {
         await site.install(version);
         const cluster = site.cluster({ encryptedBy: 'product' }, us);
-        const backup = await stored(site.operations.backup({ cluster, origin }, testContext()));
+        const backup = await expectStored(
+          site.operations.backup({ cluster, origin }, testContext()),
+        );
         assert.equal(backup.manifest.encryption.kind, 'passphrase');
         assert.ok((await listByGnuPg(backup.path, PASSPHRASE)).includes(KEY));
         assert.match(await run('file', ['-b', backup.path]).catch(() => 'PGP'), /PGP|GPG/);
@@ -170,7 +172,10 @@ describe('Backing up UCP and MKE by their own container', function () {
       await site.install('3.8.1');
       await setFault(engine, 'cutMessage');
       const cluster = site.cluster({ encryptedBy: 'product' }, us);
-      await refused(site.operations.backup({ cluster, origin }, testContext()), 'openpgp.damaged');
+      await expectError(
+        site.operations.backup({ cluster, origin }, testContext()),
+        'openpgp.damaged',
+      );
       await site.assertClean();
     });
 
@@ -192,7 +197,7 @@ describe('Backing up UCP and MKE by their own container', function () {
         [short, 'ucp.passphraseTooShort'],
       ] as const) {
         const cluster = site.cluster(fields, encryption);
-        await refused(site.operations.backup({ cluster, origin }, testContext()), code);
+        await expectError(site.operations.backup({ cluster, origin }, testContext()), code);
         await site.assertClean();
       }
     });
@@ -201,7 +206,7 @@ describe('Backing up UCP and MKE by their own container', function () {
   describe('plain', () => {
     it('is a tar as the product gave it', async () => {
       await site.install('3.8.1');
-      const { path, manifest } = await stored(
+      const { path, manifest } = await expectStored(
         site.operations.backup({ cluster: site.cluster(), origin }, testContext()),
       );
       assert.equal(manifest.encryption.kind, 'none');
@@ -239,7 +244,10 @@ describe('Backing up UCP and MKE by their own container', function () {
       await site.install(version);
       await setFault(engine, fault);
       const cluster = site.cluster({}, us);
-      const error = await refused(site.operations.backup({ cluster, origin }, testContext()), code);
+      const error = await expectError(
+        site.operations.backup({ cluster, origin }, testContext()),
+        code,
+      );
       assert.match(error.message, reason);
       await site.assertClean();
     };
@@ -258,7 +266,7 @@ describe('Backing up UCP and MKE by their own container', function () {
     it('refuses without the image, and says how to get it', async () => {
       await site.install('3.8.1');
       const cluster = site.cluster({ image: 'registry.example/ucp' }, us);
-      const error = await refused(
+      const error = await expectError(
         site.operations.backup({ cluster, origin }, testContext()),
         'ucp.imageMissing',
       );
@@ -284,7 +292,7 @@ describe('Backing up UCP and MKE by their own container', function () {
         { cluster: site.cluster({}, us), origin },
         testContext(),
       );
-      const error = await refused(attempt, 'ucp.busy');
+      const error = await expectError(attempt, 'ucp.busy');
       assert.match(error.message, /not started by Cluster Backup/);
       assert.equal((await site.containers('ucp')).length, 1);
       await engine.docker('rm', '--force', 'ucp');
@@ -295,9 +303,12 @@ describe('Backing up UCP and MKE by their own container', function () {
       await site.install('3.8.1');
       const cluster = site.cluster({}, us);
       const attempt = site.operations.backup({ cluster, origin, on: 'elsewhere' }, testContext());
-      assert.match((await refused(attempt, 'ucp.unknownManager')).next, /manager1/);
+      assert.match((await expectError(attempt, 'ucp.unknownManager')).next, /manager1/);
       await engine.docker('rm', '--force', 'ucp-controller');
-      await refused(site.operations.backup({ cluster, origin }, testContext()), 'ucp.notInstalled');
+      await expectError(
+        site.operations.backup({ cluster, origin }, testContext()),
+        'ucp.notInstalled',
+      );
     });
 
     it('starts again what it had stopped (3.1)', () => fails('3.1.16', halfWay));
@@ -306,7 +317,7 @@ describe('Backing up UCP and MKE by their own container', function () {
       await site.install('3.1.16');
       await setFault(engine, 'hang');
       const cluster = site.cluster({ timeouts: { silence: 12 } }, us);
-      const error = await refused(
+      const error = await expectError(
         site.operations.backup({ cluster, origin }, testContext()),
         'ucp.silent',
       );
@@ -317,7 +328,9 @@ describe('Backing up UCP and MKE by their own container', function () {
     it('is kept where it only has fewer files than usual, and says so', async () => {
       await site.install('3.1.16', { files: 1 });
       const cluster = site.cluster({}, us);
-      const { manifest } = await stored(site.operations.backup({ cluster, origin }, testContext()));
+      const { manifest } = await expectStored(
+        site.operations.backup({ cluster, origin }, testContext()),
+      );
       assert.match(manifest.notes?.join() ?? '', /It has \d+ files .* expects at least 101/);
       await site.assertClean(1);
     });

@@ -7,10 +7,10 @@ import { repositoryRoot } from '../../../src/sandbox/parts/folders';
 import { ensureGpg } from '../../../src/sandbox/parts/gpg';
 import { run } from '../../../src/sandbox/parts/processes';
 import { isUcpInstalled } from '../../standins/ucp/image';
-import { volumeSums } from '../../support/ucp/restoreSite';
+import { volumeChecksums } from '../../support/ucp/restoreSite';
 import { testContext } from '../../unit/systems/shared/context';
-import { UcpSite } from './site';
-import { stored } from '../../support/made';
+import { UcpFixture } from './site';
+import { expectStored } from '../../support/made';
 import { followDisasterRecovery } from '../cli/pages';
 
 const VERSION = '3.2.6';
@@ -19,12 +19,12 @@ const PASSPHRASE = 'correct horse battery';
 describe('A restore of UCP by hand, as docs/ucp.md has it', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
-  let site: UcpSite;
+  let site: UcpFixture;
 
   before(async () => {
     await ensureGpg();
     engine = await startEngine({ hostname: 'manager1' });
-    site = await UcpSite.make(engine);
+    site = await UcpFixture.make(engine);
     await site.install(VERSION);
   });
   after(async () => {
@@ -43,8 +43,8 @@ describe('A restore of UCP by hand, as docs/ucp.md has it', function () {
     const encryption = { kind: 'passphrase', passphrase: PASSPHRASE } as const;
     const origin = { kind: 'manual' } as const;
     const cluster = site.cluster({}, encryption);
-    const { path } = await stored(site.operations.backup({ cluster, origin }, testContext()));
-    const sums = await volumeSums(engine);
+    const { path } = await expectStored(site.operations.backup({ cluster, origin }, testContext()));
+    const sums = await volumeChecksums(engine);
 
     // The passphrase comes from a file, as nobody is there to type it; docker is that of the test's engine.
     const folder = join(engine.folder, 'by-hand');
@@ -65,7 +65,7 @@ describe('A restore of UCP by hand, as docs/ucp.md has it', function () {
       await follow(uninstall);
       assert.equal(await isUcpInstalled(engine), false);
       await follow(restore.replace('prod.ucp.tar.gpg', path));
-      assert.equal(await volumeSums(engine), sums);
+      assert.equal(await volumeChecksums(engine), sums);
       await followDisasterRecovery({
         folder: join(engine.folder, 'page'),
         cluster: { system: 'ucp', host: engine.host },
@@ -73,7 +73,7 @@ describe('A restore of UCP by hand, as docs/ucp.md has it', function () {
         // The restore pings the manager, which only the engines' network reaches.
         env: { NETWORK_PID: String(engine.node.pid) },
         lose: () => follow(uninstall),
-        assertRestored: async () => assert.equal(await volumeSums(engine), sums),
+        assertRestored: async () => assert.equal(await volumeChecksums(engine), sums),
       });
     } finally {
       await run('gpgconf', ['--kill', 'all'], { env }).catch(() => undefined);

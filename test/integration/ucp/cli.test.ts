@@ -9,8 +9,8 @@ import type { Manifest } from '../../../src/core/model';
 import type { PlanLine } from '../../../src/core/plan';
 import { smallCluster, swarmArchive } from '../../support/snapshots/swarm';
 import { setFault } from '../../standins/ucp/image';
-import { Workplace } from '../cli/support';
-import { UcpSite, listByGnuPg } from './site';
+import { CliWorkspace } from '../cli/support';
+import { UcpFixture, listByGnuPg } from './site';
 
 const PASSPHRASE = 'every "word" of it \\ is secret';
 
@@ -30,14 +30,14 @@ describe('The command line and UCP, from the backup to the plan of its restore',
   this.timeout(300_000);
   let engine: RunningEngine;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
   /** All that was printed. */
-  let said = '';
+  let output = '';
 
   before(async () => {
     engine = await startEngine({ hostname: 'manager1' });
     folder = await temporaryFolder('cli-ucp');
-    at = new Workplace(folder.path, { UCP_PASS: PASSPHRASE });
+    at = new CliWorkspace(folder.path, { UCP_PASS: PASSPHRASE });
     const encryption = { passphrase: { env: 'UCP_PASS' } };
     const entry = { system: 'ucp', host: engine.host, encryption };
     await at.configure({ ours: entry, theirs: { ...entry, encryptedBy: 'product' } });
@@ -49,7 +49,7 @@ describe('The command line and UCP, from the backup to the plan of its restore',
 
   const call = async (args: string[], code = 0, env: Record<string, string> = {}) => {
     const result = await at.run([...args, '--verbose'], env);
-    said += result.out + result.err;
+    output += result.out + result.err;
     assert.equal(result.code, code, `${args.join(' ')}: ${result.err}`);
     return result;
   };
@@ -67,7 +67,7 @@ describe('The command line and UCP, from the backup to the plan of its restore',
   ]) {
     describe(version, () => {
       before(async () => {
-        const site = await UcpSite.make(engine);
+        const site = await UcpFixture.make(engine);
         await site.install(version);
         await site.remove();
       });
@@ -152,9 +152,9 @@ describe('The command line and UCP, from the backup to the plan of its restore',
   describe('afterwards', () => {
     it('leaves the passphrase in nothing that was printed and in no file', async () => {
       const forms = [PASSPHRASE, JSON.stringify(PASSPHRASE).slice(1, -1)];
-      assert.ok(said.includes('Step 3 of 4'), 'the product’s own log was printed');
+      assert.ok(output.includes('Step 3 of 4'), 'the product’s own log was printed');
       for (const form of forms) {
-        assert.ok(!said.includes(form));
+        assert.ok(!output.includes(form));
         const script = 'grep -rlF -e "$1" "$2" || [ $? -eq 1 ]';
         assert.equal(await run('sh', ['-c', script, 'sh', form, folder.path]), '');
       }

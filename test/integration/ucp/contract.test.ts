@@ -4,16 +4,16 @@ import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { formatById } from '../../../src/systems/formats';
 import { adapterContract } from '../../contract/adapter';
-import { UcpSite } from './site';
+import { UcpFixture } from './site';
 
 describe('UCP and MKE', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
-  let site: UcpSite;
+  let site: UcpFixture;
 
   before(async () => {
     engine = await startEngine({ hostname: 'manager1' });
-    site = await UcpSite.make(engine);
+    site = await UcpFixture.make(engine);
     await site.install('3.1.16');
   });
   after(async () => {

@@ -15,9 +15,9 @@ import { createEncryptor } from '../../../src/openpgp/encryptor';
 import { startUcpApi } from '../../standins/ucp/apiServer';
 import type { UcpApiServer } from '../../standins/ucp/apiServer';
 import { installUcp } from '../../standins/ucp/image';
-import { context, refused, traces } from '../swarm/support';
-import { HostedSite } from './hostedSite';
-import { hosted } from '../../support/made';
+import { context, expectError, leftoverIds } from '../swarm/support';
+import { HostedFixture } from './hostedSite';
+import { expectHosted } from '../../support/made';
 
 const CHILD = join(__dirname, '../../support/crash/hostedChild.js');
 const OURS = 'the phrase of our own';
@@ -29,12 +29,12 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
   let swarm: RunningSwarm;
   let asked: RunningEngine;
   let other: RunningEngine;
-  let site: HostedSite;
+  let site: HostedFixture;
   let server: UcpApiServer;
   let folder: string;
 
   before(async () => {
-    site = await HostedSite.make();
+    site = await HostedFixture.make();
     folder = join(site.folder, 'backups');
     swarm = await startSwarm(2);
     [asked, other] = swarm.managers as unknown as [RunningEngine, RunningEngine];
@@ -52,8 +52,8 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
     await site.remove();
   });
   afterEach(async () => {
-    assert.deepEqual(server.broken, []);
-    for (const engine of swarm.engines) assert.equal(await traces(engine), '');
+    assert.deepEqual(server.schemaViolations, []);
+    for (const engine of swarm.engines) assert.equal(await leftoverIds(engine), '');
   });
 
   const cluster = (more: Record<string, unknown> = {}): Promise<ResolvedCluster> =>
@@ -71,7 +71,9 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
       { password: server.admin.password, ours: OURS, theirs: THEIRS },
     );
   const make = async (of: ResolvedCluster): Promise<HostedBackup> => {
-    const made = await hosted(site.operations.backup({ cluster: of, mode: 'api' }, context()));
+    const made = await expectHosted(
+      site.operations.backup({ cluster: of, mode: 'api' }, context()),
+    );
     assert.equal(made.fetch, true, String(made.fetch));
     assert.equal(made.where, `${other.hostname}:${folder}`);
     return made;
@@ -134,8 +136,8 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
         },
         context(),
       );
-    await refused(fetch(plain), 'core.needsPassphrase');
-    await refused(fetch(plain, 'not that one'), 'openpgp.wrongPassphrase');
+    await expectError(fetch(plain), 'core.needsPassphrase');
+    await expectError(fetch(plain, 'not that one'), 'openpgp.wrongPassphrase');
     assert.equal((await fetch(plain, THEIRS)).manifest.encryption.kind, 'passphrase');
   });
 
@@ -154,14 +156,14 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
     const made = await make(of);
     const fetch = () => site.operations.fetchHosted({ cluster: of, id: made.id }, context());
     await onManager('truncate -s 20000 "$1/$2"', made.name);
-    await refused(fetch(), 'snapshot.truncated');
+    await expectError(fetch(), 'snapshot.truncated');
     await onManager('rm "$1/$2"; mkdir "$1/$2"', made.name);
-    await refused(fetch(), 'snapshot.unexpectedMember');
+    await expectError(fetch(), 'snapshot.unexpectedMember');
     await onManager('rmdir "$1/$2"; ln -s /etc/passwd "$1/$2"', made.name);
-    await refused(fetch(), 'snapshot.unexpectedMember');
+    await expectError(fetch(), 'snapshot.unexpectedMember');
     await onManager('rm "$1/$2"', made.name);
-    await refused(fetch(), 'ucp.hostedGone');
-    await refused(
+    await expectError(fetch(), 'ucp.hostedGone');
+    await expectError(
       site.operations.fetchHosted({ cluster: of, id: 'no-such' }, context()),
       'ucp.hostedUnknown',
     );
@@ -175,7 +177,7 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
       String(listed?.fetch),
       new RegExp(`The engine of ${other.hostname} is not in the configuration`),
     );
-    const error = await refused(
+    const error = await expectError(
       site.operations.fetchHosted({ cluster: alone, id: made.id }, context()),
       'ucp.notFetchable',
     );
@@ -194,9 +196,12 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
       },
     };
     const { backups: before } = await site.operations.listHosted({ cluster: of }, context());
-    await refused(site.operations.fetchHosted({ cluster: of, id: made.id }, run), 'core.cancelled');
+    await expectError(
+      site.operations.fetchHosted({ cluster: of, id: made.id }, run),
+      'core.cancelled',
+    );
     assert.equal(before.length, server.backups.length);
-    const { removed } = await site.operations.tidyVault(
+    const { removed } = await site.operations.cleanUpVault(
       { vault: site.vault, clusters: [] },
       context(),
     );
@@ -213,16 +218,16 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
     const child = spawn(process.execPath, [CHILD, job], { stdio: 'ignore' });
     const [, signal] = (await once(child, 'close')) as [unknown, string | null];
     assert.equal(signal, 'SIGKILL');
-    assert.notEqual(await traces(other), '');
+    assert.notEqual(await leftoverIds(other), '');
     // The run counts as interrupted at once, because its process is gone.
     const said = await site.operations.resume({ cluster: of }, context());
     assert.ok(
       said.some((line) => line.includes(other.hostname)),
       said.join(),
     );
-    assert.equal(await traces(other), '');
+    assert.equal(await leftoverIds(other), '');
     assert.deepEqual(await site.operations.resume({ cluster: of }, context()), []);
-    await site.operations.tidyVault({ vault: site.vault, clusters: [] }, context());
+    await site.operations.cleanUpVault({ vault: site.vault, clusters: [] }, context());
     assert.deepEqual(await backups(), before);
   });
 });

@@ -6,9 +6,9 @@ import type { HostedBackup } from '../../../src/core/model';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { startUcpApi } from '../../standins/ucp/apiServer';
 import type { UcpApiServer } from '../../standins/ucp/apiServer';
-import { context, refused } from '../swarm/support';
-import { HostedSite } from './hostedSite';
-import { hosted } from '../../support/made';
+import { context, expectError } from '../swarm/support';
+import { HostedFixture } from './hostedSite';
+import { expectHosted } from '../../support/made';
 
 const BACKUPS = /\/api\/ucp\/backups$/;
 const ONE = /^GET \/api\/ucp\/backup\//;
@@ -16,18 +16,18 @@ const CREATE = /^POST \/api\/ucp\/backup$/;
 
 describe('UCP: backups over the HTTP API of the stand-in server', function () {
   this.timeout(300_000);
-  let site: HostedSite;
+  let site: HostedFixture;
   let server: UcpApiServer;
   let folder: string;
 
   beforeEach(async () => {
-    site = await HostedSite.make();
+    site = await HostedFixture.make();
     folder = join(site.folder, 'backups');
     await mkdir(folder);
     server = await startUcpApi({ folder: join(site.folder, 'server') });
   });
   afterEach(async () => {
-    assert.deepEqual(server.broken, []);
+    assert.deepEqual(server.schemaViolations, []);
     await server.close();
     await site.remove();
   });
@@ -44,7 +44,9 @@ describe('UCP: backups over the HTTP API of the stand-in server', function () {
   const cluster = (more: Record<string, unknown> = {}, password = server.admin.password) =>
     site.cluster(entry(more), { password, phrase: 'long enough for it' });
   const create = async (of?: ResolvedCluster, run = context(), label?: string) =>
-    hosted(site.operations.backup({ cluster: of ?? (await cluster()), mode: 'api', label }, run));
+    expectHosted(
+      site.operations.backup({ cluster: of ?? (await cluster()), mode: 'api', label }, run),
+    );
   const until = (what: string, isSo: () => boolean) =>
     waitFor(what, () => Promise.resolve(isSo() || undefined), { timeoutMs: 60_000, everyMs: 20 });
   const list = async (of?: ResolvedCluster): Promise<HostedBackup[]> =>
@@ -89,7 +91,7 @@ describe('UCP: backups over the HTTP API of the stand-in server', function () {
       password: server.admin.password,
       phrase: 'too short',
     });
-    const error = await refused(create(of), 'ucp.apiRefused');
+    const error = await expectError(create(of), 'ucp.apiRefused');
     assert.match(error.message, /at least 12 characters/);
     assert.ok(!error.message.includes('too short'));
   });
@@ -131,11 +133,11 @@ describe('UCP: backups over the HTTP API of the stand-in server', function () {
     running.catch(() => undefined);
     await until('it to be begun', () => server.backups.length === 1);
     // Uses another vault, so that our own lock does not block the backup.
-    const other = await HostedSite.make();
+    const other = await HostedFixture.make();
     try {
       const of = await other.cluster(entry(), { password: server.admin.password });
-      const again = hosted(other.operations.backup({ cluster: of, mode: 'api' }, context()));
-      const error = await refused(again, 'ucp.busy');
+      const again = expectHosted(other.operations.backup({ cluster: of, mode: 'api' }, context()));
+      const error = await expectError(again, 'ucp.busy');
       assert.ok(error.message.includes(server.backups[0]?.fileName ?? '?'), error.message);
     } finally {
       await other.remove();
@@ -146,8 +148,8 @@ describe('UCP: backups over the HTTP API of the stand-in server', function () {
   });
 
   it('gives the reason of one that failed', async () => {
-    server.spoilBackups({ kind: 'fails', shortError: 'no space left on device' });
-    const error = await refused(create(), 'ucp.hostedFailed');
+    server.injectBackupFault({ kind: 'fails', shortError: 'no space left on device' });
+    const error = await expectError(create(), 'ucp.hostedFailed');
     assert.match(error.message, /no space left on device/);
     const [failed] = await list();
     assert.equal(failed?.state, 'failed');
@@ -156,18 +158,18 @@ describe('UCP: backups over the HTTP API of the stand-in server', function () {
   });
 
   it('needs a folder, before anything is asked', async () => {
-    await refused(create(await cluster({ apiFolder: undefined })), 'ucp.noFolder');
+    await expectError(create(await cluster({ apiFolder: undefined })), 'ucp.noFolder');
     assert.deepEqual(server.requests, []);
   });
 
   it('gets a token anew, once, where it runs out in the middle', async () => {
-    server.spoil({ kind: 'tokenRunsOut' }, { line: ONE, times: 1 });
+    server.injectFault({ kind: 'tokenRunsOut' }, { line: ONE, times: 1 });
     assert.equal((await create()).state, 'ready');
     const logins = server.requests.filter(({ line }) => line === 'POST /auth/login').length;
     assert.equal(logins, 2);
-    server.spoil({ kind: 'tokenRunsOut' }, { line: BACKUPS });
+    server.injectFault({ kind: 'tokenRunsOut' }, { line: BACKUPS });
     const before = server.requests.length;
-    await refused(list(), 'ucp.apiDenied');
+    await expectError(list(), 'ucp.apiDenied');
     const asked = server.requests.slice(before).map(({ line }) => line);
     assert.equal(asked.filter((line) => line === 'POST /auth/login').length, 2);
   });
@@ -185,72 +187,72 @@ describe('UCP: backups over the HTTP API of the stand-in server', function () {
       { kind: 'answer', status: 503 },
     ] as const) {
       const before = looks();
-      server.spoil(fault, { line: ONE });
+      server.injectFault(fault, { line: ONE });
       await until('a look that fails', () => looks() > before);
     }
-    server.spoil(undefined);
+    server.injectFault(undefined);
     server.hold(false);
     assert.equal((await running).state, 'ready');
   });
 
   it('finds the backup where the answer to its beginning was lost', async () => {
-    server.spoil({ kind: 'cut', when: 'after' }, { line: CREATE, times: 1 });
+    server.injectFault({ kind: 'cut', when: 'after' }, { line: CREATE, times: 1 });
     assert.equal((await create()).state, 'ready');
     assert.equal(server.backups.length, 1);
-    server.spoil({ kind: 'cut', when: 'before' }, { line: CREATE, times: 1 });
-    await refused(create(), 'http.reset');
+    server.injectFault({ kind: 'cut', when: 'before' }, { line: CREATE, times: 1 });
+    await expectError(create(), 'http.reset');
     assert.equal(server.backups.length, 1);
   });
 
   it('gives up where nothing is heard or nothing changes for as long as the entry says', async () => {
-    server.spoilBackups({ kind: 'stuck' });
+    server.injectBackupFault({ kind: 'stuck' });
     const impatient = { timeouts: { silence: 1 } };
-    const stuck = await refused(create(await cluster(impatient)), 'ucp.hostedSilent');
+    const stuck = await expectError(create(await cluster(impatient)), 'ucp.hostedSilent');
     assert.match(stuck.message, /IN_PROGRESS/);
     server.backups.length = 0;
-    server.spoil({ kind: 'answer', status: 500, body: 'out of order' }, { line: ONE });
-    const silent = await refused(create(await cluster(impatient)), 'ucp.hostedSilent');
+    server.injectFault({ kind: 'answer', status: 500, body: 'out of order' }, { line: ONE });
+    const silent = await expectError(create(await cluster(impatient)), 'ucp.hostedSilent');
     assert.match(silent.message, /out of order/);
   });
 
   it('does as a limit of requests says, and gives up where it says too much', async () => {
     const limit = (seconds: string) =>
       ({ kind: 'answer', status: 429, headers: { 'retry-after': seconds } }) as const;
-    server.spoil(limit('1'), { line: CREATE, times: 1 });
+    server.injectFault(limit('1'), { line: CREATE, times: 1 });
     const began = Date.now();
     assert.equal((await create()).state, 'ready');
     assert.ok(Date.now() - began >= 1000);
-    server.spoil(limit('0'), { line: BACKUPS, times: 2 });
+    server.injectFault(limit('0'), { line: BACKUPS, times: 2 });
     assert.equal((await list()).length, 1);
-    server.spoil(limit('3600'), { line: BACKUPS });
-    await refused(list(), 'ucp.apiLimited');
+    server.injectFault(limit('3600'), { line: BACKUPS });
+    await expectError(list(), 'ucp.apiLimited');
   });
 
   it('tells who may not, wrong passwords, pages of HTML and failures apart', async () => {
-    const wrong = await refused(list(await cluster({}, 'not the password')), 'ucp.apiLogin');
+    const wrong = await expectError(list(await cluster({}, 'not the password')), 'ucp.apiLogin');
     assert.ok(!wrong.message.includes('not the password'));
     const viewer = await cluster({ apiUser: server.user.user }, server.user.password);
-    assert.match((await refused(list(viewer), 'ucp.apiDenied')).message, /viewer/);
-    server.spoil({ kind: 'html', status: 200 }, { line: BACKUPS });
-    assert.match((await refused(list(), 'ucp.notUcp')).message, /a page of HTML/);
-    server.spoil({ kind: 'html', status: 500 }, { line: BACKUPS });
-    const failed = await refused(list(), 'ucp.apiFailed');
+    assert.match((await expectError(list(viewer), 'ucp.apiDenied')).message, /viewer/);
+    server.injectFault({ kind: 'html', status: 200 }, { line: BACKUPS });
+    assert.match((await expectError(list(), 'ucp.notUcp')).message, /a page of HTML/);
+    server.injectFault({ kind: 'html', status: 500 }, { line: BACKUPS });
+    const failed = await expectError(list(), 'ucp.apiFailed');
     assert.match(failed.message, /a page of HTML/);
     assert.ok(!failed.message.includes('<'));
-    server.spoil({ kind: 'answer', status: 200, body: '{"id":1}' }, { line: BACKUPS });
-    await refused(list(), 'ucp.notUcp');
-    server.spoil({ kind: 'html', status: 200 }, { line: /login/ });
-    await refused(list(), 'ucp.notUcp');
-    server.spoil({ kind: 'slow', milliseconds: 300 });
+    server.injectFault({ kind: 'answer', status: 200, body: '{"id":1}' }, { line: BACKUPS });
+    await expectError(list(), 'ucp.notUcp');
+    server.injectFault({ kind: 'html', status: 200 }, { line: /login/ });
+    await expectError(list(), 'ucp.notUcp');
+    server.injectFault({ kind: 'slow', milliseconds: 300 });
     assert.deepEqual(await list(), []);
-    server.spoil({ kind: 'slow', milliseconds: 5000 }, { line: BACKUPS });
-    await refused(list(await cluster({ timeouts: { headers: 0.5 } })), 'http.timeout');
+    server.injectFault({ kind: 'slow', milliseconds: 5000 }, { line: BACKUPS });
+    await expectError(list(await cluster({ timeouts: { headers: 0.5 } })), 'http.timeout');
   });
 
   it('verifies the certificate, whatever is said of the engine’s', async () => {
     const other = await cluster({ apiCaFile: server.otherCaFile });
-    await refused(list(other), 'http.tlsUntrusted');
-    await refused(list(await cluster({ apiCaFile: undefined })), 'http.tlsUntrusted');
+    await expectError(list(other), 'http.tlsUntrusted');
+    await expectError(list(await cluster({ apiCaFile: undefined })), 'http.tlsUntrusted');
     assert.deepEqual(server.requests, []);
   });
 
@@ -258,18 +260,18 @@ describe('UCP: backups over the HTTP API of the stand-in server', function () {
     const bundle = await site.cluster({ clientBundle: server.bundle, apiFolder: folder });
     assert.equal((await create(bundle)).state, 'ready');
     assert.ok(!server.requests.some(({ line }) => line.includes('login')));
-    await refused(
+    await expectError(
       list(await site.cluster({ host: 'unix:///no-engine.sock', apiAddress: server.address })),
       'ucp.apiConnection',
     );
-    await refused(list(await site.cluster({ host: 'unix:///nowhere' })), 'ucp.apiConnection');
+    await expectError(list(await site.cluster({ host: 'unix:///nowhere' })), 'ucp.apiConnection');
   });
 
   it('says that 3.2 is needed where the product is older', async () => {
     const older = await startUcpApi({ folder: join(site.folder, 'older'), version: '3.1.9' });
     try {
       const of = await cluster({ apiAddress: older.address, apiCaFile: older.caFile });
-      const error = await refused(list(of), 'ucp.apiTooOld');
+      const error = await expectError(list(of), 'ucp.apiTooOld');
       assert.match(error.next, /3\.2 or newer/);
     } finally {
       await older.close();
@@ -284,7 +286,7 @@ describe('UCP: backups over the HTTP API of the stand-in server', function () {
     const looks = () => server.requests.filter(({ line }) => ONE.test(line)).length;
     await until('it to be looked at', () => looks() > 0);
     abort.abort();
-    const error = await refused(running, 'core.cancelled');
+    const error = await expectError(running, 'core.cancelled');
     assert.match(error.message, /If it has already started, UCP will finish it/);
     server.hold(false);
     await server.idle();

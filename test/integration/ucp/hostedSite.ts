@@ -9,7 +9,7 @@ import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
 import { parseConfig } from '../../../src/core/config/parse';
 
 /** A folder with a vault and an activity log, and the operations as callers use them. */
-export class HostedSite {
+export class HostedFixture {
   readonly operations: Operations;
   readonly vault: string;
   readonly options: OperationsOptions;
@@ -25,8 +25,8 @@ export class HostedSite {
     this.operations = createOperations(this.options);
   }
 
-  static async make(): Promise<HostedSite> {
-    return new HostedSite(await mkdtemp(join(tmpdir(), 'cb-hosted-')));
+  static async make(): Promise<HostedFixture> {
+    return new HostedFixture(await mkdtemp(join(tmpdir(), 'cb-hosted-')));
   }
 
   /** Returns a configured cluster. */

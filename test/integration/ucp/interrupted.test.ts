@@ -8,7 +8,7 @@ import { waitFor } from '../../../src/sandbox/parts/wait';
 import { setFault } from '../../standins/ucp/image';
 import { loseAnswer } from '../../support/ucp/lostAnswer';
 import { testContext } from '../../unit/systems/shared/context';
-import { UcpSite, refused } from './site';
+import { UcpFixture, expectError } from './site';
 
 const CHILD = join(__dirname, '../../support/crash/ucpChild.js');
 const origin = { kind: 'manual' } as const;
@@ -16,13 +16,13 @@ const origin = { kind: 'manual' } as const;
 describe('A backup of UCP that is cut off', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
-  let site: UcpSite;
+  let site: UcpFixture;
 
   before(async () => {
     engine = await startEngine({ hostname: 'manager1' });
   });
   beforeEach(async () => {
-    site = await UcpSite.make(engine);
+    site = await UcpFixture.make(engine);
   });
   afterEach(async () => {
     await setFault(engine, undefined);
@@ -31,7 +31,7 @@ describe('A backup of UCP that is cut off', function () {
   after(() => engine.stop());
 
   /** Starts a backup in a process of its own and kills that without warning in the middle. */
-  async function killed(): Promise<void> {
+  async function killDuringBackup(): Promise<void> {
     await setFault(engine, 'hang');
     const child = spawn(process.execPath, [CHILD, engine.host, site.state], {
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -56,7 +56,7 @@ describe('A backup of UCP that is cut off', function () {
   const killedProcess = (version: string) => async () => {
     await site.install(version);
     const before = await site.parts();
-    await killed();
+    await killDuringBackup();
     assert.equal((await site.containers('ucp')).length, 1);
     const stops = version.startsWith('3.1');
     if (stops) assert.deepEqual((await site.parts()).running, []);
@@ -72,7 +72,7 @@ describe('A backup of UCP that is cut off', function () {
     assert.deepEqual(await site.parts(), before);
 
     // The next backup cleans up automatically.
-    await killed();
+    await killDuringBackup();
     await site.operations.backup({ cluster: site.cluster(), origin }, testContext());
     await site.assertClean(1);
     assert.deepEqual(await site.parts(), before);
@@ -123,7 +123,7 @@ describe('A backup of UCP that is cut off', function () {
     );
     assert.deepEqual(await site.adapter().interrupted?.(), []);
     stop.abort();
-    await refused(backup, 'core.cancelled');
+    await expectError(backup, 'core.cancelled');
     await site.assertClean();
   });
 

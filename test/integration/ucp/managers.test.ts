@@ -4,15 +4,15 @@ import type { RunningSwarm } from '../../../src/sandbox/parts/dockerSwarm';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { installUcp, setFault } from '../../standins/ucp/image';
 import { testContext } from '../../unit/systems/shared/context';
-import { UcpSite, refused } from './site';
-import { stored } from '../../support/made';
+import { UcpFixture, expectError } from './site';
+import { expectStored } from '../../support/made';
 
 const VERSION = '3.1.16';
 
 describe('UCP on three managers', function () {
   this.timeout(300_000);
   let swarm: RunningSwarm;
-  let site: UcpSite;
+  let site: UcpFixture;
   let names: string[];
   const engines = () => ({ engines: swarm.engines.slice(1).map(({ host }) => ({ host })) });
 
@@ -21,7 +21,7 @@ describe('UCP on three managers', function () {
     for (const engine of swarm.engines) await installUcp(engine, VERSION);
     const [first] = swarm.engines;
     assert.ok(first !== undefined);
-    site = await UcpSite.make(first);
+    site = await UcpFixture.make(first);
     names = swarm.engines.map(({ hostname }) => hostname);
   });
   after(async () => {
@@ -59,7 +59,7 @@ describe('UCP on three managers', function () {
       { cluster: site.cluster(), on: names[2] ?? '', origin: { kind: 'manual' } },
       testContext(),
     );
-    await refused(attempt, 'ucp.noManager');
+    await expectError(attempt, 'ucp.noManager');
   });
 
   it('takes the backup where it was asked for, or says where', async () => {
@@ -69,7 +69,7 @@ describe('UCP on three managers', function () {
     assert.ok(!plan.items.some(({ code }) => code === 'ucp.singleManager'));
     assert.ok(plan.items.some(({ code }) => code === 'ucp.stops'));
     for (const on of [undefined, names[2]]) {
-      const { manifest } = await stored(
+      const { manifest } = await expectStored(
         site.operations.backup(
           { cluster: site.cluster(engines()), on, origin: { kind: 'manual' } },
           testContext(),
@@ -91,7 +91,7 @@ describe('UCP on three managers', function () {
     first.catch(() => undefined);
     const [engine] = swarm.engines;
     assert.ok(engine !== undefined);
-    const other = await UcpSite.make(engine);
+    const other = await UcpFixture.make(engine);
     try {
       await waitFor(
         'the product to be in the middle',
@@ -99,7 +99,7 @@ describe('UCP on three managers', function () {
         { timeoutMs: 120_000 },
       );
       const request = { cluster: other.cluster(engines()), on: names[2], origin };
-      const { message } = await refused(
+      const { message } = await expectError(
         other.operations.backup(request, testContext()),
         'ucp.busy',
       );
@@ -110,7 +110,7 @@ describe('UCP on three managers', function () {
       assert.ok(plan?.items.some(({ code }) => code === 'ucp.busy'));
     } finally {
       stop.abort();
-      await refused(first, 'core.cancelled');
+      await expectError(first, 'core.cancelled');
       await setFault(second, undefined);
       await other.remove();
     }
@@ -145,7 +145,7 @@ describe('UCP on three managers', function () {
   it('says that an update is under way where the managers differ', async () => {
     const [, , third] = swarm.engines;
     assert.ok(third !== undefined);
-    const other = await UcpSite.make(third);
+    const other = await UcpFixture.make(third);
     await other.install('3.1.15');
     try {
       const adapter = site.adapter(engines());
@@ -153,7 +153,7 @@ describe('UCP on three managers', function () {
       assert.equal(version, VERSION);
       assert.match(warnings.join(), /different versions of UCP: 3\.1\.15, 3\.1\.16/);
       // Each manager is backed up with the image of its own version.
-      const { manifest } = await stored(
+      const { manifest } = await expectStored(
         site.operations.backup(
           { cluster: site.cluster(engines()), on: names[2], origin: { kind: 'manual' } },
           testContext(),

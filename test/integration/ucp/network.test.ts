@@ -9,10 +9,10 @@ import { startSshServer } from '../../../src/sandbox/parts/sshServer';
 import type { RunningSshServer } from '../../../src/sandbox/parts/sshServer';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { setFault } from '../../standins/ucp/image';
-import { checkedUcp } from '../../support/snapshots/ucp';
+import { checkUcpArchive } from '../../support/snapshots/ucp';
 import { testContext } from '../../unit/systems/shared/context';
-import { UcpSite, refused } from './site';
-import { stored } from '../../support/made';
+import { UcpFixture, expectError } from './site';
+import { expectStored } from '../../support/made';
 
 const VERSION = '3.1.16';
 const origin = { kind: 'manual' } as const;
@@ -21,12 +21,12 @@ describe('UCP at an engine that is reached over the network', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let ssh: RunningSshServer;
-  let site: UcpSite;
+  let site: UcpFixture;
 
   before(async () => {
     engine = await startEngine({ hostname: 'manager1', tcp: 'tls' });
     ssh = await startSshServer({ remoteEnv: { DOCKER_HOST: engine.host } });
-    site = await UcpSite.make(engine);
+    site = await UcpFixture.make(engine);
     await site.install(VERSION);
   });
   after(async () => {
@@ -55,7 +55,7 @@ describe('UCP at an engine that is reached over the network', function () {
       const operations = createOperations({ activities, state: site.state, by: 'test', env });
       const before = await site.parts();
       const cluster = site.cluster(fields);
-      const { manifest, path } = await stored(
+      const { manifest, path } = await expectStored(
         operations.backup({ cluster, origin }, testContext()),
       );
       await site.assertClean(done + 1);
@@ -72,7 +72,7 @@ describe('UCP at an engine that is reached over the network', function () {
         { timeoutMs: 120_000 },
       );
       stop.abort();
-      await refused(backup, 'core.cancelled');
+      await expectError(backup, 'core.cancelled');
       await setFault(engine, undefined);
       await site.assertClean(done + 1);
       assert.deepEqual(await site.parts(), before);
@@ -81,7 +81,7 @@ describe('UCP at an engine that is reached over the network', function () {
       const adapter = createUcpAdapter(site.connected(fields), env, { state: site.state });
       try {
         const bytes = await readFile(path);
-        const { report: content } = await checkedUcp(bytes);
+        const { report: content } = await checkUcpArchive(bytes);
         const choices = { answers: { uninstall: VERSION } };
         const stream = createReadStream(path);
         const request = { content, manifest, choices, payloads: {}, stream, size: bytes.length };

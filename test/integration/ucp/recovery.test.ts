@@ -5,10 +5,10 @@ import { startSwarm } from '../../../src/sandbox/parts/dockerSwarm';
 import type { RunningSwarm } from '../../../src/sandbox/parts/dockerSwarm';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { installUcp, isUcpInstalled, setFault } from '../../standins/ucp/image';
-import { lineOf, RestoreSite, volumeSums } from '../../support/ucp/restoreSite';
-import { makePlace } from '../operations/support';
-import type { Place } from '../operations/support';
-import { readPlan } from '../../support/made';
+import { lineOf, RestoreSite, volumeChecksums } from '../../support/ucp/restoreSite';
+import { createTestFolders } from '../operations/support';
+import type { TestFolders } from '../operations/support';
+import { expectFilePlan } from '../../support/made';
 
 const VERSION = '3.2.6';
 
@@ -16,11 +16,11 @@ describe('The walk back from lost quorum with the stand-in of UCP', function () 
   this.timeout(900_000);
 
   let swarm: RunningSwarm;
-  let place: Place;
+  let place: TestFolders;
   let site: RestoreSite;
 
   before(async () => {
-    [swarm, place] = await Promise.all([startSwarm(3), makePlace()]);
+    [swarm, place] = await Promise.all([startSwarm(3), createTestFolders()]);
   });
   after(async () => {
     await site.lab.stop();
@@ -40,7 +40,7 @@ describe('The walk back from lost quorum with the stand-in of UCP', function () 
     // The surviving manager is not the entry's main engine.
     const engines = [one, two, three];
     site = new RestoreSite(place, [two]);
-    const sums = await volumeSums(two);
+    const sums = await volumeChecksums(two);
     const backup = await site.backUp();
     const read = async () =>
       site.lab.call('recovery', { cluster: await site.cluster({}, engines) });
@@ -88,12 +88,12 @@ describe('The walk back from lost quorum with the stand-in of UCP', function () 
     // The main engine of the entry is dead: the manager that lives is found.
     const source = backup;
     const cluster = await site.cluster({}, engines);
-    const plan = await readPlan(
+    const plan = await expectFilePlan(
       site.lab.call('planRestore', { source, cluster, safetyBackup: false }),
     );
     assert.match(lineOf(plan, 'ucp.manager').title, new RegExp(`^Restored on ${two.hostname}`));
     await site.lab.call('restore', { source, cluster, plan });
-    assert.equal(await volumeSums(two), sums);
+    assert.equal(await volumeChecksums(two), sums);
     const restored = await read();
     assert.match(restored.summary, /UCP 3\.2\.6 is healthy/);
     assert.equal(stepOf(restored, 'ucpHealthy').state, 'done');

@@ -19,13 +19,13 @@ import {
   blockersOf,
   lineOf,
   RestoreSite,
-  runsLeft,
-  volumeSums,
+  leftoverContainers,
+  volumeChecksums,
 } from '../../support/ucp/restoreSite';
 import type { StoredBackup } from '../../support/ucp/restoreSite';
-import { makePlace } from '../operations/support';
+import { createTestFolders } from '../operations/support';
 import { inVolume } from '../swarm/support';
-import type { Place } from '../operations/support';
+import type { TestFolders } from '../operations/support';
 
 const VERSION = '3.2.6';
 const IMAGE = `docker/ucp:${VERSION}`;
@@ -35,16 +35,16 @@ describe('A restore of UCP into the stand-in', function () {
   this.timeout(300_000);
 
   let engine: RunningEngine;
-  let place: Place;
+  let place: TestFolders;
   let site: RestoreSite;
   let backup: StoredBackup;
   let sums: string;
 
   before(async () => {
-    [engine, place] = await Promise.all([startEngine({ hostname: 'node1' }), makePlace()]);
+    [engine, place] = await Promise.all([startEngine({ hostname: 'node1' }), createTestFolders()]);
     await installUcp(engine, VERSION);
     site = new RestoreSite(place, [engine]);
-    sums = await volumeSums(engine);
+    sums = await volumeChecksums(engine);
     backup = await site.backUp();
   });
   after(async () => {
@@ -54,7 +54,7 @@ describe('A restore of UCP into the stand-in', function () {
   });
   afterEach(async () => {
     await setFault(engine, undefined);
-    assert.equal(await runsLeft(engine), '');
+    assert.equal(await leftoverContainers(engine), '');
   });
 
   const fails = async (promise: Promise<unknown>, code: string): Promise<ClusterBackupError> => {
@@ -85,7 +85,7 @@ describe('A restore of UCP into the stand-in', function () {
     assert.equal(lineOf(plan, 'ucp.sameSwarm').severity, 'info');
     assert.ok(result.safetyBackup);
     assert.deepEqual(result.checks, [{ name: 'Healthy managers', expected: 1, found: 1 }]);
-    assert.equal(await volumeSums(engine), sums);
+    assert.equal(await volumeChecksums(engine), sums);
     const phases = told.phases.join('\n');
     const order = ['Safety backup: ', 'Uninstalling UCP 3.2.6', 'Waiting for healthy managers'];
     const places = order.map((phase) => phases.indexOf(phase));
@@ -118,14 +118,14 @@ describe('A restore of UCP into the stand-in', function () {
     const { plan } = await site.restore(sealed, { fields, safetyBackup: true });
     assert.match(plan.noSafetyBackup ?? '', /nothing to back up/);
     assert.equal(plan.safetyBackup, false);
-    assert.equal(await volumeSums(engine), sums);
+    assert.equal(await volumeChecksums(engine), sums);
   });
 
   it('restores what the product encrypted, opened by us', async () => {
     const fields = { encryption: { passphrase: { secret: 'x' } }, encryptedBy: 'product' };
     const sealed = await site.backUp(fields);
     await site.restore(sealed, { fields, choices: UNINSTALL });
-    assert.equal(await volumeSums(engine), sums);
+    assert.equal(await volumeChecksums(engine), sums);
   });
 
   it('blocks another version, and forces it only where that was accepted', async () => {
@@ -156,7 +156,7 @@ describe('A restore of UCP into the stand-in', function () {
     assert.match(error.message, /Nothing was restored/);
     assert.equal(await isUcpInstalled(engine), false);
     await site.restore(file, { choices: { answers: { version: VERSION } } });
-    assert.equal(await volumeSums(engine), sums);
+    assert.equal(await volumeChecksums(engine), sums);
   });
 
   it('does not begin where the uninstallation does not end', async () => {
@@ -190,7 +190,7 @@ describe('A restore of UCP into the stand-in', function () {
     assert.equal(parts.title, 'Parts of UCP are still installed');
     assert.equal(parts.questions?.[0]?.options?.[0]?.value, VERSION);
     await site.restore(backup, { choices: UNINSTALL });
-    assert.equal(await volumeSums(engine), sums);
+    assert.equal(await volumeChecksums(engine), sums);
   });
 
   it('can be cancelled while the product restores, and says how things stand', async () => {
@@ -198,15 +198,19 @@ describe('A restore of UCP into the stand-in', function () {
     await setFault(engine, 'hang');
     const abort = new AbortController();
     const running = site.restore(backup, { signal: abort.signal });
-    await waitFor('the product to run', async () => (await runsLeft(engine)) !== '' || undefined, {
-      timeoutMs: 180_000,
-    });
+    await waitFor(
+      'the product to run',
+      async () => (await leftoverContainers(engine)) !== '' || undefined,
+      {
+        timeoutMs: 180_000,
+      },
+    );
     abort.abort();
     const error = await fails(running, 'core.cancelled');
     assert.match(error.message, /nothing was restored/);
     await setFault(engine, undefined);
     await site.restore(backup);
-    assert.equal(await volumeSums(engine), sums);
+    assert.equal(await volumeChecksums(engine), sums);
   });
 
   it('killed in the middle, the next start removes its container and says how things stand', async () => {
@@ -215,13 +219,17 @@ describe('A restore of UCP into the stand-in', function () {
     const other = new RestoreSite(place, [engine]);
     const running = other.restore(backup);
     running.catch(() => undefined);
-    await waitFor('the product to run', async () => (await runsLeft(engine)) !== '' || undefined, {
-      timeoutMs: 180_000,
-    });
+    await waitFor(
+      'the product to run',
+      async () => (await leftoverContainers(engine)) !== '' || undefined,
+      {
+        timeoutMs: 180_000,
+      },
+    );
     // Simulates a crash, so none of our cleanup runs.
     await other.lab.stop();
     await assert.rejects(running, /The process of restore ended/);
-    assert.notEqual(await runsLeft(engine), '');
+    assert.notEqual(await leftoverContainers(engine), '');
     await setFault(engine, undefined);
     const said = await site.lab.call('resume', { cluster: await site.cluster() });
     assert.match(said.join(' '), /Removed the container of a restore on node1/);
@@ -229,10 +237,10 @@ describe('A restore of UCP into the stand-in', function () {
       said.join(' '),
       /incomplete. Restore again: the new plan shows what is installed now/,
     );
-    assert.equal(await runsLeft(engine), '');
+    assert.equal(await leftoverContainers(engine), '');
     assert.deepEqual(blockersOf(await site.plan(backup)), []);
     await site.restore(backup);
-    assert.equal(await volumeSums(engine), sums);
+    assert.equal(await volumeChecksums(engine), sums);
   });
 
   it('ends a product that stays silent, and says that nothing was restored', async () => {

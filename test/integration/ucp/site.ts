@@ -11,28 +11,28 @@ import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { run } from '../../../src/sandbox/parts/processes';
 import { containersOf, installUcp, removeUcp, setFault, volumesOf } from '../../standins/ucp/image';
 import type { UcpInstallation } from '../../standins/ucp/image';
-import { makePlace } from '../operations/support';
-import type { Place } from '../operations/support';
+import { createTestFolders } from '../operations/support';
+import type { TestFolders } from '../operations/support';
 
 /** The last installation on each engine. */
 const installed = new WeakMap<RunningEngine, string>();
 
 /** An engine with the mock UCP, and a vault. */
-export class UcpSite {
+export class UcpFixture {
   readonly operations: Operations;
   readonly #opened: WholeAdapter[] = [];
 
   private constructor(
     readonly engine: RunningEngine,
-    readonly place: Place,
+    readonly place: TestFolders,
   ) {
     const { activities, folder } = place;
     const state = join(folder, 'state');
     this.operations = createOperations({ activities, state, by: 'test', env: {} });
   }
 
-  static async make(engine: RunningEngine): Promise<UcpSite> {
-    return new UcpSite(engine, await makePlace());
+  static async make(engine: RunningEngine): Promise<UcpFixture> {
+    return new UcpFixture(engine, await createTestFolders());
   }
 
   get state(): string {
@@ -140,7 +140,7 @@ export async function listByGnuPg(path: string, passphrase: string): Promise<str
   }
 }
 
-export { refused } from '../../support/refused';
+export { expectError } from '../../support/refused';
 
 export function words(text: string): string[] {
   return text.split('\n').filter((line) => line !== '');

@@ -11,7 +11,7 @@ import { waitFor } from '../../../src/sandbox/parts/wait';
 import { runUcp } from '../../standins/ucp/command';
 import type { UcpRun, UcpRunOptions } from '../../standins/ucp/command';
 import { importUcp, installUcp, isUcpInstalled, setFault } from '../../standins/ucp/image';
-import { reachController } from '../../standins/ucp/reach';
+import { forwardToController } from '../../standins/ucp/reach';
 
 const PASSPHRASE = 'secret12chars';
 const SERVER_KEY = './ucp-controller-server-certs/key.pem';
@@ -59,7 +59,7 @@ describe('The stand-in of UCP and MKE', function () {
   const running = async (): Promise<string[]> =>
     (await engine.docker('ps', '--format', '{{.Names}}')).split('\n').filter(Boolean).sort();
   const ping = async (): Promise<string> => {
-    const { port, stop } = await reachController(engine);
+    const { port, stop } = await forwardToController(engine);
     try {
       return await waitFor('the controller to answer', () => ask(port), { timeoutMs: 180_000 });
     } finally {

@@ -8,7 +8,7 @@ import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { makeEngineCertificates } from '../../../src/sandbox/parts/dockerTls';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { silent } from '../../../src/sandbox/parts/log';
+import { noLog } from '../../../src/sandbox/parts/log';
 import { run } from '../../../src/sandbox/parts/processes';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { startUcpApi } from '../../standins/ucp/apiServer';
@@ -84,7 +84,7 @@ describe('The stand-in of the HTTP API of UCP and MKE', function () {
   const stop = async (): Promise<void> => {
     await api.close();
     await folder.remove();
-    assert.deepEqual(api.broken, []);
+    assert.deepEqual(api.schemaViolations, []);
   };
 
   describe('without an engine', () => {
@@ -106,7 +106,7 @@ describe('The stand-in of the HTTP API of UCP and MKE', function () {
       });
       const own = await bundle(api.bundle);
       assert.equal((await ask('GET /api/ucp/backups', undefined, own)).status, 200);
-      const others = await makeEngineCertificates(folder.path, ['IP:127.0.0.1'], silent);
+      const others = await makeEngineCertificates(folder.path, ['IP:127.0.0.1'], noLog);
       const foreign = await bundle(others.folder);
       await assert.rejects(ask('GET /api/ucp/backups', undefined, foreign));
     });
@@ -151,34 +151,34 @@ describe('The stand-in of the HTTP API of UCP and MKE', function () {
         (await ask(list)).status,
         (await ask(list)).status,
       ];
-      api.spoil({ kind: 'tokenRunsOut' }, { line: /backups/, times: 1 });
+      api.injectFault({ kind: 'tokenRunsOut' }, { line: /backups/, times: 1 });
       assert.deepEqual(await statuses(), [401, 401]);
       await logIn();
-      api.spoil({ kind: 'answer', status: 500 }, { times: 1 });
+      api.injectFault({ kind: 'answer', status: 500 }, { times: 1 });
       assert.deepEqual(await statuses(), [500, 200]);
-      api.spoil({ kind: 'answer', status: 429, headers: { 'Retry-After': '3' } });
+      api.injectFault({ kind: 'answer', status: 429, headers: { 'Retry-After': '3' } });
       const busy = await ask(list);
       assert.deepEqual([busy.status, busy.headers['retry-after']], [429, '3']);
-      api.spoil({ kind: 'html', status: 502 });
+      api.injectFault({ kind: 'html', status: 502 });
       assert.match((await ask(list)).headers['content-type'] ?? '', /html/);
-      api.spoil({ kind: 'slow', milliseconds: 300 });
+      api.injectFault({ kind: 'slow', milliseconds: 300 });
       const begun = performance.now();
       assert.equal((await ask(list)).status, 200);
       assert.ok(performance.now() - begun >= 290);
       const known = api.backups.length;
       for (const when of ['before', 'after'] as const) {
-        api.spoil({ kind: 'cut', when });
+        api.injectFault({ kind: 'cut', when });
         await assert.rejects(begin(valid()));
         assert.equal(api.backups.length, known + (when === 'after' ? 1 : 0));
       }
-      api.spoil(undefined);
+      api.injectFault(undefined);
       await api.idle();
 
-      api.spoilBackups({ kind: 'fails', shortError: 'no space left on device' });
+      api.injectBackupFault({ kind: 'fails', shortError: 'no space left on device' });
       const failed = await ended(await begin(valid()));
       assert.equal(failed.backupState, 'FAILED');
       assert.equal(failed.shortError, 'no space left on device');
-      api.spoilBackups({ kind: 'stuck' });
+      api.injectBackupFault({ kind: 'stuck' });
       const stuck = await look(await begin(valid()));
       assert.equal(stuck.backupState, 'IN_PROGRESS');
       assert.equal(stuck.completed_at, shapes.NOT_FINISHED);

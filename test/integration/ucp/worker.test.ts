@@ -5,10 +5,10 @@ import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { importUcp, installUcp } from '../../standins/ucp/image';
 import { blockersOf, lineOf, RestoreSite } from '../../support/ucp/restoreSite';
 import { testContext } from '../../unit/systems/shared/context';
-import { makePlace } from '../operations/support';
-import type { Place } from '../operations/support';
-import { UcpSite, refused } from './site';
-import { stored } from '../../support/made';
+import { createTestFolders } from '../operations/support';
+import type { TestFolders } from '../operations/support';
+import { UcpFixture, expectError } from './site';
+import { expectStored } from '../../support/made';
 
 const VERSION = '3.2.6';
 const origin = { kind: 'manual' } as const;
@@ -18,15 +18,15 @@ describe('UCP at the engine of a worker', function () {
   let swarm: RunningSwarm;
   let manager: RunningEngine;
   let worker: RunningEngine;
-  let site: UcpSite;
-  let place: Place;
+  let site: UcpFixture;
+  let place: TestFolders;
 
   before(async () => {
-    [swarm, place] = await Promise.all([startSwarm(2, { workers: 1 }), makePlace()]);
+    [swarm, place] = await Promise.all([startSwarm(2, { workers: 1 }), createTestFolders()]);
     [manager, worker] = swarm.engines as [RunningEngine, RunningEngine];
     await installUcp(manager, VERSION);
     await importUcp(worker, VERSION);
-    site = await UcpSite.make(worker);
+    site = await UcpFixture.make(worker);
   });
   after(async () => {
     await site.remove();
@@ -36,11 +36,13 @@ describe('UCP at the engine of a worker', function () {
 
   it('is not backed up there, and is where a manager is listed beside it', async () => {
     const alone = site.operations.backup({ cluster: site.cluster(), origin }, testContext());
-    const error = await refused(alone, 'ucp.notInstalled');
+    const error = await expectError(alone, 'ucp.notInstalled');
     assert.match(error.message, new RegExp(worker.hostname));
     assert.match(error.next, /a manager/);
     const cluster = site.cluster({ engines: [{ host: manager.host }] });
-    const { manifest } = await stored(site.operations.backup({ cluster, origin }, testContext()));
+    const { manifest } = await expectStored(
+      site.operations.backup({ cluster, origin }, testContext()),
+    );
     assert.equal(manifest.source?.['node'], manager.hostname);
     await site.assertClean(1);
   });

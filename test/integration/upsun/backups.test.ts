@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
-import { atText } from '../../../src/systems/upsun/times';
+import { utcMinuteText } from '../../../src/systems/upsun/times';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { makeBackup, makeEnvironment, moment } from '../../standins/upsun/make';
+import { makeBackup, makeEnvironment, platformTimestamp } from '../../standins/upsun/make';
 import { countingProxy } from './countingProxy';
-import { UpsunSite } from './site';
-import { hosted } from '../../support/made';
+import { UpsunFixture } from './site';
+import { expectHosted } from '../../support/made';
 
 describe('Upsun: backups of the stand-in, listed, made and deleted', function () {
   this.timeout(120_000);
-  let site: UpsunSite;
-  beforeEach(async () => (site = await UpsunSite.start()));
+  let site: UpsunFixture;
+  beforeEach(async () => (site = await UpsunFixture.start()));
   afterEach(() => site.finish());
 
   const until = (what: string, isSo: () => boolean) =>
@@ -19,7 +19,7 @@ describe('Upsun: backups of the stand-in, listed, made and deleted', function ()
     const cluster = await site.cluster();
     const { backups, warnings } = await site.operations.listHosted({ cluster }, site.context());
     assert.deepEqual(warnings, []);
-    const there = site.standIn.project().backups;
+    const there = site.mockServer.project().backups;
     assert.deepEqual(
       backups.map(({ id }) => id),
       [...there]
@@ -27,7 +27,7 @@ describe('Upsun: backups of the stand-in, listed, made and deleted', function ()
         .map(({ id }) => id),
     );
     for (const row of backups) {
-      const told = site.standIn.backup(row.id);
+      const told = site.mockServer.backup(row.id);
       assert.equal(row.group, told.environment);
       assert.equal(row.automated, told.automated);
       assert.equal(row.restore === true, told.restorable);
@@ -35,29 +35,29 @@ describe('Upsun: backups of the stand-in, listed, made and deleted', function ()
       assert.equal(facts.get('Commit'), told.commit_id);
       assert.equal(facts.get('Mode'), told.safe ? 'consistent' : 'live');
       const { expires_at: expires } = told;
-      assert.equal(facts.get('Expires'), expires === null ? 'never' : atText(expires));
+      assert.equal(facts.get('Expires'), expires === null ? 'never' : utcMinuteText(expires));
     }
     assert.ok(backups.some(({ group }) => group === 'feature/checkout'));
     assert.ok(site.sent(/environments\/feature%2Fcheckout\/backups$/).length > 0);
   });
 
   it('asks many environments a few at a time', async () => {
-    const state = site.standIn.project();
+    const state = site.mockServer.project();
     const { id: project } = state.project;
     for (let n = 0; n < 40; n++) {
       state.environments.push(makeEnvironment({ id: `pr-${n}`, project }));
       state.backups.push(makeBackup({ environment: `pr-${n}` }));
     }
-    site.standIn.faults.answers({ kind: 'slow', milliseconds: 15 }, { line: /\/backups$/ });
-    const proxy = await countingProxy(site.standIn.apiAddress, /\/backups$/);
+    site.mockServer.faults.answers({ kind: 'slow', milliseconds: 15 }, { line: /\/backups$/ });
+    const proxy = await countingProxy(site.mockServer.apiAddress, /\/backups$/);
     try {
       for (const parallel of [1, 4, 12]) {
         proxy.reset();
         const cluster = await site.cluster({ apiAddress: proxy.address, parallel });
         const rows = await site.list(cluster);
         assert.equal(rows.length, state.backups.length);
-        assert.ok(proxy.most() <= parallel, `${proxy.most()} of ${parallel}`);
-        if (parallel > 1) assert.ok(proxy.most() > 1, 'they were asked one after another');
+        assert.ok(proxy.maxConcurrent() <= parallel, `${proxy.maxConcurrent()} of ${parallel}`);
+        if (parallel > 1) assert.ok(proxy.maxConcurrent() > 1, 'they were asked one after another');
       }
     } finally {
       await proxy.close();
@@ -66,13 +66,13 @@ describe('Upsun: backups of the stand-in, listed, made and deleted', function ()
 
   it('shows the others where one environment fails, and fails where all do', async () => {
     const failing = { kind: 'answer', status: 500, body: '{"message":"no luck"}' } as const;
-    site.standIn.faults.answers(failing, { line: /environments\/staging\/backups$/ });
+    site.mockServer.faults.answers(failing, { line: /environments\/staging\/backups$/ });
     const cluster = await site.cluster();
     const { backups, warnings } = await site.operations.listHosted({ cluster }, site.context());
     assert.equal(warnings.length, 1);
     assert.match(warnings[0] ?? '', /staging.*no luck/);
     assert.ok(backups.length > 0 && !backups.some(({ group }) => group === 'staging'));
-    site.standIn.faults.answers(failing, { line: /\/backups$/ });
+    site.mockServer.faults.answers(failing, { line: /\/backups$/ });
     await site.refused(site.operations.listHosted({ cluster }, site.context()), 'upsun.apiFailed');
   });
 
@@ -90,13 +90,13 @@ describe('Upsun: backups of the stand-in, listed, made and deleted', function ()
     it(`makes one in mode ${mode}, followed to its end, with progress and log`, async () => {
       const run = site.context();
       const cluster = await site.cluster();
-      const made = await hosted(
+      const made = await expectHosted(
         site.operations.backup({ cluster, mode, on: 'feature/checkout' }, run),
       );
       assert.equal(made.state, 'ready');
       assert.equal(made.group, 'feature/checkout');
       assert.equal(made.restore, true);
-      assert.equal(site.standIn.backup(made.id).safe, safe);
+      assert.equal(site.mockServer.backup(made.id).safe, safe);
       assert.deepEqual(
         site.sent(/^POST \/projects/).map(({ body }) => body),
         [{ safe }],
@@ -121,47 +121,51 @@ describe('Upsun: backups of the stand-in, listed, made and deleted', function ()
 
   it('backs up the main environment in the first mode when nothing is said; a label is left out', async () => {
     const run = site.context();
-    const made = await hosted(
+    const made = await expectHosted(
       site.operations.backup({ cluster: await site.cluster(), label: 'nightly' }, run),
     );
     assert.equal(made.group, 'main');
-    assert.equal(site.standIn.backup(made.id).safe, true);
+    assert.equal(site.mockServer.backup(made.id).safe, true);
     assert.ok(run.lines.some((line) => /label "nightly" is left out/.test(line)));
   });
 
   it('shows one that is being made', async () => {
-    site.standIn.hold(true);
+    site.mockServer.hold(true);
     const cluster = await site.cluster();
-    const making = hosted(site.operations.backup({ cluster, mode: 'live' }, site.context()));
+    const making = expectHosted(site.operations.backup({ cluster, mode: 'live' }, site.context()));
     making.catch(() => undefined);
     await until('it to be begun', () => site.sent(/^POST \/projects/).length === 1);
-    const { activities } = site.standIn.project();
+    const { activities } = site.mockServer.project();
     await until('its activity', () => activities.some(({ state }) => state === 'pending'));
     const [newest] = await site.list();
     assert.equal(newest?.state, 'inProgress');
     assert.equal(newest.group, 'main');
     assert.equal(newest.restore, 'It is not finished.');
-    site.standIn.hold(false);
+    site.mockServer.hold(false);
     assert.equal((await making).id, newest.id);
   });
 
   it('names the backup that will go, and it goes', async () => {
-    const { settings } = site.standIn.project();
+    const { settings } = site.mockServer.project();
     settings.data_retention = {
       production: { max_backups: 20, default_config: { manual_count: 2, schedule: [] } },
     };
     const cluster = await site.cluster();
     const plan = () =>
       site.operations.planBackup({ cluster, mode: 'consistent', on: 'main' }, site.context());
-    const [oldest] = site.standIn
+    const [oldest] = site.mockServer
       .project()
       .backups.filter(({ environment, automated }) => environment === 'main' && !automated)
       .sort((a, b) => Date.parse(a.created_at) - Date.parse(b.created_at));
     const line = (await plan()).items.find(({ code }) => code === 'upsun.evicts');
     assert.equal(line?.severity, 'warning');
     assert.equal(line.destructive, true);
-    assert.ok(line.title.includes(`${oldest?.id ?? '?'} (${atText(oldest?.created_at ?? '?')})`));
-    await hosted(site.operations.backup({ cluster, mode: 'live', on: 'main' }, site.context()));
+    assert.ok(
+      line.title.includes(`${oldest?.id ?? '?'} (${utcMinuteText(oldest?.created_at ?? '?')})`),
+    );
+    await expectHosted(
+      site.operations.backup({ cluster, mode: 'live', on: 'main' }, site.context()),
+    );
     assert.ok(!(await site.list()).some(({ id }) => id === oldest?.id));
   });
 
@@ -171,7 +175,7 @@ describe('Upsun: backups of the stand-in, listed, made and deleted', function ()
     assert.equal(plan.on, 'main');
     assert.deepEqual(
       plan.candidates?.map(({ name }) => name),
-      site.standIn.project().environments.map(({ id }) => id),
+      site.mockServer.project().environments.map(({ id }) => id),
     );
     const codes = plan.items.map(({ severity, code }) => `${severity} ${code}`);
     assert.deepEqual(codes, [
@@ -193,7 +197,7 @@ describe('Upsun: backups of the stand-in, listed, made and deleted', function ()
     assert.equal(line?.code, 'upsun.inactive');
     assert.equal(line.questions?.[0]?.answer, 'activate');
     const create = (answers?: Record<string, string>) =>
-      hosted(site.operations.backup({ cluster, mode: 'live', on, answers }, site.context()));
+      expectHosted(site.operations.backup({ cluster, mode: 'live', on, answers }, site.context()));
     await site.refused(create(), 'upsun.inactive');
     assert.deepEqual(site.sent(/^POST \/projects/), []);
     const answers = { activate: 'yes' };
@@ -207,19 +211,19 @@ describe('Upsun: backups of the stand-in, listed, made and deleted', function ()
       site.sent(/^POST \/projects/).map(({ line: asked }) => asked.split('/').at(-1)),
       ['activate', 'backup'],
     );
-    assert.equal(site.standIn.environment(on).status, 'active');
+    assert.equal(site.mockServer.environment(on).status, 'active');
   });
 
   it('offers to resume a paused environment, and does it first where that is agreed', async () => {
     const cluster = await site.cluster();
     const on = 'feature/checkout';
-    const environment = site.standIn.environment(on);
+    const environment = site.mockServer.environment(on);
     environment.status = 'paused';
     const plan = await site.operations.planBackup({ cluster, mode: 'live', on }, site.context());
     const line = plan.items.find(({ severity }) => severity === 'blocker');
     assert.equal(line?.questions?.[0]?.action, `Resume ${on} first`);
     const answers = { resume: 'yes' };
-    const made = await hosted(
+    const made = await expectHosted(
       site.operations.backup({ cluster, mode: 'live', on, answers }, site.context()),
     );
     assert.equal(made.group, on);
@@ -227,7 +231,7 @@ describe('Upsun: backups of the stand-in, listed, made and deleted', function ()
   });
 
   it('waits while another activity runs, and says so before', async () => {
-    const main = site.standIn.environment('main');
+    const main = site.mockServer.environment('main');
     main.is_dirty = true;
     const cluster = await site.cluster();
     const plan = await site.operations.planBackup({ cluster, mode: 'live' }, site.context());
@@ -235,7 +239,7 @@ describe('Upsun: backups of the stand-in, listed, made and deleted', function ()
       plan.items.some(({ code, severity }) => code === 'upsun.waits' && severity === 'warning'),
     );
     const run = site.context();
-    const making = hosted(site.operations.backup({ cluster, mode: 'live' }, run));
+    const making = expectHosted(site.operations.backup({ cluster, mode: 'live' }, run));
     making.catch(() => undefined);
     await until('it to wait', () =>
       run.updates.some(({ phase }) => /Waiting for another activity/.test(phase)),
@@ -246,7 +250,7 @@ describe('Upsun: backups of the stand-in, listed, made and deleted', function ()
     const asked = () => site.sent(line).length;
     const before = asked();
     // More failures than a single request retries.
-    site.standIn.faults.answers({ kind: 'answer', status: 500, body: 'x' }, { line, times: 4 });
+    site.mockServer.faults.answers({ kind: 'answer', status: 500, body: 'x' }, { line, times: 4 });
     await until('it to go on waiting', () => asked() > before + 4);
     main.is_dirty = false;
     assert.equal((await making).state, 'ready');
@@ -254,8 +258,8 @@ describe('Upsun: backups of the stand-in, listed, made and deleted', function ()
 
   it('says that the role is missing where the platform offers no backup', async () => {
     // The environment is active but has no backup link, as for a user without the role.
-    site.standIn.environment('main').status = 'active';
-    const proxy = await countingProxy(site.standIn.apiAddress, /./, (text) =>
+    site.mockServer.environment('main').status = 'active';
+    const proxy = await countingProxy(site.mockServer.apiAddress, /./, (text) =>
       text.replaceAll('"#backup"', '"#other"'),
     );
     try {
@@ -265,7 +269,9 @@ describe('Upsun: backups of the stand-in, listed, made and deleted', function ()
       assert.equal(line?.code, 'upsun.notOffered');
       // The environment is read again before the error is reported.
       assert.ok(site.sent(/^GET \/projects\/\w+\/environments\/main$/).length >= 1);
-      const create = hosted(site.operations.backup({ cluster, mode: 'live' }, site.context()));
+      const create = expectHosted(
+        site.operations.backup({ cluster, mode: 'live' }, site.context()),
+      );
       await site.refused(create, 'upsun.notOffered');
       assert.deepEqual(site.sent(/^POST \/projects/), []);
     } finally {
@@ -283,7 +289,7 @@ describe('Upsun: backups of the stand-in, listed, made and deleted', function ()
 
   it('deletes one, and says before when it is the last that can be restored', async () => {
     const cluster = await site.cluster();
-    const { backups } = site.standIn.project();
+    const { backups } = site.mockServer.project();
     const one = backups.find(({ environment }) => environment === 'feature/checkout');
     assert.ok(one !== undefined);
     const ref = { id: one.id, group: one.environment };
@@ -309,8 +315,8 @@ describe('Upsun: backups of the stand-in, listed, made and deleted', function ()
 
   it('deletes nothing where another backup went meanwhile, and it is now the last', async () => {
     const cluster = await site.cluster();
-    const state = site.standIn.project();
-    const added = makeBackup({ environment: 'staging', created_at: moment() });
+    const state = site.mockServer.project();
+    const added = makeBackup({ environment: 'staging', created_at: platformTimestamp() });
     state.backups.push(added);
     const ref = { id: added.id, group: 'staging' };
     const plan = await site.operations.planHostedRemove({ cluster, ref }, site.context());

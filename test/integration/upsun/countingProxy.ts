@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 export interface CountingProxy {
   address: string;
   /** The maximum number of concurrent requests. */
-  most(): number;
+  maxConcurrent(): number;
   reset(): void;
   close(): Promise<void>;
 }
@@ -44,7 +44,7 @@ export async function countingProxy(
   const { port } = server.address() as AddressInfo;
   return {
     address: `http://127.0.0.1:${port}`,
-    most: () => most,
+    maxConcurrent: () => most,
     reset: () => (most = 0),
     close: async () => {
       server.closeAllConnections();

@@ -1,20 +1,24 @@
 import assert from 'node:assert/strict';
 import { description } from '../../standins/upsun/description';
-import { facts } from '../../standins/upsun/facts';
-import { BEYOND } from '../../standins/upsun/shape';
-import { judges } from '../../standins/upsun/validation';
-import { usableVendors, VENDORS_FILE, vendorsDescription } from '../../standins/upsun/vendors';
+import { operationFacts } from '../../standins/upsun/facts';
+import { NOT_IN_VENDOR_SPEC } from '../../standins/upsun/shape';
+import { createValidators } from '../../standins/upsun/validation';
+import {
+  prepareVendorDescription,
+  VENDORS_FILE,
+  readVendorDescription,
+} from '../../standins/upsun/vendors';
 import type { OpenApi } from '../../standins/upsun/vendors';
 
 const own = description as unknown as OpenApi;
-const vendors = vendorsDescription();
+const vendors = readVendorDescription();
 
 const operations = Object.entries(own.paths).flatMap(([path, methods]) =>
   Object.entries(methods).map(([method, operation]) => ({
     path,
     method,
     operation,
-    isBeyond: BEYOND in operation,
+    isBeyond: NOT_IN_VENDOR_SPEC in operation,
   })),
 );
 
@@ -22,7 +26,7 @@ describe('The description of Upsun that is this project’s own', function () {
   this.timeout(180_000);
 
   it('is one that the library takes, operation by operation', async () => {
-    const [judge] = await judges();
+    const [judge] = await createValidators();
     assert.ok(judge);
     for (const { path, method } of operations) {
       const received = { method, path: path.replace(/\{.+?\}/g, 'x'), headers: {}, body: '' };
@@ -36,7 +40,7 @@ describe('The description of Upsun that is this project’s own', function () {
     it('is all there is to hold to: the vendor’s lies not beside this project', async () => {
       console.log(`      ${VENDORS_FILE} is not there: nothing is compared with it`);
       assert.deepEqual(
-        (await judges()).map(({ name }) => name),
+        (await createValidators()).map(({ name }) => name),
         ["the project's own"],
       );
     });
@@ -45,7 +49,7 @@ describe('The description of Upsun that is this project’s own', function () {
 
   it('is held to beside the vendor’s', async () => {
     assert.deepEqual(
-      (await judges()).map(({ name }) => name),
+      (await createValidators()).map(({ name }) => name),
       ["the project's own", "the vendor's"],
     );
   });
@@ -59,7 +63,10 @@ describe('The description of Upsun that is this project’s own', function () {
     }
     it(`has the vendor’s facts: ${method} ${path}`, () => {
       assert.equal(operation['operationId'], vendors.paths[path]?.[method]?.['operationId']);
-      const [ours, theirs] = [facts(own, path, method), facts(vendors, path, method)];
+      const [ours, theirs] = [
+        operationFacts(own, path, method),
+        operationFacts(vendors, path, method),
+      ];
       assert.deepEqual(ours.body, theirs.body);
       assert.deepEqual(ours.reply, theirs.reply);
       // Our description has only the filters that we use, but all path parameters.
@@ -76,11 +83,11 @@ describe('The description of Upsun that is this project’s own', function () {
 
   it('would be told where it differed', () => {
     const path = '/projects/{projectId}/environments/{environmentId}/backups/{backupId}';
-    const theirs = facts(vendors, path, 'get').reply;
+    const theirs = operationFacts(vendors, path, 'get').reply;
     const change = (edit: (backup: Record<string, Record<string, object>>) => void): unknown => {
       const changed = structuredClone(vendors);
       edit(changed.components?.schemas?.['Backup'] as Record<string, Record<string, object>>);
-      return facts(changed, path, 'get').reply;
+      return operationFacts(changed, path, 'get').reply;
     };
     assert.deepEqual(
       change(() => undefined),
@@ -99,7 +106,7 @@ describe('The description of Upsun that is this project’s own', function () {
   });
 
   it('changes nothing in the vendor’s but what it has to', () => {
-    const mended = usableVendors(vendors);
+    const mended = prepareVendorDescription(vendors);
     const schemas = (document: OpenApi) => document.components?.schemas ?? {};
     const added = Object.keys(schemas(mended)).filter((name) => {
       const properties = (schema: unknown) =>
@@ -116,6 +123,9 @@ describe('The description of Upsun that is this project’s own', function () {
       'ProjectSettings',
     ]);
     const path = '/projects/{projectId}/environments/{environmentId}/backup';
-    assert.deepEqual(facts(mended, path, 'post').body, facts(vendors, path, 'post').body);
+    assert.deepEqual(
+      operationFacts(mended, path, 'post').body,
+      operationFacts(vendors, path, 'post').body,
+    );
   });
 });

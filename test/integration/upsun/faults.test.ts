@@ -1,24 +1,27 @@
 import assert from 'node:assert/strict';
 import { createUpsunAdapter } from '../../../src/systems/upsun/adapter';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { UpsunSite } from './site';
-import type { Told } from './site';
-import { hosted } from '../../support/made';
+import { UpsunFixture } from './site';
+import type { RecordingContext } from './site';
+import { expectHosted } from '../../support/made';
 
 const CREATE = /^POST \/projects\/.*\/backup$/;
 const LOOK = /^GET \/projects\/\w+\/activities\/\w+$/;
 
 describe('Upsun: what can go wrong with the stand-in', function () {
   this.timeout(120_000);
-  let site: UpsunSite;
-  const start = async (options: Parameters<typeof UpsunSite.start>[0] = {}) => {
-    site = await UpsunSite.start(options);
+  let site: UpsunFixture;
+  const start = async (options: Parameters<typeof UpsunFixture.start>[0] = {}) => {
+    site = await UpsunFixture.start(options);
     return site;
   };
   afterEach(() => site.finish());
 
-  const create = async (run: Told = site.context(), fields: Record<string, unknown> = {}) =>
-    hosted(
+  const create = async (
+    run: RecordingContext = site.context(),
+    fields: Record<string, unknown> = {},
+  ) =>
+    expectHosted(
       site.operations.backup(
         { cluster: await site.cluster(fields), mode: 'live', on: 'staging' },
         run,
@@ -41,13 +44,13 @@ describe('Upsun: what can go wrong with the stand-in', function () {
 
   it('an access token that runs out in the middle is got anew, once', async () => {
     await start();
-    site.standIn.faults.answers({ kind: 'tokenRunsOut' }, { line: LOOK, times: 1 });
+    site.mockServer.faults.answers({ kind: 'tokenRunsOut' }, { line: LOOK, times: 1 });
     assert.equal((await create()).state, 'ready');
     assert.ok(tokens() >= 2, String(tokens()));
-    site.standIn.faults.clear();
+    site.mockServer.faults.clear();
     // If the platform refuses every token, the error is reported after the second.
     const before = tokens();
-    site.standIn.faults.answers({ kind: 'answer', status: 401, body: '{"error":"no"}' });
+    site.mockServer.faults.answers({ kind: 'answer', status: 401, body: '{"error":"no"}' });
     const cluster = await site.cluster();
     const error = site.operations.status({ cluster }, site.context());
     await error.catch(() => undefined);
@@ -63,11 +66,11 @@ describe('Upsun: what can go wrong with the stand-in', function () {
   });
 
   const tokens = () =>
-    site.standIn.requests.filter(({ line }) => line.startsWith('POST /oauth2/token')).length;
+    site.mockServer.requests.filter(({ line }) => line.startsWith('POST /oauth2/token')).length;
 
   it('429 is waited for as long as it says, and then it is done once', async () => {
     await start();
-    site.standIn.faults.answers({ kind: 'limited', seconds: 1 }, { line: CREATE, times: 1 });
+    site.mockServer.faults.answers({ kind: 'limited', seconds: 1 }, { line: CREATE, times: 1 });
     const before = Date.now();
     assert.equal((await create()).state, 'ready');
     assert.ok(Date.now() - before >= 1000);
@@ -77,8 +80,8 @@ describe('Upsun: what can go wrong with the stand-in', function () {
 
   it('429 while it is followed is waited for too', async () => {
     await start();
-    site.standIn.faults.answers({ kind: 'limited', seconds: 1 }, { line: LOOK, times: 1 });
-    const asked = () => site.standIn.requests.filter(({ line }) => LOOK.test(line)).length;
+    site.mockServer.faults.answers({ kind: 'limited', seconds: 1 }, { line: LOOK, times: 1 });
+    const asked = () => site.mockServer.requests.filter(({ line }) => LOOK.test(line)).length;
     const before = Date.now();
     assert.equal((await create()).state, 'ready');
     assert.ok(Date.now() - before >= 1000);
@@ -87,7 +90,7 @@ describe('Upsun: what can go wrong with the stand-in', function () {
 
   it('429 that asks for longer than we wait by ourselves is told', async () => {
     await start();
-    site.standIn.faults.answers({ kind: 'limited', seconds: 120 }, { line: /\/environments$/ });
+    site.mockServer.faults.answers({ kind: 'limited', seconds: 120 }, { line: /\/environments$/ });
     const error = await site.refused(create(), 'upsun.limited');
     assert.match(error.message, /120 seconds/);
     assert.equal(begun(), 0);
@@ -95,7 +98,7 @@ describe('Upsun: what can go wrong with the stand-in', function () {
 
   it('500 at the request is no reason to ask again: the activities tell that nothing was begun', async () => {
     await start();
-    site.standIn.faults.answers(
+    site.mockServer.faults.answers(
       { kind: 'answer', status: 500, body: '{"message":"out of luck"}' },
       { line: CREATE },
     );
@@ -106,7 +109,7 @@ describe('Upsun: what can go wrong with the stand-in', function () {
 
   it('an answer that is cut off does not hide that it was begun', async () => {
     await start();
-    site.standIn.faults.answers({ kind: 'cut', when: 'after' }, { line: CREATE, times: 1 });
+    site.mockServer.faults.answers({ kind: 'cut', when: 'after' }, { line: CREATE, times: 1 });
     assert.equal((await create()).state, 'ready');
     assert.equal(begun(), 1);
     assert.equal(activities('environment.backup'), 1);
@@ -114,7 +117,7 @@ describe('Upsun: what can go wrong with the stand-in', function () {
 
   it('a request that never arrived is asked for no second time', async () => {
     await start();
-    site.standIn.faults.answers({ kind: 'cut', when: 'before' }, { line: CREATE });
+    site.mockServer.faults.answers({ kind: 'cut', when: 'before' }, { line: CREATE });
     await site.refused(create(), 'upsun.noActivity');
     assert.equal(begun(), 1);
     assert.equal(activities('environment.backup'), 0);
@@ -130,7 +133,7 @@ describe('Upsun: what can go wrong with the stand-in', function () {
       { kind: 'cut', when: 'after' },
     ] as const;
     for (const fault of faults) {
-      site.standIn.faults.answers(fault, { line: LOOK, times: 3 });
+      site.mockServer.faults.answers(fault, { line: LOOK, times: 3 });
       assert.equal((await create()).state, 'ready', fault.kind);
     }
     assert.equal(begun(), faults.length);
@@ -138,7 +141,7 @@ describe('Upsun: what can go wrong with the stand-in', function () {
 
   it('a backup that ends in failure is none', async () => {
     await start();
-    site.standIn.faults.activities({ kind: 'fails', reason: 'error', log: 'E: no space left' });
+    site.mockServer.faults.activities({ kind: 'fails', reason: 'error', log: 'E: no space left' });
     const before = (await site.list()).length;
     const error = await site.refused(create(), 'upsun.activityFailed');
     assert.match(error.message, /reason: error/);
@@ -148,13 +151,13 @@ describe('Upsun: what can go wrong with the stand-in', function () {
 
   it('one that somebody else stops is told as stopped', async () => {
     await start();
-    site.standIn.faults.activities({ kind: 'cancelled' });
+    site.mockServer.faults.activities({ kind: 'cancelled' });
     await site.refused(create(), 'upsun.activityCancelled');
   });
 
   it('one that stays as it is ends the waiting', async () => {
     await start();
-    site.standIn.faults.activities({ kind: 'stuck', percent: 40 });
+    site.mockServer.faults.activities({ kind: 'stuck', percent: 40 });
     const error = await site.refused(
       create(undefined, { timeouts: { silence: 1 } }),
       'upsun.silent',
@@ -164,14 +167,14 @@ describe('Upsun: what can go wrong with the stand-in', function () {
 
   it('one that is not heard of any more ends the waiting too', async () => {
     await start();
-    site.standIn.faults.answers({ kind: 'answer', status: 500, body: 'x' }, { line: LOOK });
+    site.mockServer.faults.answers({ kind: 'answer', status: 500, body: 'x' }, { line: LOOK });
     await site.refused(create(undefined, { timeouts: { silence: 1 } }), 'upsun.silent');
   });
 
   it('a log that is missing, or is never sealed, changes nothing about the backup', async () => {
     await start();
     for (const kind of ['missing', 'neverSeals'] as const) {
-      site.standIn.faults.logs({ kind });
+      site.mockServer.faults.logs({ kind });
       const run = site.context();
       assert.equal((await create(run)).state, 'ready');
       const lines = run.lines.filter((line) => line === 'Storing the backup');
@@ -181,20 +184,20 @@ describe('Upsun: what can go wrong with the stand-in', function () {
 
   it('cancelling asks the platform to stop it, and says that it took that', async () => {
     await start();
-    site.standIn.hold(true);
+    site.mockServer.hold(true);
     const stop = new AbortController();
     const making = create(site.context(stop.signal));
     making.catch(() => undefined);
     await until('it to be followed', () =>
-      site.standIn.requests.some(({ line }) => LOOK.test(line)),
+      site.mockServer.requests.some(({ line }) => LOOK.test(line)),
     );
     stop.abort();
     const error = await site.refused(making, 'core.cancelled');
     assert.match(error.message, /request to stop/);
     assert.equal(site.sent(/^POST .*\/cancel$/).length, 1);
-    site.standIn.hold(false);
-    await site.standIn.idle();
-    assert.equal(site.standIn.project().activities.at(-1)?.state, 'cancelled');
+    site.mockServer.hold(false);
+    await site.mockServer.idle();
+    assert.equal(site.mockServer.project().activities.at(-1)?.state, 'cancelled');
   });
 
   it('what the platform can’t stop goes on, and that is said', async () => {
@@ -203,7 +206,7 @@ describe('Upsun: what can go wrong with the stand-in', function () {
     const [one] = await site.list();
     assert.ok(one !== undefined);
     const plan = await site.operations.planHostedRemove({ cluster, ref: one }, site.context());
-    site.standIn.hold(true);
+    site.mockServer.hold(true);
     const stop = new AbortController();
     const removing = site.operations.remove(
       { cluster, plans: [plan], vault: cluster.vault },
@@ -211,23 +214,23 @@ describe('Upsun: what can go wrong with the stand-in', function () {
     );
     removing.catch(() => undefined);
     await until('it to be followed', () =>
-      site.standIn.requests.some(({ line }) => LOOK.test(line)),
+      site.mockServer.requests.some(({ line }) => LOOK.test(line)),
     );
     stop.abort();
     const error = await site.refused(removing, 'core.cancelled');
     assert.match(error.message, /on the platform, which will finish it/);
-    site.standIn.hold(false);
-    await site.standIn.idle();
+    site.mockServer.hold(false);
+    await site.mockServer.idle();
     assert.ok(!(await site.list()).some(({ id }) => id === one.id));
   });
 
   it('a page of HTML, or another address, is told as no API', async () => {
     await start();
-    site.standIn.faults.answers({ kind: 'html', status: 200 }, { line: /^GET/ });
+    site.mockServer.faults.answers({ kind: 'html', status: 200 }, { line: /^GET/ });
     const cluster = await site.cluster();
     await site.refused(site.operations.status({ cluster }, site.context()), 'upsun.notApi');
-    site.standIn.faults.clear();
-    const crossed = await site.cluster({ authAddress: site.standIn.apiAddress });
+    site.mockServer.faults.clear();
+    const crossed = await site.cluster({ authAddress: site.mockServer.apiAddress });
     await site.refused(
       site.operations.status({ cluster: crossed }, site.context()),
       'upsun.notApi',
@@ -249,7 +252,7 @@ describe('Upsun: what can go wrong with the stand-in', function () {
   });
 
   const activities = (type: string) =>
-    site.standIn
+    site.mockServer
       .project()
       .activities.filter((one) => one.type === type && one.environments.includes('staging')).length;
 });

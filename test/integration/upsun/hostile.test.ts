@@ -6,19 +6,19 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { makeBackup, makeEnvironment } from '../../standins/upsun/make';
 import { countingProxy } from './countingProxy';
-import { UpsunSite } from './site';
-import { hosted } from '../../support/made';
+import { UpsunFixture } from './site';
+import { expectHosted } from '../../support/made';
 
 const CHILD = join(__dirname, '../../support/crash/hostedCreateChild.js');
 
 describe('Upsun: odd answers, many environments and a crash, with the stand-in', function () {
   this.timeout(180_000);
-  let site: UpsunSite;
-  beforeEach(async () => (site = await UpsunSite.start()));
+  let site: UpsunFixture;
+  beforeEach(async () => (site = await UpsunFixture.start()));
   afterEach(() => site.finish());
 
   it('lists a thousand environments, each asked once, with figures', async () => {
-    const state = site.standIn.project();
+    const state = site.mockServer.project();
     const { id: project } = state.project;
     for (let n = state.environments.length; n < 1000; n++) {
       const id = `feature/pr-${n}`;
@@ -36,7 +36,7 @@ describe('Upsun: odd answers, many environments and a crash, with the stand-in',
   });
 
   it('stops listing when it is cancelled, and asks nothing more', async () => {
-    const state = site.standIn.project();
+    const state = site.mockServer.project();
     for (let n = 0; n < 300; n++) {
       state.environments.push(makeEnvironment({ id: `pr-${n}`, project: state.project.id }));
     }
@@ -59,7 +59,7 @@ describe('Upsun: odd answers, many environments and a crash, with the stand-in',
 
   it('an environment that is asked too hastily is asked again when it says so', async () => {
     const line = /^GET .*\/environments\/staging\/backups$/;
-    site.standIn.faults.answers({ kind: 'limited', seconds: 1 }, { line, times: 1 });
+    site.mockServer.faults.answers({ kind: 'limited', seconds: 1 }, { line, times: 1 });
     const before = Date.now();
     const cluster = await site.cluster();
     const { warnings } = await site.operations.listHosted({ cluster }, site.context());
@@ -76,7 +76,7 @@ describe('Upsun: odd answers, many environments and a crash, with the stand-in',
     }).listen(0, '127.0.0.1');
     await once(elsewhere, 'listening');
     const { port } = elsewhere.address() as AddressInfo;
-    site.standIn.faults.answers(
+    site.mockServer.faults.answers(
       {
         kind: 'answer',
         status: 302,
@@ -95,7 +95,10 @@ describe('Upsun: odd answers, many environments and a crash, with the stand-in',
       items: [],
       _links: { next: { href: '/organizations?page[after]=again' } },
     });
-    site.standIn.faults.answers({ kind: 'answer', status: 200, body }, { line: /\/organizations/ });
+    site.mockServer.faults.answers(
+      { kind: 'answer', status: 200, body },
+      { line: /\/organizations/ },
+    );
     const cluster = await site.cluster();
     const error = await site.refused(
       site.operations.setupOptions({ cluster, field: 'organization' }, site.context()),
@@ -108,7 +111,7 @@ describe('Upsun: odd answers, many environments and a crash, with the stand-in',
   it('answers of another form are told, by environment, and hide no other', async () => {
     const cluster = await site.cluster();
     for (const body of ['null', '{"items":[]}', '[{"id":7}]', '[[]]', '"x"', '[{"id":"a"']) {
-      site.standIn.faults.answers(
+      site.mockServer.faults.answers(
         { kind: 'answer', status: 200, body },
         { line: /environments\/main\/backups$/ },
       );
@@ -121,16 +124,16 @@ describe('Upsun: odd answers, many environments and a crash, with the stand-in',
 
   it('words that are markup or steer a terminal come as the text they are, and no secret in them', async () => {
     const evil = '</table><script>x</script> **a** [b](command:c) \u001b[2J';
-    site.standIn.environment('main').title = evil;
+    site.mockServer.environment('main').title = evil;
     const [row] = (await site.list()).filter(({ group }) => group === 'main');
     assert.equal(new Map(row?.facts).get('Title of environment'), evil);
-    const { apiToken } = site.standIn;
-    site.standIn.faults.answers(
+    const { apiToken } = site.mockServer;
+    site.mockServer.faults.answers(
       { kind: 'answer', status: 400, body: JSON.stringify({ message: `you sent ${apiToken}` }) },
       { line: /^POST \/oauth2/ },
     );
     // Another address, so that no cached token is used.
-    const proxy = await countingProxy(site.standIn.authAddress, /./);
+    const proxy = await countingProxy(site.mockServer.authAddress, /./);
     try {
       const cluster = await site.cluster({ authAddress: proxy.address });
       const status = site.operations.status({ cluster }, site.context());
@@ -142,7 +145,7 @@ describe('Upsun: odd answers, many environments and a crash, with the stand-in',
   });
 
   it('killed in the middle: the platform goes on, and the next one is not kept out', async () => {
-    site.standIn.hold(true);
+    site.mockServer.hold(true);
     const cluster = await site.cluster();
     const job = { options: site.options, cluster, on: 'staging', mode: 'live' };
     const child = spawn(process.execPath, [CHILD, JSON.stringify(job)], { stdio: 'ignore' });
@@ -150,10 +153,10 @@ describe('Upsun: odd answers, many environments and a crash, with the stand-in',
     assert.equal(signal, 'SIGKILL');
     const [under] = (await site.list()).filter(({ state }) => state === 'inProgress');
     assert.equal(under?.group, 'staging');
-    site.standIn.hold(false);
-    await site.standIn.idle();
+    site.mockServer.hold(false);
+    await site.mockServer.idle();
     assert.equal((await site.list()).find(({ id }) => id === under.id)?.state, 'ready');
-    const made = await hosted(
+    const made = await expectHosted(
       site.operations.backup({ cluster, mode: 'live', on: 'staging' }, site.context()),
     );
     assert.equal(made.state, 'ready');

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
 import { SHOP } from '../../standins/upsun/sample';
-import { UpsunSite } from './site';
-import { hosted } from '../../support/made';
+import { UpsunFixture } from './site';
+import { expectHosted } from '../../support/made';
 
 describe('Upsun: a project of the stand-in, found and looked at', function () {
   this.timeout(180_000);
-  let site: UpsunSite;
-  beforeEach(async () => (site = await UpsunSite.start()));
+  let site: UpsunFixture;
+  beforeEach(async () => (site = await UpsunFixture.start()));
   afterEach(() => site.finish());
 
   /** The cluster halfway through *Add Cluster*, without the fields that are asked for later. */
   const halfway = async (fields: Record<string, unknown> = {}): Promise<ResolvedCluster> => {
     const cluster = await site.cluster();
-    const { apiAddress, authAddress } = site.standIn;
+    const { apiAddress, authAddress } = site.mockServer;
     const connection = { apiAddress, authAddress, ...fields };
     return { ...cluster, connected: { ...cluster.connected, connection } };
   };
@@ -29,7 +29,7 @@ describe('Upsun: a project of the stand-in, found and looked at', function () {
     assert.deepEqual(status.warnings, [
       'The configuration names the environment "gone", which does not exist in the project.',
     ]);
-    site.standIn.project().project.subscription.suspended = true;
+    site.mockServer.project().project.subscription.suspended = true;
     const suspended = await site.operations.status({ cluster }, site.context());
     assert.equal(suspended.health, 'degraded');
     assert.match(suspended.reason ?? '', /suspended/);
@@ -41,7 +41,7 @@ describe('Upsun: a project of the stand-in, found and looked at', function () {
     assert.equal(group?.id, 'environments');
     assert.equal(group.warning, undefined);
     const item = (name: string) => group.items.find((one) => one.name === name);
-    assert.equal(group.items.length, site.standIn.project().environments.length);
+    assert.equal(group.items.length, site.mockServer.project().environments.length);
     assert.equal(item('main')?.state, 'good');
     assert.match(item('main')?.description ?? '', /production, active · newest backup 2 h old/);
     assert.match(item('staging')?.description ?? '', /3 days old/);
@@ -49,7 +49,7 @@ describe('Upsun: a project of the stand-in, found and looked at', function () {
     assert.match(item('qa')?.description ?? '', /no restorable backup/);
     assert.equal(item('feature/old-idea')?.state, 'idle');
     assert.ok(item('feature/old-idea')?.facts.some(([, value]) => /First activate it/.test(value)));
-    site.standIn.faults.answers(
+    site.mockServer.faults.answers(
       { kind: 'answer', status: 500, body: 'x' },
       { line: /environments\/qa\/backups$/ },
     );
@@ -62,9 +62,11 @@ describe('Upsun: a project of the stand-in, found and looked at', function () {
     const offered = await options('organization');
     assert.deepEqual(
       offered.map(({ label }) => label),
-      site.standIn.organizations.map(({ label }) => label).sort((a, b) => a.localeCompare(b, 'en')),
+      site.mockServer.organizations
+        .map(({ label }) => label)
+        .sort((a, b) => a.localeCompare(b, 'en')),
     );
-    const acme = site.standIn.organizations.find(({ name }) => name === 'acme');
+    const acme = site.mockServer.organizations.find(({ name }) => name === 'acme');
     const projects = await options('project', { organization: acme?.id });
     assert.deepEqual(
       projects.map(({ label }) => label),
@@ -94,9 +96,9 @@ describe('Upsun: a project of the stand-in, found and looked at', function () {
 
   for (const links of ['own', 'relative', 'region'] as const) {
     it(`follows links that are ${links} ones at our own address`, async () => {
-      const other = await UpsunSite.start({ links });
+      const other = await UpsunFixture.start({ links });
       try {
-        const made = await hosted(
+        const made = await expectHosted(
           other.operations.backup(
             { cluster: await other.cluster(), mode: 'live', on: 'feature/checkout' },
             other.context(),

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { Workplace } from '../cli/support';
-import { UpsunSite } from './site';
+import { CliWorkspace } from '../cli/support';
+import { UpsunFixture } from './site';
 
 describe('Upsun: a restore of the stand-in, rehearsed', function () {
   this.timeout(120_000);
-  let site: UpsunSite;
-  beforeEach(async () => (site = await UpsunSite.start()));
+  let site: UpsunFixture;
+  beforeEach(async () => (site = await UpsunFixture.start()));
   afterEach(() => site.finish());
 
-  const environments = () => site.standIn.project().environments.map(({ id }) => id);
+  const environments = () => site.mockServer.project().environments.map(({ id }) => id);
   const changes = () =>
     site
       .sent(/^(POST|DELETE|PATCH) \/projects/)
@@ -32,7 +32,7 @@ describe('Upsun: a restore of the stand-in, rehearsed', function () {
     const { hosted } = await operations.restore({ source, cluster, plan }, site.context());
     assert.equal(hosted?.id, plan.backup.id);
     assert.deepEqual(environments(), [...before, place]);
-    assert.equal(site.standIn.environment(place).status, 'active');
+    assert.equal(site.mockServer.environment(place).status, 'active');
     await operations.removeRehearsal({ cluster, place }, site.context());
     assert.deepEqual(environments(), before);
     assert.deepEqual(changes(), ['POST restore', 'POST deactivate', `DELETE ${place}`]);
@@ -42,9 +42,9 @@ describe('Upsun: a restore of the stand-in, rehearsed', function () {
     const before = environments();
     const folder = await temporaryFolder('upsun-rehearse');
     try {
-      const at = new Workplace(folder.path, { UPSUN_CLI_TOKEN: site.standIn.apiToken });
-      const { apiAddress, authAddress } = site.standIn;
-      const project = site.standIn.project().project.id;
+      const at = new CliWorkspace(folder.path, { UPSUN_CLI_TOKEN: site.mockServer.apiToken });
+      const { apiAddress, authAddress } = site.mockServer;
+      const project = site.mockServer.project().project.id;
       const token = { env: 'UPSUN_CLI_TOKEN' };
       await at.configure({ shop: { system: 'upsun', token, project, apiAddress, authAddress } });
       const asked = await at.run(['rehearse', 'shop']);
@@ -62,7 +62,7 @@ describe('Upsun: a restore of the stand-in, rehearsed', function () {
       );
 
       const fault = { kind: 'fails', reason: 'shell', log: 'E: the deploy hook failed' } as const;
-      site.standIn.faults.activities(fault, { type: 'environment.restore' });
+      site.mockServer.faults.activities(fault, { type: 'environment.restore' });
       const failed = await at.run(['rehearse', 'shop', '--yes']);
       assert.equal(failed.code, 1, failed.err);
       assert.match(failed.out, /^FAILED /m);

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import type { HostedRestorePlan } from '../../../src/core/plan';
 import type { Backup } from '../../standins/upsun/model';
-import { hostedPlan } from '../../support/made';
-import { UpsunSite } from './site';
+import { expectHostedPlan } from '../../support/made';
+import { UpsunFixture } from './site';
 
 describe('Upsun: backups of the stand-in, restored', function () {
   this.timeout(120_000);
-  let site: UpsunSite;
-  beforeEach(async () => (site = await UpsunSite.start()));
+  let site: UpsunFixture;
+  beforeEach(async () => (site = await UpsunFixture.start()));
   afterEach(() => site.finish());
 
   /** Returns the newest manual backup of an environment. */
   const manual = (environment: string): Backup => {
-    const found = site.standIn
+    const found = site.mockServer
       .project()
       .backups.find((b) => b.environment === environment && !b.automated && b.restorable);
     assert.ok(found !== undefined);
@@ -25,7 +25,7 @@ describe('Upsun: backups of the stand-in, restored', function () {
     safetyBackup = false,
   ): Promise<HostedRestorePlan> => {
     const cluster = await site.cluster();
-    return hostedPlan(
+    return expectHostedPlan(
       site.operations.planRestore(
         { source: sourceOf(backup), cluster, choices: { answers }, safetyBackup },
         site.context(),
@@ -45,7 +45,7 @@ describe('Upsun: backups of the stand-in, restored', function () {
   const restores = () =>
     site.sent(/^POST .*\/restore$/).map(({ body }) => body as Record<string, unknown>);
   const limit = (type: string, count: number) => {
-    site.standIn.project().settings.data_retention = {
+    site.mockServer.project().settings.data_retention = {
       [type]: { max_backups: 50, default_config: { manual_count: count, schedule: [] } },
     };
   };
@@ -66,7 +66,7 @@ describe('Upsun: backups of the stand-in, restored', function () {
     assert.deepEqual(restores(), [{ environment_name: 'main' }]);
     assert.ok(run.lines.includes('Restoring data'));
     assert.ok(run.updates.some(({ unit, done }) => unit === 'percent' && done !== undefined));
-    const done = site.standIn.project().activities.at(-1);
+    const done = site.mockServer.project().activities.at(-1);
     assert.deepEqual([done?.type, done?.result], ['environment.restore', 'success']);
   });
 
@@ -95,7 +95,7 @@ describe('Upsun: backups of the stand-in, restored', function () {
     assert.deepEqual(restores(), [
       { environment_name: 'drill/one', branch_from: 'staging', restore_resources: false },
     ]);
-    assert.equal(site.standIn.environment('drill/one').parent, 'staging');
+    assert.equal(site.mockServer.environment('drill/one').parent, 'staging');
   });
 
   it('makes a backup of the target first', async () => {
@@ -105,7 +105,7 @@ describe('Upsun: backups of the stand-in, restored', function () {
     assert.ok(codes(planned).includes('upsun.safetyBackup'));
     const { safetyBackup } = await carryOut(planned);
     assert.ok(safetyBackup !== undefined);
-    const made = site.standIn.backup(safetyBackup);
+    const made = site.mockServer.backup(safetyBackup);
     assert.deepEqual([made.environment, made.safe], ['staging', true]);
     const order = site.sent(/^POST \/projects/).map(({ line }) => line.split('/').at(-1));
     assert.deepEqual(order, ['backup', 'restore']);
@@ -130,13 +130,13 @@ describe('Upsun: backups of the stand-in, restored', function () {
     assert.equal(planned.safetyBackup, false);
     assert.match(planned.noSafetyBackup ?? '', /backup that you want to restore/);
     await carryOut(planned);
-    assert.ok(site.standIn.project().backups.includes(backup));
+    assert.ok(site.mockServer.project().backups.includes(backup));
     assert.deepEqual(restores(), [{ environment_name: 'staging' }]);
     assert.equal(site.sent(/^POST .*\/backup$/).length, 0);
   });
 
   it('makes none either where the limit of all backups would cost the very one, of the schedule', async () => {
-    const { backups, settings } = site.standIn.project();
+    const { backups, settings } = site.mockServer.project();
     const there = backups.filter(({ environment }) => environment === 'main');
     settings.data_retention = {
       production: {
@@ -195,7 +195,7 @@ describe('Upsun: backups of the stand-in, restored', function () {
   });
 
   it('warns of a target without a branch where the others come from a repository elsewhere', async () => {
-    site.standIn.environment('main').has_remote = true;
+    site.mockServer.environment('main').has_remote = true;
     const own = await plan(manual('main'));
     assert.ok(!codes(own).includes('upsun.noBranch'));
     for (const target of ['staging', 'drill']) {
@@ -205,7 +205,7 @@ describe('Upsun: backups of the stand-in, restored', function () {
   });
 
   it('fails with the platform’s reason and the end of its log', async () => {
-    site.standIn.faults.activities(
+    site.mockServer.faults.activities(
       { kind: 'fails', reason: 'shell', log: 'E: the deploy hook failed' },
       { type: 'environment.restore' },
     );
@@ -217,14 +217,14 @@ describe('Upsun: backups of the stand-in, restored', function () {
   it('shows a backup as being restored while it is', async () => {
     const backup = manual('main');
     const planned = await plan(backup);
-    site.standIn.hold(true);
+    site.mockServer.hold(true);
     const running = carryOut(planned);
     running.catch(() => undefined);
     let state: string | undefined;
     while (state !== 'restoring') {
       state = (await site.list()).find(({ id }) => id === backup.id)?.state;
     }
-    site.standIn.hold(false);
+    site.mockServer.hold(false);
     await running;
   });
 });

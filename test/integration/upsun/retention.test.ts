@@ -14,10 +14,10 @@ import type {
   RetentionSettings,
 } from '../../../src/core/retention/settings';
 import { waitFor } from '../../../src/sandbox/parts/wait';
-import { startUpsunStandIn } from '../../standins/upsun/standIn';
-import type { UpsunStandIn, UpsunStandInOptions } from '../../standins/upsun/contract';
-import { makeBackup, moment } from '../../standins/upsun/make';
-import { context, refused } from '../swarm/support';
+import { startUpsunMock } from '../../standins/upsun/standIn';
+import type { UpsunMock, UpsunMockOptions } from '../../standins/upsun/contract';
+import { makeBackup, platformTimestamp } from '../../standins/upsun/make';
+import { context, expectError } from '../swarm/support';
 
 const DAY = 86_400_000;
 const daily = (count: number, more: Partial<RetentionPolicy> = {}): RetentionPolicy => ({
@@ -30,30 +30,30 @@ const codes = ({ items }: RetentionPlan) =>
 
 describe('Upsun: how long backups are kept, against the stand-in', function () {
   this.timeout(120_000);
-  let standIn: UpsunStandIn;
+  let mockServer: UpsunMock;
   let folder: string;
   let operations: Operations;
   let cluster: ResolvedCluster;
 
-  const start = async (options: UpsunStandInOptions = {}): Promise<void> => {
-    standIn = await startUpsunStandIn(options);
-    const { apiAddress, authAddress } = standIn;
-    const project = standIn.project().project.id;
+  const start = async (options: UpsunMockOptions = {}): Promise<void> => {
+    mockServer = await startUpsunMock(options);
+    const { apiAddress, authAddress } = mockServer;
+    const project = mockServer.project().project.id;
     const connection = { project, apiAddress, authAddress, token: { secret: 'token' } };
     cluster = {
       connected: {
         name: 'shop',
         system: 'upsun',
         connection: upsun.schema.parse(connection),
-        secrets: { token: standIn.apiToken },
+        secrets: { token: mockServer.apiToken },
       },
       vault: join(folder, 'vault'),
       encryption: { kind: 'none' },
       decryption: {},
     };
   };
-  const restart = async (options: UpsunStandInOptions): Promise<void> => {
-    await standIn.stop();
+  const restart = async (options: UpsunMockOptions): Promise<void> => {
+    await mockServer.stop();
     await start(options);
   };
   const read = (): Promise<RetentionSettings> => operations.retention({ cluster }, context());
@@ -61,11 +61,13 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
     operations.planRetention({ cluster, change: { kind, policy } }, context());
   const write = (of: RetentionPlan): Promise<RetentionSettings> =>
     operations.writeRetention({ cluster, plan: of }, context());
-  const patches = () => standIn.requests.filter(({ line }) => line.startsWith('PATCH '));
-  const held = () => standIn.project().settings.data_retention;
+  const patches = () => mockServer.requests.filter(({ line }) => line.startsWith('PATCH '));
+  const held = () => mockServer.project().settings.data_retention;
   const production = ({ kinds }: RetentionSettings) => kinds.find(({ id }) => id === 'production');
   /** Uses a short timeout for reading the settings back. */
-  const hasty = async <T>(use: (retention: UpsunRetention) => Promise<T>): Promise<T> => {
+  const withShortTimeout = async <T>(
+    use: (retention: UpsunRetention) => Promise<T>,
+  ): Promise<T> => {
     const connections = new UpsunConnections(cluster.connected);
     try {
       return await use(new UpsunRetention(connections, { limit: 40, pause: 10 }));
@@ -85,8 +87,8 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
     await start();
   });
   afterEach(async () => {
-    const { violations } = standIn;
-    await standIn.stop();
+    const { violations } = mockServer;
+    await mockServer.stop();
     await rm(folder, { recursive: true, force: true });
     assert.deepEqual(violations, []);
   });
@@ -125,7 +127,7 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
   });
 
   it('tells what is set, and only that is no default', async () => {
-    standIn.project().settings.data_retention = {
+    mockServer.project().settings.data_retention = {
       production: {
         max_backups: 30,
         default_config: {
@@ -163,7 +165,7 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
         max_backups: 20,
         default_config: { manual_count: 5, schedule: [{ interval: '6h', count: 4 }] },
       };
-      standIn.project().settings.data_retention = { production: before, staging };
+      mockServer.project().settings.data_retention = { production: before, staging };
       // Limits that are not specified are kept.
       const planned = await plan('production', daily(7));
       const written = await write(planned);
@@ -177,7 +179,7 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
       assert.deepEqual(held(), sent);
       assert.equal(patches().length, 1);
       const [patch] = patches();
-      const project = standIn.project().project.id;
+      const project = mockServer.project().project.id;
       assert.equal(patch?.line, `PATCH /projects/${project}/settings`);
       assert.equal(planned.request.split('\n')[0], patch.line);
       assert.deepEqual(JSON.parse(patch.body), bodyOf(planned.request));
@@ -197,7 +199,7 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
   it('names the backups that go sooner, by environment, before it is sent', async () => {
     const unknown = await plan('production', daily(1));
     assert.ok(unknown.items.some(({ code }) => code === 'upsun.retentionUnknown'));
-    standIn.project().settings.data_retention = {
+    mockServer.project().settings.data_retention = {
       production: {
         max_backups: 40,
         default_config: { manual_count: 9, schedule: daily(9).schedules },
@@ -242,7 +244,10 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
     for (const [policy, code] of cases) {
       const planned = await plan('production', policy);
       assert.deepEqual(codes(planned), [code]);
-      assert.match((await refused(write(planned), 'core.badRetention')).message, /are not valid/);
+      assert.match(
+        (await expectError(write(planned), 'core.badRetention')).message,
+        /are not valid/,
+      );
     }
     await write(await plan('production', daily(5)));
     const again = await plan('production', daily(5));
@@ -254,16 +259,16 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
   });
 
   it('says that it may not be changed, and does not try', async () => {
-    standIn.project().capabilities.data_retention.enabled = false;
+    mockServer.project().capabilities.data_retention.enabled = false;
     assert.match(String((await read()).editable), /does not allow/);
     const planned = await plan('production', daily(7));
     assert.deepEqual(codes(planned), ['blocker upsun.retentionLocked']);
-    await refused(write(planned), 'core.badRetention');
+    await expectError(write(planned), 'core.badRetention');
     assert.deepEqual(patches(), []);
   });
 
   it('sends nothing where somebody changed it since, or where another backup would go', async () => {
-    const { backups, settings } = standIn.project();
+    const { backups, settings } = mockServer.project();
     settings.data_retention = {
       production: {
         max_backups: 9,
@@ -271,32 +276,38 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
       },
     };
     const planned = await plan('production', daily(1, { manualCount: 1 }));
-    backups.push(makeBackup({ environment: 'main', created_at: moment(Date.now() - 60_000) }));
-    await refused(write(planned), 'core.planChanged');
+    backups.push(
+      makeBackup({ environment: 'main', created_at: platformTimestamp(Date.now() - 60_000) }),
+    );
+    await expectError(write(planned), 'core.planChanged');
     const fresh = await plan('production', daily(1, { manualCount: 1 }));
     settings.data_retention = {
       staging: { max_backups: 3, default_config: { manual_count: 1, schedule: [] } },
     };
-    await refused(write(fresh), 'core.planChanged');
+    await expectError(write(fresh), 'core.planChanged');
     // The adapter checks this too.
-    await hasty((retention) => refused(retention.write(fresh, context()), 'core.planChanged'));
+    await withShortTimeout((retention) =>
+      expectError(retention.write(fresh, context()), 'core.planChanged'),
+    );
     assert.deepEqual(patches(), []);
   });
 
   it('does not send another request than the one that was shown', async () => {
     const planned = await plan('production', daily(7));
     const other = { ...planned, change: { kind: 'production', policy: daily(8) } };
-    await refused(write(other), 'core.planChanged');
-    await hasty((retention) => refused(retention.write(other, context()), 'core.planChanged'));
+    await expectError(write(other), 'core.planChanged');
+    await withShortTimeout((retention) =>
+      expectError(retention.write(other, context()), 'core.planChanged'),
+    );
     assert.deepEqual(patches(), []);
   });
 
   it('a 202 is no success: what it holds then is compared, and the error says what differs', async () => {
     const body = JSON.stringify({ status: 'Accepted', code: 202 });
-    standIn.faults.answers({ kind: 'answer', status: 202, body }, { line: /^PATCH / });
+    mockServer.faults.answers({ kind: 'answer', status: 202, body }, { line: /^PATCH / });
     const planned = await plan('production', daily(7, { maxBackups: 12 }));
-    const error = await hasty((retention) =>
-      refused(retention.write(planned, context()), 'upsun.retentionDiffers'),
+    const error = await withShortTimeout((retention) =>
+      expectError(retention.write(planned, context()), 'upsun.retentionDiffers'),
     );
     assert.match(
       error.message,
@@ -307,7 +318,7 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
 
   it('waits where the platform takes its time', async () => {
     const body = JSON.stringify({ status: 'Accepted', code: 202 });
-    standIn.faults.answers({ kind: 'answer', status: 202, body }, { line: /^PATCH / });
+    mockServer.faults.answers({ kind: 'answer', status: 202, body }, { line: /^PATCH / });
     const planned = await plan('production', daily(7, { manualCount: 2, maxBackups: 12 }));
     const c = context();
     const done = operations.writeRetention(
@@ -322,7 +333,7 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
             const sent = bodyOf(planned.request) as {
               data_retention: NonNullable<ReturnType<typeof held>>;
             };
-            standIn.project().settings.data_retention = sent.data_retention;
+            mockServer.project().settings.data_retention = sent.data_retention;
           }, 200);
         },
       },
@@ -333,7 +344,7 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
 
   it('stops waiting when it is cancelled', async () => {
     const body = JSON.stringify({ status: 'Accepted', code: 202 });
-    standIn.faults.answers({ kind: 'answer', status: 202, body }, { line: /^PATCH / });
+    mockServer.faults.answers({ kind: 'answer', status: 202, body }, { line: /^PATCH / });
     const planned = await plan('production', daily(7));
     const stop = new AbortController();
     const c = context(stop.signal);
@@ -349,7 +360,7 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
         },
       },
     );
-    const error = await refused(done, 'core.cancelled');
+    const error = await expectError(done, 'core.cancelled');
     assert.match(error.message, /while the backup policy was being sent/);
     assert.match(error.next, /current policy/);
     assert.equal(patches().length, 1);
@@ -357,7 +368,7 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
 
   it('says that it was sent too where it is cancelled while the answer is waited for', async () => {
     const planned = await plan('production', daily(7));
-    standIn.faults.answers({ kind: 'slow', milliseconds: 20_000 }, { line: /^PATCH / });
+    mockServer.faults.answers({ kind: 'slow', milliseconds: 20_000 }, { line: /^PATCH / });
     const stop = new AbortController();
     const done = operations.writeRetention({ cluster, plan: planned }, context(stop.signal));
     done.catch(() => undefined);
@@ -367,7 +378,7 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
     });
     stop.abort();
     assert.match(
-      (await refused(done, 'core.cancelled')).message,
+      (await expectError(done, 'core.cancelled')).message,
       /while the backup policy was being sent/,
     );
   });
@@ -388,8 +399,11 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
 
   it('an activity that fails is told, and the policy is as it was', async () => {
     await restart({ settingsActivity: true });
-    standIn.faults.activities({ kind: 'fails', reason: 'error', log: 'E: not on this plan' });
-    const error = await refused(write(await plan('production', daily(7))), 'upsun.activityFailed');
+    mockServer.faults.activities({ kind: 'fails', reason: 'error', log: 'E: not on this plan' });
+    const error = await expectError(
+      write(await plan('production', daily(7))),
+      'upsun.activityFailed',
+    );
     assert.match(error.message, /backup policy failed on the platform.*not on this plan/);
     assert.equal(held(), null);
     assert.equal(patches().length, 1);
@@ -398,30 +412,30 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
   it('cancelled while its activity goes on: the platform is asked to stop it', async () => {
     await restart({ settingsActivity: true });
     const planned = await plan('production', daily(7));
-    standIn.hold(true);
+    mockServer.hold(true);
     const stop = new AbortController();
     const done = operations.writeRetention({ cluster, plan: planned }, context(stop.signal));
     done.catch(() => undefined);
     const looked = () =>
-      standIn.requests.some(({ line }) => /^GET \/projects\/\w+\/activities\/\w+$/.test(line));
+      mockServer.requests.some(({ line }) => /^GET \/projects\/\w+\/activities\/\w+$/.test(line));
     await waitFor('it to be followed', () => Promise.resolve(looked() || undefined), {
       timeoutMs: 60_000,
       everyMs: 10,
     });
     stop.abort();
-    assert.match((await refused(done, 'core.cancelled')).message, /request to stop the change/);
-    standIn.hold(false);
-    await standIn.idle();
+    assert.match((await expectError(done, 'core.cancelled')).message, /request to stop the change/);
+    mockServer.hold(false);
+    await mockServer.idle();
     assert.equal(held(), null);
   });
 
   it('is sent again after 429 and with a new token, and never otherwise', async () => {
     const planned = await plan('production', daily(7));
-    standIn.faults.answers({ kind: 'limited', seconds: 1 }, { line: /^PATCH /, times: 1 });
+    mockServer.faults.answers({ kind: 'limited', seconds: 1 }, { line: /^PATCH /, times: 1 });
     await write(planned);
     assert.deepEqual(held()?.['production']?.default_config.schedule, daily(7).schedules);
     assert.equal(patches().length, 2);
-    standIn.faults.answers({ kind: 'tokenRunsOut' }, { line: /^PATCH /, times: 1 });
+    mockServer.faults.answers({ kind: 'tokenRunsOut' }, { line: /^PATCH /, times: 1 });
     await write(await plan('production', daily(8)));
     assert.deepEqual(held()?.['production']?.default_config.schedule, daily(8).schedules);
     const asked = patches().length;
@@ -433,7 +447,7 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
     ] as const) {
       const before = patches().length;
       const next = await plan('production', daily(before + 20));
-      standIn.faults.answers(fault, { line: /^PATCH /, times: 1 });
+      mockServer.faults.answers(fault, { line: /^PATCH /, times: 1 });
       await assert.rejects(write(next));
       assert.equal(patches().length, before + 1, fault.kind);
     }
@@ -441,13 +455,13 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
 
   it('an answer that was lost on the way is no failure where the platform holds what was sent', async () => {
     const planned = await plan('production', daily(7));
-    standIn.faults.answers({ kind: 'cut', when: 'after' }, { line: /^PATCH /, times: 1 });
+    mockServer.faults.answers({ kind: 'cut', when: 'after' }, { line: /^PATCH /, times: 1 });
     assert.deepEqual(production(await write(planned))?.policy.schedules, daily(7).schedules);
     assert.equal(patches().length, 1);
   });
 
   it('still tells the policy where an environment can not be read, and warns of what it does not know', async () => {
-    standIn.faults.answers(
+    mockServer.faults.answers(
       { kind: 'answer', status: 403, body: '{"status":"error","message":"Forbidden"}' },
       { line: /^GET .*\/environments\/main-eu\/backups/ },
     );
@@ -461,11 +475,11 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
   });
 
   it('of an old backup of the schedule the end that the platform set still holds', async () => {
-    const { backups } = standIn.project();
-    const expires_at = moment(Date.now() + 5 * DAY);
+    const { backups } = mockServer.project();
+    const expires_at = platformTimestamp(Date.now() + 5 * DAY);
     const old = makeBackup({
       environment: 'main-eu',
-      created_at: moment(Date.now() - 2 * DAY),
+      created_at: platformTimestamp(Date.now() - 2 * DAY),
       expires_at,
       automated: true,
       index: 3,

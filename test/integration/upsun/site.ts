@@ -12,22 +12,22 @@ import { isClusterBackupError } from '../../../src/core/errors';
 import type { ClusterBackupError } from '../../../src/core/errors';
 import type { HostedBackup } from '../../../src/core/model';
 import type { ProgressUpdate, RunContext } from '../../../src/core/ports';
-import { startUpsunStandIn } from '../../standins/upsun/standIn';
-import type { UpsunStandIn, UpsunStandInOptions } from '../../standins/upsun/contract';
+import { startUpsunMock } from '../../standins/upsun/standIn';
+import type { UpsunMock, UpsunMockOptions } from '../../standins/upsun/contract';
 
 /** A context that records progress and log lines. */
-export type Told = RunContext & { updates: ProgressUpdate[]; lines: string[] };
+export type RecordingContext = RunContext & { updates: ProgressUpdate[]; lines: string[] };
 
 /** A mock Upsun, and the operations as callers use them. */
-export class UpsunSite {
+export class UpsunFixture {
   readonly operations: Operations;
   /** The options that the operations were created with. */
   readonly options: OperationsOptions;
   /** All output, to be searched for secrets. */
-  readonly #said: string[] = [];
+  readonly #output: string[] = [];
 
   private constructor(
-    readonly standIn: UpsunStandIn,
+    readonly mockServer: UpsunMock,
     private readonly folder: string,
   ) {
     const activities = join(folder, 'activities');
@@ -36,24 +36,24 @@ export class UpsunSite {
     this.operations = createOperations(this.options);
   }
 
-  static async start(options: UpsunStandInOptions = {}): Promise<UpsunSite> {
+  static async start(options: UpsunMockOptions = {}): Promise<UpsunFixture> {
     const folder = await mkdtemp(join(tmpdir(), 'cb-upsun-'));
-    return new UpsunSite(await startUpsunStandIn(options), folder);
+    return new UpsunFixture(await startUpsunMock(options), folder);
   }
 
   /** Returns a configured cluster. */
   async cluster(
     fields: Record<string, unknown> = {},
-    token = this.standIn.apiToken,
+    token = this.mockServer.apiToken,
   ): Promise<ResolvedCluster> {
     const vault = join(this.folder, 'vault');
     const entry = {
       system: 'upsun',
       vault,
       token: { secret: 'token' },
-      project: this.standIn.project().project.id,
-      apiAddress: this.standIn.apiAddress,
-      authAddress: this.standIn.authAddress,
+      project: this.mockServer.project().project.id,
+      apiAddress: this.mockServer.apiAddress,
+      authAddress: this.mockServer.authAddress,
       ...fields,
     };
     const text = JSON.stringify({ clusters: { shop: entry } });
@@ -67,10 +67,10 @@ export class UpsunSite {
     return resolveCluster(config, system, () => Promise.resolve(token));
   }
 
-  context(signal = new AbortController().signal): Told {
+  context(signal = new AbortController().signal): RecordingContext {
     const updates: ProgressUpdate[] = [];
     const lines: string[] = [];
-    const said = this.#said;
+    const said = this.#output;
     const log = (line: string) => {
       lines.push(line);
       said.push(line);
@@ -95,7 +95,7 @@ export class UpsunSite {
       (reason: unknown) => reason,
     );
     assert.ok(isClusterBackupError(error), String(error));
-    this.#said.push(error.message, error.next);
+    this.#output.push(error.message, error.next);
     assert.equal(error.code, code, error.message);
     assert.ok(error.message.endsWith('.') && error.next.endsWith('.'), error.message);
     return error;
@@ -108,7 +108,7 @@ export class UpsunSite {
 
   /** Returns the requests whose line matches. */
   sent(line: RegExp): { line: string; body: unknown }[] {
-    return this.standIn.requests
+    return this.mockServer.requests
       .filter((request) => line.test(request.line))
       .map(({ line: asked, body }) => ({
         line: asked,
@@ -118,25 +118,25 @@ export class UpsunSite {
 
   /** Checks the invariants at the end of each test. */
   async finish(): Promise<void> {
-    const { standIn } = this;
-    standIn.hold(false);
-    standIn.faults.clear();
-    await standIn.stop();
+    const { mockServer } = this;
+    mockServer.hold(false);
+    mockServer.faults.clear();
+    await mockServer.stop();
     const journal = await filesOf(join(this.folder, 'activities'));
     await rm(this.folder, { recursive: true, force: true });
-    assert.deepEqual(standIn.violations, []);
-    const bearers = standIn.requests.flatMap(
+    assert.deepEqual(mockServer.violations, []);
+    const bearers = mockServer.requests.flatMap(
       ({ headers }) => /^Bearer (.+)$/.exec(String(headers['authorization'] ?? ''))?.slice(1) ?? [],
     );
-    const all = [...this.#said, ...journal].join('\n');
-    for (const secret of new Set([standIn.apiToken, ...bearers])) {
+    const all = [...this.#output, ...journal].join('\n');
+    for (const secret of new Set([mockServer.apiToken, ...bearers])) {
       assert.ok(!all.includes(secret), 'a secret was told');
     }
     // The API token may be sent only to the token endpoint.
-    for (const { line, headers, body } of standIn.requests) {
+    for (const { line, headers, body } of mockServer.requests) {
       if (line.startsWith('POST /oauth2/token')) continue;
       const shown = `${line} ${body} ${JSON.stringify(headers)}`;
-      assert.ok(!shown.includes(standIn.apiToken), `the API token went to ${line}`);
+      assert.ok(!shown.includes(mockServer.apiToken), `the API token went to ${line}`);
     }
   }
 }

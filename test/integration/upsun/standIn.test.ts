@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import type { UpsunStandInOptions } from '../../standins/upsun/contract';
-import { makeBackup, moment } from '../../standins/upsun/make';
+import type { UpsunMockOptions } from '../../standins/upsun/contract';
+import { makeBackup, platformTimestamp } from '../../standins/upsun/make';
 import { SHOP } from '../../standins/upsun/sample';
-import { exchange, standInSite } from './standInSite';
-import type { Answer, Site } from './standInSite';
+import { exchangeToken, startMockClient } from './standInSite';
+import type { Answer, MockClient } from './standInSite';
 
 const MAIN = `/projects/${SHOP}/environments/main`;
 const CHECKOUT = `/projects/${SHOP}/environments/feature%2Fcheckout`;
@@ -11,21 +11,21 @@ const OLD = `/projects/${SHOP}/environments/feature%2Fold-idea`;
 
 describe('The stand-in of Upsun', function () {
   this.timeout(180_000);
-  let site: Site;
+  let site: MockClient;
   /** Violations of the API description that a test causes on purpose. Any other one is a failure. */
   let expected: RegExp[];
-  const start = async (options: UpsunStandInOptions = {}): Promise<Site> => {
-    await site.standIn.stop();
-    return (site = await standInSite(options));
+  const start = async (options: UpsunMockOptions = {}): Promise<MockClient> => {
+    await site.mockServer.stop();
+    return (site = await startMockClient(options));
   };
 
   beforeEach(async () => {
     expected = [];
-    site = await standInSite();
+    site = await startMockClient();
   });
   afterEach(async () => {
-    const { violations } = site.standIn;
-    await site.standIn.stop();
+    const { violations } = site.mockServer;
+    await site.mockServer.stop();
     const unexpected = violations.filter((one) => !expected.some((rule) => rule.test(one)));
     assert.deepEqual(unexpected, []);
     for (const rule of expected)
@@ -45,11 +45,11 @@ describe('The stand-in of Upsun', function () {
 
   describe('tokens', () => {
     it('gives access tokens for the API token only, and to its own client only', async () => {
-      const { standIn } = site;
-      await assert.rejects(exchange(standIn, 'another'), /400 invalid_grant/);
-      const reply = await fetch(`${standIn.authAddress}/oauth2/token`, {
+      const { mockServer } = site;
+      await assert.rejects(exchangeToken(mockServer, 'another'), /400 invalid_grant/);
+      const reply = await fetch(`${mockServer.authAddress}/oauth2/token`, {
         method: 'POST',
-        body: new URLSearchParams({ grant_type: 'api_token', api_token: standIn.apiToken }),
+        body: new URLSearchParams({ grant_type: 'api_token', api_token: mockServer.apiToken }),
       });
       assert.equal(reply.status, 401);
       assert.equal(
@@ -65,7 +65,7 @@ describe('The stand-in of Upsun', function () {
       );
       await start();
       assert.equal((await site.ask('GET', '/users/me')).status, 200);
-      site.standIn.faults.answers({ kind: 'tokenRunsOut' }, { times: 1 });
+      site.mockServer.faults.answers({ kind: 'tokenRunsOut' }, { times: 1 });
       assert.equal((await site.ask('GET', '/users/me')).status, 401);
       assert.equal((await site.ask('GET', '/users/me')).status, 401);
     });
@@ -82,7 +82,7 @@ describe('The stand-in of Upsun', function () {
         path = next && rebased(next.href);
       }
       assert.deepEqual(seen, ['Acme', 'Side Projects', 'nothing-yet']);
-      const [{ id: acme } = { id: '' }] = site.standIn.organizations;
+      const [{ id: acme } = { id: '' }] = site.mockServer.organizations;
       const first = await site.ask('GET', `/organizations/${acme}/projects`);
       assert.equal(first.body.items.length, 2);
       assert.equal(first.body.count, 3);
@@ -116,7 +116,7 @@ describe('The stand-in of Upsun', function () {
 
   describe('backups', () => {
     it('are made by an activity, which does nothing until it is over', async () => {
-      site.standIn.hold(true);
+      site.mockServer.hold(true);
       const accepted = await site.ask('POST', `${MAIN}/backup`, { safe: false });
       assert.equal(accepted.status, 202);
       const [activity] = accepted.body._embedded.activities;
@@ -126,20 +126,24 @@ describe('The stand-in of Upsun', function () {
       assert.equal(links(environment)['#backup'], undefined);
       assert.equal((await site.ask('POST', `${MAIN}/backup`, { safe: true })).status, 400);
       const before = ids(await site.ask('GET', `${MAIN}/backups`));
-      site.standIn.hold(false);
-      await site.standIn.idle();
+      site.mockServer.hold(false);
+      await site.mockServer.idle();
       const end = await site.ask('GET', `/projects/${SHOP}/activities/${activity.id}`);
       assert.deepEqual([end.body.state, end.body.result], ['complete', 'success']);
       const after = ids(await site.ask('GET', `${MAIN}/backups`));
       assert.deepEqual(after, [end.body.payload.backup_name, ...before]);
-      const made = site.standIn.backup(after[0] ?? '');
+      const made = site.mockServer.backup(after[0] ?? '');
       assert.deepEqual([made.safe, made.automated, made.expires_at], [false, false, null]);
       assert.ok(links(await site.ask('GET', MAIN))['#backup']);
     });
 
     it('are not there when the activity fails, whatever was accepted', async () => {
       const before = ids(await site.ask('GET', `${MAIN}/backups`));
-      site.standIn.faults.activities({ kind: 'fails', reason: 'error', log: 'E: No space left' });
+      site.mockServer.faults.activities({
+        kind: 'fails',
+        reason: 'error',
+        log: 'E: No space left',
+      });
       const activity = await site.done('POST', `${MAIN}/backup`, { safe: true });
       assert.deepEqual([activity.result, activity.failure_reason], ['failure', 'error']);
       assert.deepEqual(ids(await site.ask('GET', `${MAIN}/backups`)), before);
@@ -168,14 +172,14 @@ describe('The stand-in of Upsun', function () {
 
     it('are deleted by an activity, and say so meanwhile', async () => {
       const [newest = ''] = ids(await site.ask('GET', `${MAIN}/backups`));
-      site.standIn.hold(true);
+      site.mockServer.hold(true);
       await site.ask('DELETE', `${MAIN}/backups/${newest}`);
       const deleting = await site.ask('GET', `${MAIN}/backups/${newest}`);
       assert.equal(deleting.body.status, 'DELETING');
       assert.equal(links(deleting)['#restore'], undefined);
       assert.equal((await site.ask('POST', `${MAIN}/backups/${newest}/restore`, {})).status, 400);
-      site.standIn.hold(false);
-      await site.standIn.idle();
+      site.mockServer.hold(false);
+      await site.mockServer.idle();
       assert.equal((await site.ask('GET', `${MAIN}/backups/${newest}`)).status, 404);
     });
 
@@ -228,27 +232,27 @@ describe('The stand-in of Upsun', function () {
     });
 
     it('are cancelled while they may be', async () => {
-      site.standIn.hold(true);
+      site.mockServer.hold(true);
       const { body } = await site.ask('POST', `${MAIN}/backup`, { safe: true });
       const [{ id }] = body._embedded.activities;
       const path = `/projects/${SHOP}/activities/${id}`;
       assert.ok(links(await site.ask('GET', path))['#cancel']);
       assert.equal((await site.ask('POST', `${path}/cancel`)).status, 202);
-      site.standIn.hold(false);
-      await site.standIn.idle();
-      assert.equal(site.standIn.activity(id).state, 'cancelled');
+      site.mockServer.hold(false);
+      await site.mockServer.idle();
+      assert.equal(site.mockServer.activity(id).state, 'cancelled');
       assert.equal((await site.ask('POST', `${path}/cancel`)).status, 400);
       assert.ok(links(await site.ask('GET', MAIN))['#backup']);
     });
 
     it('stay as they are when they are stuck, until they are cancelled', async () => {
-      site.standIn.faults.activities({ kind: 'stuck', percent: 40 }, { times: 1 });
+      site.mockServer.faults.activities({ kind: 'stuck', percent: 40 }, { times: 1 });
       const { body } = await site.ask('POST', `${MAIN}/backup`, { safe: true });
       const [{ id }] = body._embedded.activities;
       const path = `/projects/${SHOP}/activities/${id}`;
-      await waitFor(() => Promise.resolve(site.standIn.activity(id).completion_percent === 40));
-      await site.standIn.idle();
-      assert.equal(site.standIn.activity(id).state, 'in_progress');
+      await waitFor(() => Promise.resolve(site.mockServer.activity(id).completion_percent === 40));
+      await site.mockServer.idle();
+      assert.equal(site.mockServer.activity(id).state, 'in_progress');
       await site.ask('POST', `${path}/cancel`);
       await waitFor(async () => links(await site.ask('GET', MAIN))['#backup'] !== undefined);
     });
@@ -273,17 +277,17 @@ describe('The stand-in of Upsun', function () {
       assert.equal(whole.at(-1)?.seal, true);
       assert.equal(whole.at(-2)?.data?.message, 'Done\n');
       assert.equal((await lines(`${log}?start_at=2`)).length, whole.length - 2);
-      site.standIn.faults.logs({ kind: 'neverSeals' });
+      site.mockServer.faults.logs({ kind: 'neverSeals' });
       assert.equal((await lines(log)).at(-1)?.seal, undefined);
     });
 
     it('stream their log while they go on', async () => {
       await start({ logMissing: 0, logUnsealed: 0 });
-      site.standIn.hold(true);
+      site.mockServer.hold(true);
       const { body } = await site.ask('POST', `${MAIN}/backup`, { safe: true });
       const [{ id }] = body._embedded.activities;
       const reading = site.ask('GET', `/projects/${SHOP}/activities/${id}/log?max_delay=-1`);
-      site.standIn.hold(false);
+      site.mockServer.hold(false);
       const { text } = await reading;
       assert.match(text, /consistent backup of main/);
       assert.match(text, /"seal":true\}\n$/);
@@ -323,7 +327,7 @@ describe('The stand-in of Upsun', function () {
     });
 
     it('are refused where they may not be changed, or are none', async () => {
-      const { standIn } = site;
+      const { mockServer } = site;
       const bad = {
         ...config(1, 1),
         default_config: { manual_count: 1, schedule: [{ interval: '7 days', count: 1 }] },
@@ -332,7 +336,7 @@ describe('The stand-in of Upsun', function () {
         (await site.ask('PATCH', path, { data_retention: { production: bad } })).status,
         400,
       );
-      standIn.project().capabilities.data_retention.enabled = false;
+      mockServer.project().capabilities.data_retention.enabled = false;
       const capabilities = await site.ask('GET', `/projects/${SHOP}/capabilities`);
       assert.equal(capabilities.body.data_retention.enabled, false);
       assert.equal(links(await site.ask('GET', path))['#edit'], undefined);
@@ -343,7 +347,7 @@ describe('The stand-in of Upsun', function () {
 
   describe('faults', () => {
     it('are those that were asked for, as often as they were', async () => {
-      const { faults } = site.standIn;
+      const { faults } = site.mockServer;
       faults.answers({ kind: 'limited', seconds: 3 }, { line: /^GET .*\/backups/, times: 1 });
       assert.equal((await site.ask('GET', MAIN)).status, 200);
       const limited = await site.ask('GET', `${MAIN}/backups`);
@@ -360,23 +364,23 @@ describe('The stand-in of Upsun', function () {
     });
 
     it('cut the connection before anything is done, or after all of it', async () => {
-      const { standIn } = site;
-      const { faults } = standIn;
-      const count = () => standIn.project().activities.length;
+      const { mockServer } = site;
+      const { faults } = mockServer;
+      const count = () => mockServer.project().activities.length;
       const before = count();
       faults.answers({ kind: 'cut', when: 'before' }, { times: 1 });
       await assert.rejects(site.ask('POST', `${MAIN}/backup`, { safe: true }));
       assert.equal(count(), before);
       faults.answers({ kind: 'cut', when: 'after' }, { times: 1 });
       await assert.rejects(site.ask('POST', `${MAIN}/backup`, { safe: true }));
-      await standIn.idle();
+      await mockServer.idle();
       assert.equal(count(), before + 1);
     });
   });
 
   describe('against the descriptions', () => {
     it('says which it holds to', () => {
-      assert.equal(site.standIn.heldTo[0], "the project's own");
+      assert.equal(site.mockServer.validatedAgainst[0], "the project's own");
     });
 
     it('catches requests that are wrong, and does nothing', async () => {
@@ -401,7 +405,7 @@ describe('The stand-in of Upsun', function () {
         const { status } = await site.ask(method, path, body);
         assert.ok(status === 400 || status === 404, `${path}: ${status}`);
         assert.ok(
-          site.standIn.violations.some((one) => rule.test(one)),
+          site.mockServer.violations.some((one) => rule.test(one)),
           String(rule),
         );
       }
@@ -409,16 +413,20 @@ describe('The stand-in of Upsun', function () {
     });
 
     it('catches replies that are wrong', async () => {
-      const [backup] = site.standIn.project().backups;
+      const [backup] = site.mockServer.project().backups;
       Object.assign(backup ?? {}, { status: 'GONE' });
       await site.ask('GET', `${MAIN}/backups`);
       expected = [/the reply to GET .*backups: \/0\/status must be equal to one of/];
     });
 
     it('catches times that are none', async () => {
-      const { backups } = site.standIn.project();
+      const { backups } = site.mockServer.project();
       backups.push(
-        makeBackup({ environment: 'main', created_at: 'yesterday', updated_at: moment() }),
+        makeBackup({
+          environment: 'main',
+          created_at: 'yesterday',
+          updated_at: platformTimestamp(),
+        }),
       );
       await site.ask('GET', `${MAIN}/backups`);
       expected = [/created_at must match format "date-time"/];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { startUpsunStandIn } from '../../standins/upsun/standIn';
-import type { UpsunStandIn, UpsunStandInOptions } from '../../standins/upsun/contract';
+import { startUpsunMock } from '../../standins/upsun/standIn';
+import type { UpsunMock, UpsunMockOptions } from '../../standins/upsun/contract';
 import type { Activity, Backup, Environment, RetentionOfType } from '../../standins/upsun/model';
 
 /** The response fields that these tests read. Responses are validated against the API descriptions. */
@@ -31,18 +31,18 @@ export interface Answer {
 }
 
 /** A mock Upsun, and a minimal client for it. */
-export interface Site {
-  standIn: UpsunStandIn;
+export interface MockClient {
+  mockServer: UpsunMock;
   ask(method: string, path: string, body?: unknown, headers?: object): Promise<Answer>;
   /** Sends a request, and waits for the activity that it starts. */
   done(method: string, path: string, body?: unknown): Promise<Activity>;
 }
 
-export async function standInSite(options: UpsunStandInOptions = {}): Promise<Site> {
-  const standIn = await startUpsunStandIn({ step: 2, ...options });
-  const token = await exchange(standIn);
-  const ask: Site['ask'] = async (method, path, body, headers = {}) => {
-    const reply = await fetch(`${standIn.apiAddress}${path}`, {
+export async function startMockClient(options: UpsunMockOptions = {}): Promise<MockClient> {
+  const mockServer = await startUpsunMock({ step: 2, ...options });
+  const token = await exchangeToken(mockServer);
+  const ask: MockClient['ask'] = async (method, path, body, headers = {}) => {
+    const reply = await fetch(`${mockServer.apiAddress}${path}`, {
       method,
       headers: {
         authorization: `Bearer ${token}`,
@@ -65,24 +65,24 @@ export async function standInSite(options: UpsunStandInOptions = {}): Promise<Si
     };
   };
   return {
-    standIn,
+    mockServer,
     ask,
     done: async (method, path, body) => {
       const accepted = await ask(method, path, body);
       assert.equal(accepted.status, 202, accepted.text);
       const [{ id }] = accepted.body._embedded.activities;
-      await standIn.idle();
-      return standIn.activity(id);
+      await mockServer.idle();
+      return mockServer.activity(id);
     },
   };
 }
 
 /** Exchanges the API token for an access token. */
-export async function exchange(
-  standIn: UpsunStandIn,
-  apiToken = standIn.apiToken,
+export async function exchangeToken(
+  mockServer: UpsunMock,
+  apiToken = mockServer.apiToken,
 ): Promise<string> {
-  const reply = await fetch(`${standIn.authAddress}/oauth2/token`, {
+  const reply = await fetch(`${mockServer.authAddress}/oauth2/token`, {
     method: 'POST',
     headers: {
       authorization: `Basic ${Buffer.from('platform-api-user:').toString('base64')}`,

@@ -9,14 +9,14 @@ import { temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { freePort } from '../../../src/sandbox/parts/ports';
 import { ensureDebianPackage } from '../../../src/sandbox/parts/debian';
 import { listensOnPort } from '../../../src/sandbox/parts/listening';
-import { silent } from '../../../src/sandbox/parts/log';
+import { noLog } from '../../../src/sandbox/parts/log';
 import { plainEnvironment, run, startProcess } from '../../../src/sandbox/parts/processes';
 import type { RunningProcess } from '../../../src/sandbox/parts/processes';
 import { startS3 } from '../../../src/sandbox/parts/s3Server';
 import type { RunningS3 } from '../../../src/sandbox/parts/s3Server';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { openCopies } from '../../../src/vault/copies/openCopies';
-import { openBucket } from '../../../src/vault/copies/s3';
+import { openS3Store } from '../../../src/vault/copies/s3';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import { startFaultProxy } from '../../support/faultProxy';
 import type { Fault, FaultProxy } from '../../support/faultProxy';
@@ -35,7 +35,7 @@ const xml = (status: number, body: string): Fault => ({
 
 /** A folder behind SFTP, and the configuration by which rclone reaches it as `box:`. */
 async function startSftp(folder: string): Promise<RunningProcess> {
-  const rclone = await ensureDebianPackage('rclone', 'rclone', silent);
+  const rclone = await ensureDebianPackage('rclone', 'rclone', noLog);
   const port = await freePort();
   const login = { RCLONE_USER: 'tester', RCLONE_PASS: 'let me in' };
   await mkdir(join(folder, 'there'));
@@ -69,13 +69,13 @@ describe('a place for copies', function () {
   let remove: () => Promise<void>;
   let s3: RunningS3;
   /** A proxy for the S3 server. */
-  let way: FaultProxy;
+  let proxy: FaultProxy;
   let sftp: RunningProcess;
 
   before(async () => {
     ({ path: folder, remove } = await temporaryFolder('copies'));
     [s3, sftp] = await Promise.all([startS3(), startSftp(folder)]);
-    way = await startFaultProxy(s3.endpoint);
+    proxy = await startFaultProxy(s3.endpoint);
     Object.assign(process.env, s3.env, { RCLONE_CONFIG: join(folder, 'rclone.conf') });
     // An older rclone fails if this variable is set.
     Reflect.deleteProperty(process.env, 'AWS_CA_BUNDLE');
@@ -83,13 +83,13 @@ describe('a place for copies', function () {
   after(async () => {
     for (const name of Object.keys(process.env))
       if (!(name in environment)) Reflect.deleteProperty(process.env, name);
-    await way.close();
+    await proxy.close();
     await Promise.all([s3.stop(), sftp.stop()]);
     await remove();
   });
 
   const places = (): [string, string][] => [
-    ['a bucket', `s3://${s3.bucket}/some/prefix?endpoint=${way.address}`],
+    ['a bucket', `s3://${s3.bucket}/some/prefix?endpoint=${proxy.address}`],
     ['what rclone reaches', 'rclone:box:some/prefix'],
     ['a folder', join(folder, 'folder')],
   ];
@@ -156,7 +156,7 @@ describe('a place for copies', function () {
     };
     await assert.rejects(store.put('prod/cut.snap', file, { signal: stop.signal, progress }));
     assert.ok(!(await store.list('prod', signal)).some(({ name }) => name === 'prod/cut.snap'));
-    const parts = () => way.requests.filter(({ path }) => path.includes('partNumber=')).length;
+    const parts = () => proxy.requests.filter(({ path }) => path.includes('partNumber=')).length;
     const sent = parts();
     assert.equal(await store.put('prod/cut.snap', file, context), 'checksum');
     assert.ok(sent >= 2 && parts() - sent <= 5, `${sent} parts, then ${parts() - sent} of 7`);
@@ -168,25 +168,25 @@ describe('a place for copies', function () {
   it('goes on where a connection broke off, up and down', async () => {
     const store = await openCopies(places()[0]?.[1] ?? '');
     const file = await fileOf(join(folder, 'broken'), randomBytes(20 << 20));
-    way.inject({ kind: 'reset' }, { when: (method) => method === 'PUT', times: 2 });
+    proxy.inject({ kind: 'reset' }, { when: (method) => method === 'PUT', times: 2 });
     await store.put('prod/broken.snap', file, context);
-    way.inject({ kind: 'cut', after: 3 << 20 }, { times: 3 });
+    proxy.inject({ kind: 'cut', after: 3 << 20 }, { times: 3 });
     const back = await buffer(await store.read('prod/broken.snap', signal));
-    way.inject(undefined);
+    proxy.inject(undefined);
     assert.equal(createHash('sha256').update(back).digest('hex'), file.sha256);
     store.close();
   });
 
   it('asks again where the server keeps silent, up and down', async () => {
-    const options = { endpoint: way.address };
-    const store = await openBucket(
+    const options = { endpoint: proxy.address };
+    const store = await openS3Store(
       { kind: 's3', bucket: s3.bucket, prefix: 'x', options },
       { silence: 2_000 },
     );
     const file = await fileOf(join(folder, 'silent'), randomBytes(2 << 20));
-    way.inject({ kind: 'silent' }, { times: 1 });
+    proxy.inject({ kind: 'silent' }, { times: 1 });
     await store.put('silent.snap', file, context);
-    way.inject({ kind: 'stall', after: 1 << 20 }, { times: 1 });
+    proxy.inject({ kind: 'stall', after: 1 << 20 }, { times: 1 });
     const back = await buffer(await store.read('silent.snap', signal));
     assert.equal(createHash('sha256').update(back).digest('hex'), file.sha256);
     store.close();
@@ -209,7 +209,7 @@ describe('a place for copies', function () {
   it('tells what a full server says, and how long a bucket keeps all', async () => {
     const store = await openCopies(places()[0]?.[1] ?? '');
     const file = await fileOf(join(folder, 'full'), Buffer.from('full'));
-    way.inject(xml(507, '<Error><Code>XMinioStorageFull</Code></Error>'), {
+    proxy.inject(xml(507, '<Error><Code>XMinioStorageFull</Code></Error>'), {
       when: (method) => method === 'PUT',
     });
     await assert.rejects(
@@ -217,9 +217,11 @@ describe('a place for copies', function () {
       (error: unknown) => code('copies.full')(error) && /XMinioStorageFull/.test(String(error)),
     );
     const rule = '<DefaultRetention><Mode>GOVERNANCE</Mode><Days>30</Days></DefaultRetention>';
-    way.inject(xml(200, `<ObjectLockConfiguration><Rule>${rule}</Rule></ObjectLockConfiguration>`));
+    proxy.inject(
+      xml(200, `<ObjectLockConfiguration><Rule>${rule}</Rule></ObjectLockConfiguration>`),
+    );
     assert.match((await store.rule?.(signal)) ?? '', /30 days/);
-    way.inject(undefined);
+    proxy.inject(undefined);
     assert.equal(await store.rule?.(signal), undefined);
     store.close();
   });
@@ -273,7 +275,7 @@ describe('a place for copies', function () {
     // Opening the folder as a vault also cleans up.
     await writeFile(left, 'being written');
     const vault = openFolderVault({ folder: at, clock: { now: () => new Date() } });
-    assert.deepEqual(await vault.recover('prod'), []);
+    assert.deepEqual(await vault.cleanUp('prod'), []);
     assert.deepEqual(await plainFiles(at), ['old.snap.partial']);
     await lock.release();
     await (await other.lock?.('prod'))?.release();

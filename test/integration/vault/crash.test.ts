@@ -21,10 +21,10 @@ const STRIDE = isWindows ? 7 : 1;
 /** Opens and cleans up a vault, as the next start of the program does. */
 async function restart(folder: string) {
   const vault = openFolderVault({ folder, clock, settleMs: 0 });
-  await vault.recover();
-  for (const { path, former } of await vault.strays()) {
+  await vault.cleanUp();
+  for (const { path, previous } of await vault.findUnmanagedFiles()) {
     const content = await readAll(await vault.read(backupAt(path)));
-    await vault.adopt(path, { ...manifestFor(content), bytes: content.length }, former?.id);
+    await vault.importFile(path, { ...manifestFor(content), bytes: content.length }, previous?.id);
   }
   return vault;
 }
@@ -38,7 +38,7 @@ function backupAt(path: string): Backup {
 }
 
 /** Asserts that the vault contains only intact backups: each file has a manifest and matches its checksum. */
-async function checkWhole(folder: string): Promise<Backup[]> {
+async function assertIntact(folder: string): Promise<Backup[]> {
   const vault = await restart(folder);
   const backups = await vault.list();
   assert.deepEqual(vault.problems(), []);
@@ -54,7 +54,7 @@ async function checkWhole(folder: string): Promise<Backup[]> {
   const locks = ['.lock', '.lock.json'];
   const found = (await readdir(join(folder, 'prod'))).filter((name) => !locks.includes(name));
   assert.deepEqual(found.sort(), expected.sort(), 'nothing is left over');
-  assert.deepEqual(await vault.recover(), [], 'all was done in one go');
+  assert.deepEqual(await vault.cleanUp(), [], 'all was done in one go');
   return backups;
 }
 
@@ -137,14 +137,14 @@ describe('a process killed in the middle of a change to the vault', function () 
         await mkdir(dirname(path), { recursive: true });
         await writeFile(path, 'last night');
         const vault = openFolderVault({ folder, clock, settleMs: 0 });
-        const { manifest } = await vault.adopt(path, manifestFor(Buffer.from('last night')));
+        const { manifest } = await vault.importFile(path, manifestFor(Buffer.from('last night')));
         await writeFile(path, Buffer.alloc(7));
         return manifest.id;
       },
-      check: ([backup, ...others], former) => {
+      check: ([backup, ...others], previous) => {
         assert.deepEqual(others, []);
         assert.equal(backup?.manifest.file, 'latest.snap');
-        assert.notEqual(backup.manifest.id, former, 'what it was before is gone');
+        assert.notEqual(backup.manifest.id, previous, 'what it was before is gone');
         return true;
       },
     },
@@ -176,7 +176,7 @@ describe('a process killed in the middle of a change to the vault', function () 
         // A file in the root has no cluster yet; the next start would ask or guess.
         const inRoot = join(folder, 'dropped.snap');
         if (existsSync(inRoot)) await rename(inRoot, join(folder, 'prod', 'dropped.snap'));
-        return { result, isNew: check(await checkWhole(folder), argument) };
+        return { result, isNew: check(await assertIntact(folder), argument) };
       } catch (error) {
         throw new Error(`killed at step ${dieAt} of ${action}`, { cause: error });
       } finally {
@@ -196,7 +196,7 @@ describe('a process killed in the middle of a change to the vault', function () 
       assert.deepEqual(recovered, []);
       await writer.commit({ ...manifest });
       await lock.release();
-      assert.equal((await checkWhole(folder)).length, 1);
+      assert.equal((await assertIntact(folder)).length, 1);
     } finally {
       await remove();
     }

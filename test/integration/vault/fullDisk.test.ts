@@ -4,7 +4,7 @@ import { chmod, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openFolderVault, type FolderVault } from '../../../src/vault/folderVault';
-import { needs } from '../../support/system';
+import { requireUnixFeature } from '../../support/system';
 import { clock, someManifest, withCode, writeBackup } from '../../unit/vault/fixtures';
 
 /** A disk of four megabytes, where this user may mount one. */
@@ -82,7 +82,7 @@ describe('a vault on a disk that is full or read-only', function () {
   });
 
   it('says that it may not write there, and still lists and reads', async () => {
-    needs('modes');
+    requireUnixFeature('modes');
     const [kept] = await vault.list();
     assert.ok(kept);
     const folder = join(top, 'prod');

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { Workplace } from '../cli/support';
+import { CliWorkspace } from '../cli/support';
 
 const STORED = join(repositoryRoot, 'test/support/stored/version1');
 
@@ -14,7 +14,7 @@ describe('A vault that knows itself, from the command line', function () {
   this.timeout(300_000);
   let consul: RunningConsul;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
   let places = 0;
 
   before(async () => {
@@ -26,7 +26,7 @@ describe('A vault that knows itself, from the command line', function () {
     await folder.remove();
   });
   beforeEach(async () => {
-    at = new Workplace(join(folder.path, String(++places)));
+    at = new CliWorkspace(join(folder.path, String(++places)));
     await at.configure({
       prod: {
         system: 'consul',

@@ -7,11 +7,11 @@ import type { LocalFile } from '../../../src/core/ports';
 import { isClusterBackupError } from '../../../src/core/errors';
 import { ensureDebianPackage } from '../../../src/sandbox/parts/debian';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { silent } from '../../../src/sandbox/parts/log';
+import { noLog } from '../../../src/sandbox/parts/log';
 import { run } from '../../../src/sandbox/parts/processes';
 import { ensureRcloneOf } from '../../../src/sandbox/parts/rclone';
 import { startSshServer } from '../../../src/sandbox/parts/sshServer';
-import { openRemote } from '../../../src/vault/copies/rclone';
+import { openRcloneStore } from '../../../src/vault/copies/rclone';
 
 const code = (expected: string) => (error: unknown) =>
   isClusterBackupError(error) && error.code === expected;
@@ -27,7 +27,7 @@ describe('Copies by rclone', function () {
 
   before(async () => {
     ({ path: folder, remove } = await temporaryFolder('rclone'));
-    await ensureDebianPackage('rclone', 'rclone', silent);
+    await ensureDebianPackage('rclone', 'rclone', noLog);
     await Promise.all(['there', 'crypt'].map((name) => mkdir(join(folder, name))));
     const password = (await run('rclone', ['obscure', 'secret'])).trim();
     const config = [
@@ -60,7 +60,7 @@ describe('Copies by rclone', function () {
     it(`are verified where they are, with the rclone of Debian ${suite}`, async () => {
       use(await ensureRcloneOf(suite));
       const inner = `${suite} 100% #1?`;
-      const store = openRemote(`box:${inner}`);
+      const store = openRcloneStore(`box:${inner}`);
       assert.deepEqual(await store.list('', signal), []);
       // A damaged copy of the same size and time is replaced.
       const there = join(folder, 'there', inner, 'prod');
@@ -79,7 +79,7 @@ describe('Copies by rclone', function () {
       await store.remove('prod/one.snap', signal);
       const missing = buffer(await store.read('prod/one.snap', signal));
       await assert.rejects(missing, code('copies.notThere'));
-      const encrypted = openRemote(`crypt:${inner}`);
+      const encrypted = openRcloneStore(`crypt:${inner}`);
       assert.equal(await encrypted.put('prod/one.snap', file, context), 'readBack');
     });
   }
@@ -87,7 +87,7 @@ describe('Copies by rclone', function () {
   it('get no name when they differ from the backup', async () => {
     // The file is replaced after it was read, just before rclone sends it.
     const programs = join(folder, 'replacing');
-    const rclone = await ensureDebianPackage('rclone', 'rclone', silent);
+    const rclone = await ensureDebianPackage('rclone', 'rclone', noLog);
     const other = join(folder, 'other.snap');
     await mkdir(programs);
     const script = `#!/bin/sh\ncase "$*" in *copyto*) cp "${other}" "${join(folder, 'swapped')}";; esac\nexec ${rclone} "$@"\n`;
@@ -97,7 +97,7 @@ describe('Copies by rclone', function () {
     use(programs);
     const swapped = { ...file, path: join(folder, 'swapped') };
     await writeFile(swapped.path, await readFile(file.path));
-    const putting = openRemote('box:swapped').put('prod/x.snap', swapped, context);
+    const putting = openRcloneStore('box:swapped').put('prod/x.snap', swapped, context);
     await assert.rejects(putting, code('copies.mismatch'));
     assert.deepEqual(await readdir(join(folder, 'there', 'swapped', 'prod')), []);
   });
@@ -107,7 +107,7 @@ describe('Copies by rclone', function () {
     await mkdir(join(closed, 'inner', 'prod'), { recursive: true });
     await writeFile(join(closed, 'inner', 'prod', 'x'), 'x');
     const programs = join(folder, 'unprivileged');
-    const rclone = await ensureDebianPackage('rclone', 'rclone', silent);
+    const rclone = await ensureDebianPackage('rclone', 'rclone', noLog);
     await mkdir(programs);
     // Root can read everything, so rclone runs as another user.
     const user =
@@ -120,11 +120,11 @@ describe('Copies by rclone', function () {
     use(programs);
     try {
       const denied = code('copies.denied');
-      await assert.rejects(openRemote('box:closed').list('', signal), denied);
-      await assert.rejects(openRemote('box:closed/inner').list('prod', signal), denied);
-      const reading = buffer(await openRemote('box:closed/inner').read('prod/x', signal));
+      await assert.rejects(openRcloneStore('box:closed').list('', signal), denied);
+      await assert.rejects(openRcloneStore('box:closed/inner').list('prod', signal), denied);
+      const reading = buffer(await openRcloneStore('box:closed/inner').read('prod/x', signal));
       await assert.rejects(reading, denied);
-      assert.deepEqual(await openRemote('box:none/inner').list('prod', signal), []);
+      assert.deepEqual(await openRcloneStore('box:none/inner').list('prod', signal), []);
     } finally {
       await chmod(closed, 0o700);
     }
@@ -139,7 +139,7 @@ describe('Copies by rclone', function () {
     );
     process.env['RCLONE_CONFIG'] = locked;
     try {
-      await assert.rejects(openRemote('box:').list('', signal), code('copies.rclonePassword'));
+      await assert.rejects(openRcloneStore('box:').list('', signal), code('copies.rclonePassword'));
     } finally {
       process.env['RCLONE_CONFIG'] = own;
     }
@@ -155,7 +155,7 @@ describe('Copies by rclone', function () {
       ];
       await writeFile(join(folder, 'ssh.conf'), config.join('\n'));
       process.env['RCLONE_CONFIG'] = join(folder, 'ssh.conf');
-      const store = openRemote(`ssh:${join(folder, 'sftp')}`);
+      const store = openRcloneStore(`ssh:${join(folder, 'sftp')}`);
       assert.equal(await store.put('prod/one.snap', file, context), 'checksum');
       assert.deepEqual(await store.list('prod', signal), [
         { name: 'prod/one.snap', bytes: file.bytes },

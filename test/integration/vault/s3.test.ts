@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { CopyStore, LocalFile, ProgressUpdate } from '../../../src/core/ports';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { openBucket } from '../../../src/vault/copies/s3';
+import { openS3Store } from '../../../src/vault/copies/s3';
 import { startMockS3 } from '../../support/mockS3';
 import type { Behaviour, MockS3 } from '../../support/mockS3';
-import { refused } from '../../support/refused';
+import { expectError } from '../../support/refused';
 
 type Found = (error: null, ...found: unknown[]) => void;
 
@@ -33,7 +33,7 @@ describe('a storage service that', function () {
     return { path, bytes: bytes.length, sha256: createHash('sha256').update(bytes).digest('hex') };
   };
   const open = (options = {}, limits = {}): Promise<CopyStore> =>
-    openBucket(
+    openS3Store(
       {
         kind: 's3',
         bucket: 'backups',
@@ -101,7 +101,7 @@ describe('a storage service that', function () {
       await store.put(NAME, small, context);
       await store.put('prod/y.snap', small, context);
       mock.behaviour = behaviour;
-      assert.match((await refused(run(store), `copies.${code}`)).message, message);
+      assert.match((await expectError(run(store), `copies.${code}`)).message, message);
       store.close();
     });
   }
@@ -109,7 +109,7 @@ describe('a storage service that', function () {
   it('hides whether a file exists from users who may not list is not taken for an empty one', async () => {
     mock.behaviour = { denied: ['s3:ListBucket'] };
     const store = await open();
-    const { message } = await refused(store.read(NAME, signal), 'copies.denied');
+    const { message } = await expectError(store.read(NAME, signal), 'copies.denied');
     assert.match(message, /s3:GetObject/);
     store.close();
   });
@@ -154,7 +154,7 @@ describe('a storage service that', function () {
   it('stores something else is found out, and the copy is deleted', async () => {
     mock.behaviour = { isCorrupting: true, hasOpaqueTags: true };
     const store = await open();
-    await refused(store.put(NAME, small, context), 'copies.mismatch');
+    await expectError(store.put(NAME, small, context), 'copies.mismatch');
     assert.deepEqual(await list(store), []);
     store.close();
   });
@@ -176,7 +176,7 @@ describe('a storage service that', function () {
     assert.deepEqual(await list(store), []);
     assert.match((await store.rule?.(signal)) ?? '', /old versions .* cost money/);
     mock.behaviour.denied = ['s3:DeleteObjectVersion', 's3:DeleteObject'];
-    await refused(store.remove(NAME, signal), 'copies.denied');
+    await expectError(store.remove(NAME, signal), 'copies.denied');
     store.close();
   });
 
@@ -184,7 +184,7 @@ describe('a storage service that', function () {
     const profile = (key: string) =>
       `[profile own]\nendpoint_url = ${mock.address}\naws_access_key_id = ${key}\naws_secret_access_key = x\n`;
     await writeFile(join(folder.path, 'config'), profile('TWO'));
-    const store = await openBucket({
+    const store = await openS3Store({
       ...{ kind: 's3', bucket: 'backups', prefix: '' },
       options: { profile: 'own' },
     });
@@ -194,7 +194,7 @@ describe('a storage service that', function () {
       await store.put(NAME, small, context);
     }
     mock.behaviour = { key: 'FOUR' };
-    await refused(list(store), 'copies.denied');
+    await expectError(list(store), 'copies.denied');
     store.close();
   });
 
@@ -204,7 +204,7 @@ describe('a storage service that', function () {
     assert.equal(await store.put(NAME, large, context), 'checksum');
     assert.ok(mock.urls.every((url) => url.startsWith('http://s3.invalid:9000/backups/')));
     await mock.close();
-    const { next } = await refused(list(store), 'copies.unreachable');
+    const { next } = await expectError(list(store), 'copies.unreachable');
     assert.match(next, /HTTP_PROXY/);
     store.close();
     mock = await startMockS3();

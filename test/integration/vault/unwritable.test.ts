@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { Workplace } from '../cli/support';
+import { CliWorkspace } from '../cli/support';
 
 const valueOf = async (consul: RunningConsul) =>
   (await consul.request('GET', '/v1/kv/greeting?raw')).body.toString();
@@ -14,7 +14,7 @@ describe('A vault that can’t be written, from the command line', function () {
   this.timeout(300_000);
   let consul: RunningConsul;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
   let id: string;
   let places = 0;
 
@@ -29,7 +29,7 @@ describe('A vault that can’t be written, from the command line', function () {
 
   /** A backup in a vault on a disk of its own, of two megabytes. */
   beforeEach(async () => {
-    at = new Workplace(join(folder.path, String(++places)));
+    at = new CliWorkspace(join(folder.path, String(++places)));
     await mkdir(at.vault, { recursive: true });
     execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=2m', 'tmpfs', at.vault]);
     await at.configure({ prod: { system: 'consul', address: consul.address } });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { inspections } from '../../../src/app/inspections';
+import { inspectOperations } from '../../../src/app/inspections';
 import type { FileRequest, FileState, RowsQuery } from '../../../src/app/messages/fileMessages';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { waitFor } from '../../../src/sandbox/parts/wait';
@@ -35,7 +35,7 @@ describe('The page of a backup, in a browser', function () {
       editorFormat: 'consul',
       decryption: {},
     } as const;
-    const shown = await inspections.inspect(request, coreContext());
+    const shown = await inspectOperations.inspect(request, coreContext());
     await folder.remove();
     state = { kind: 'shown', shown };
     await page.reply({ type: 'state', name: 'a.swarm.tar', state, file: 'same' });
@@ -151,8 +151,8 @@ describe('The page of a backup, in a browser', function () {
   });
 
   it('needs no scrolling sideways in 300 pixels', async () => {
-    assert.deepEqual(await page.measured(), { width: 300, nameless: [] });
-    assert.deepEqual(page.complaints, []);
+    assert.deepEqual(await page.measureLayout(), { width: 300, nameless: [] });
+    assert.deepEqual(page.browserErrors, []);
   });
 
   it('tells copies that were verified from those that can’t be read', async () => {

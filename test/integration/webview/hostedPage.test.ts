@@ -66,7 +66,7 @@ describe('The page of a backup on a platform, in a browser', function () {
     const wide = await page.page.evaluate(() => document.documentElement.scrollWidth);
     assert.ok(wide <= 400, `${wide} pixels wide`);
     assert.match(await page.page.getByRole('status').innerText(), /This backup failed\. no leader/);
-    assert.deepEqual(page.complaints, []);
+    assert.deepEqual(page.browserErrors, []);
   });
 
   it('marks the state of each component, and says that a running backup is followed', async () => {
@@ -166,7 +166,7 @@ describe('The plan of a restore on the platform’s side, in a browser', functio
     await page.page.getByRole('button', { name: 'Restore…' }).click();
     assert.deepEqual((await page.sent()).at(-1), { type: 'restore', edit: 2 });
     assert.match(await page.page.locator('main').innerText(), /No safety backup/);
-    assert.deepEqual(page.complaints, []);
+    assert.deepEqual(page.browserErrors, []);
   });
 
   it('says why there can be no safety backup', async () => {

@@ -4,13 +4,13 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import type { BuildOptions, Plugin } from 'esbuild';
-import type { Inspections } from '../../../src/app/inspections';
+import type { InspectOperations } from '../../../src/app/inspections';
 import type { InspectedFile } from '../../../src/core/ports';
 import { repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { systemById } from '../../../src/systems/registry';
 import { ScreenPage } from '../../support/screenPage';
 import { coreContext } from '../../unit/core/fakes';
-import { Workplace } from '../cli/support';
+import { CliWorkspace } from '../cli/support';
 
 /** All that a developer writes: one line that records the fact, and one that words it. */
 const EDITS = [
@@ -41,14 +41,14 @@ const withNewFact: Plugin = {
 };
 
 interface Editor {
-  inspections: Inspections;
+  inspections: InspectOperations;
   backupItem(node: object, now: Date): { description: string; tooltip: { value: string } };
 }
 
 describe('A new fact about a backup, recorded once and worded once', function () {
   this.timeout(180_000);
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let at: Workplace;
+  let at: CliWorkspace;
   let editor: Editor;
   let shown: InspectedFile;
 
@@ -85,7 +85,7 @@ describe('A new fact about a backup, recorded once and worded once', function ()
     const stdin = { contents, resolveDir: join(repositoryRoot, 'src') };
     editor = createRequire(__filename)(await bundle('editor.js', { ...node, stdin })) as Editor;
 
-    at = new Workplace(folder.path, {}, cli);
+    at = new CliWorkspace(folder.path, {}, cli);
     await at.configure({ prod: { system: 'consul', address: `unix://${folder.path}/none.sock` } });
     await cp(join(repositoryRoot, 'test/support/stored/version1/vault'), at.vault, {
       recursive: true,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { PolicyRequest, ShownPolicy } from '../../../src/app/messages/policyMessages';
-import { workOf } from '../../support/browser';
+import { startCpuTimer } from '../../support/browser';
 import { backupsEvery, shownPolicy } from '../../support/policyPage';
 import { ScreenPage } from '../../support/screenPage';
 
@@ -10,9 +10,9 @@ describe('The page of a cluster’s policy in a browser', function () {
 
   beforeEach(async () => (screen = await ScreenPage.open('policy')));
   afterEach(async () => {
-    const { complaints } = screen;
+    const { browserErrors } = screen;
     await screen.close();
-    assert.deepEqual(complaints, []);
+    assert.deepEqual(browserErrors, []);
   });
 
   const show = async (shown: ShownPolicy = shownPolicy()) => {
@@ -58,7 +58,7 @@ describe('The page of a cluster’s policy in a browser', function () {
       const box = await one.boundingBox();
       assert.ok(box !== null && box.y > 0 && box.y + box.height <= 700, JSON.stringify(box));
     }
-    const { width } = await screen.measured();
+    const { width } = await screen.measureLayout();
     assert.ok(width <= 300, `${width}`);
   });
 
@@ -251,7 +251,7 @@ describe('The page of a cluster’s policy in a browser', function () {
     await kept(1).fill('400');
     await screen.page.getByText('With the change', { exact: true }).waitFor();
     await slider().focus();
-    const worked = await workOf(screen.page);
+    const worked = await startCpuTimer(screen.page);
     const before = await worked();
     await screen.page.evaluate(() => {
       const input = document.querySelector<HTMLInputElement>('#date');
@@ -270,7 +270,7 @@ describe('The page of a cluster’s policy in a browser', function () {
     await show();
     await kept(1).fill('10');
     await screen.page.getByText('With the change', { exact: true }).waitFor();
-    const { width, nameless } = await screen.measured();
+    const { width, nameless } = await screen.measureLayout();
     assert.ok(width <= 400, `${width}`);
     assert.deepEqual(nameless, []);
   });

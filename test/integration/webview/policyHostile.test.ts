@@ -49,7 +49,7 @@ describe('What others wrote, on the page of a cluster’s policy', function () {
     const vault = screen.page.getByRole('row', { name: /^Vault/ });
     assert.ok((await vault.innerText()).includes(MARKUP));
     assert.equal(await hacked(), false);
-    assert.deepEqual(screen.complaints, []);
+    assert.deepEqual(screen.browserErrors, []);
   });
 
   it('can’t turn a path, a label or a command round unseen', async () => {
@@ -83,12 +83,12 @@ describe('What others wrote, on the page of a cluster’s policy', function () {
       document.body.append(script);
     }, MARKUP);
     // The browser reports both violations, each with the directive that forbids it.
-    const stopped = (part: RegExp) => screen.complaints.some((line) => part.test(line));
+    const stopped = (part: RegExp) => screen.browserErrors.some((line) => part.test(line));
     for (const part of [/script-src 'nonce-/, /default-src 'none'/]) {
       await screen.page.waitForFunction(() => document.readyState === 'complete');
       const end = Date.now() + 30_000;
       while (!stopped(part) && Date.now() < end) await screen.page.waitForTimeout(20);
-      assert.ok(stopped(part), `${part.source}: ${screen.complaints.join('\n')}`);
+      assert.ok(stopped(part), `${part.source}: ${screen.browserErrors.join('\n')}`);
     }
     assert.equal(await hacked(), false);
   });

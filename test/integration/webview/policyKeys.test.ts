@@ -5,7 +5,7 @@ import { shownPolicy } from '../../support/policyPage';
 import { ScreenPage } from '../../support/screenPage';
 
 /** More stops than any page has. */
-const MOST_STOPS = 200;
+const MAX_TAB_STOPS = 200;
 
 describe('The page of a cluster’s policy with the keyboard alone', function () {
   this.timeout(180_000);
@@ -17,15 +17,15 @@ describe('The page of a cluster’s policy with the keyboard alone', function ()
     await screen.page.getByRole('heading', { name: 'Policy: prod' }).waitFor();
   });
   afterEach(async () => {
-    const { complaints } = screen;
+    const { browserErrors } = screen;
     await screen.close();
-    assert.deepEqual(complaints, []);
+    assert.deepEqual(browserErrors, []);
   });
 
   const press = (key: string) => screen.page.keyboard.press(key);
   /** Presses Tab until the control has the focus. Fails if it never does. */
   const tabTo = async (wanted: Locator) => {
-    for (let stop = 0; stop < MOST_STOPS; stop++) {
+    for (let stop = 0; stop < MAX_TAB_STOPS; stop++) {
       await press('Tab');
       if (await wanted.evaluate((one) => one === document.activeElement)) return;
     }
@@ -50,7 +50,7 @@ describe('The page of a cluster’s policy with the keyboard alone', function ()
       document.documentElement.style.setProperty('--vscode-focusBorder', 'blue');
     });
     const stops: string[] = [];
-    for (let stop = 0; stop < MOST_STOPS; stop++) {
+    for (let stop = 0; stop < MAX_TAB_STOPS; stop++) {
       await press('Tab');
       const at = await screen.page.evaluate(() => {
         const one = document.activeElement as HTMLElement;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Recovery, RecoveryStep } from '../../../src/core/recovery';
 import { ScreenPage } from '../../support/screenPage';
-import { quorumSheet } from '../../../src/sheets/recovery';
+import { quorumRecoverySheet } from '../../../src/sheets/recovery';
 import type { RecoveryState } from '../../../src/sheets/recovery';
 import type { SheetRequest } from '../../../src/vscode/panels/shownPage';
 
@@ -51,19 +51,19 @@ describe('The page of the walk back from lost quorum in a browser', function () 
     screen = await ScreenPage.open('sheet', { width: 320 });
   });
   afterEach(async () => {
-    const { complaints } = screen;
+    const { browserErrors } = screen;
     await screen.close();
-    assert.deepEqual(complaints, []);
+    assert.deepEqual(browserErrors, []);
   });
 
-  const show = (shown: RecoveryState) => screen.reply({ shown: quorumSheet(shown) });
+  const show = (shown: RecoveryState) => screen.reply({ shown: quorumRecoverySheet(shown) });
   const focused = () => screen.page.evaluate(() => document.activeElement?.id);
 
   it('is no wider than a narrow window, with all opened, and every control has a name', async () => {
     await show(seen);
     await screen.page.getByText('Join managers').click();
     await screen.page.getByText('docker swarm join').waitFor();
-    const { width, nameless } = await screen.measured();
+    const { width, nameless } = await screen.measureLayout();
     assert.equal(width, 320);
     assert.deepEqual(nameless, []);
   });

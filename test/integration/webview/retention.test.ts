@@ -10,10 +10,10 @@ describe('The page of a platform’s retention in a browser', function () {
 
   beforeEach(async () => (screen = await ScreenPage.open('policy')));
   afterEach(async () => {
-    const { complaints } = screen;
+    const { browserErrors } = screen;
     await screen.close();
     // The page must not have violated its content security policy.
-    assert.deepEqual(complaints, []);
+    assert.deepEqual(browserErrors, []);
   });
 
   const show = async (changes: Partial<ShownPolicy> = {}) => {
@@ -361,7 +361,7 @@ describe('The page of a platform’s retention in a browser', function () {
     await show();
     await kept(1).fill('3');
     await screen.page.getByText('With the change', { exact: true }).waitFor();
-    const { width, nameless } = await screen.measured();
+    const { width, nameless } = await screen.measureLayout();
     assert.ok(width <= 400, `${width}`);
     assert.deepEqual(nameless, []);
   });

@@ -18,11 +18,11 @@ describe('a sheet on a page', () => {
       { type: 'restore', on: undefined },
     ]);
     assert.equal(await page.locator('h1').textContent(), text);
-    assert.deepEqual(await screen.measured(), { width: 300, nameless: [] });
+    assert.deepEqual(await screen.measureLayout(), { width: 300, nameless: [] });
     assert.deepEqual(await page.locator('tbody th').allTextContents(), ['large', 'small']);
     await page.getByRole('button', { name: 'Size' }).click();
     assert.deepEqual(await page.locator('tbody th').allTextContents(), ['small', 'large']);
-    assert.deepEqual(screen.complaints, []);
+    assert.deepEqual(screen.browserErrors, []);
     await screen.close();
   });
 });

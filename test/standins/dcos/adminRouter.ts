@@ -3,7 +3,7 @@ import type { BackupService } from './backupService';
 import { ServiceRefusal } from './backupService';
 import type { DcosSettings, MarathonGroup } from './contract';
 import type { Iam, Permission } from './iam';
-import { toldGroups } from './marathon';
+import { renderGroups } from './marathon';
 import { json, page } from './pages';
 
 export interface Reply {
@@ -13,7 +13,7 @@ export interface Reply {
 }
 
 /** The services behind Admin Router. */
-export interface Behind {
+export interface Backends {
   settings: DcosSettings;
   version: string;
   variant: 'enterprise' | 'open';
@@ -26,29 +26,29 @@ export interface Behind {
 
 const BACKUP = '/system/v1/backup/v1';
 const MARATHON = '/service/marathon';
-const GATEWAY = [502, 503, 504];
+const GATEWAY_STATUSES = [502, 503, 504];
 
 /** Mocks Admin Router: checks permissions, and responds with HTML pages if a request is denied or a service is down. */
-export function adminRouter(behind: Behind) {
-  const { settings, variant, iam, service } = behind;
-  let away = { requests: 0, until: 0, said: 0 };
+export function createAdminRouter(backends: Backends) {
+  const { settings, variant, iam, service } = backends;
+  let away = { requests: 0, until: 0, output: 0 };
 
   /** Returns a page with status 502, 503 or 504 in turn, while Marathon restarts. */
   const gatewayError = (): Reply | undefined => {
     if (away.requests <= 0 && Date.now() >= away.until) return undefined;
     away.requests--;
-    return page(GATEWAY[away.said++ % GATEWAY.length] ?? 502);
+    return page(GATEWAY_STATUSES[away.output++ % GATEWAY_STATUSES.length] ?? 502);
   };
 
   /** Returns the refusal, or undefined if the request is allowed. */
-  const denied = async (
+  const checkPermission = async (
     headers: IncomingHttpHeaders,
     permission: Permission,
   ): Promise<Reply | undefined> => {
     const scheme = { 'www-authenticate': variant === 'enterprise' ? 'acsjwt' : 'oauthjwt' };
-    const who = await iam.whoAsks(headers);
-    if (who === undefined) return page(401, scheme);
-    return iam.may(who, permission) ? undefined : page(403, scheme);
+    const user = await iam.authenticate(headers);
+    if (user === undefined) return page(401, scheme);
+    return iam.may(user, permission) ? undefined : page(403, scheme);
   };
 
   const backups = async (
@@ -58,8 +58,8 @@ export function adminRouter(behind: Behind) {
     body: string,
   ): Promise<Reply> => {
     if (variant === 'open') return page(404);
-    const no = await denied(headers, 'dcos:adminrouter:ops:system-backup');
-    if (no !== undefined) return no;
+    const refusal = await checkPermission(headers, 'dcos:adminrouter:ops:system-backup');
+    if (refusal !== undefined) return refusal;
     if (settings.away.service) {
       const gone = gatewayError();
       if (gone !== undefined) return gone;
@@ -86,15 +86,15 @@ export function adminRouter(behind: Behind) {
     url: URL,
     headers: IncomingHttpHeaders,
   ): Promise<Reply> => {
-    const no = await denied(headers, 'dcos:adminrouter:service:marathon');
-    if (no !== undefined) return no;
+    const refusal = await checkPermission(headers, 'dcos:adminrouter:service:marathon');
+    if (refusal !== undefined) return refusal;
     const gone = gatewayError();
     if (gone !== undefined) return gone;
     switch (`${method} ${url.pathname.slice(MARATHON.length)}`) {
       case 'GET /v2/groups':
         return json(
           200,
-          toldGroups(behind.groups(), url.searchParams.getAll('embed'), settings.tellsAll),
+          renderGroups(backends.groups(), url.searchParams.getAll('embed'), settings.embedsAll),
         );
       case 'GET /v2/info':
         return json(200, {
@@ -135,7 +135,7 @@ export function adminRouter(behind: Behind) {
     switch (`${method} ${pathname}`) {
       case 'GET /dcos-metadata/dcos-version.json':
         return json(200, {
-          version: behind.version,
+          version: backends.version,
           'dcos-image-commit': '8f5a2d1f3b6d2b7d4c9e1a0f5e6d7c8b9a0f1e2d',
           'bootstrap-id': 'b1a7c3e5d9f0a2b4c6d8e0f1a3b5c7d9e1f2a4b6',
           'dcos-variant': variant,
@@ -145,12 +145,12 @@ export function adminRouter(behind: Behind) {
       case 'POST /acs/api/v1/auth/login':
         return logIn(body);
       case 'GET /ca/dcos-ca.crt':
-        return behind.ca === undefined
+        return backends.ca === undefined
           ? page(404)
           : {
               status: 200,
               headers: { 'content-type': 'application/x-x509-ca-cert' },
-              body: behind.ca,
+              body: backends.ca,
             };
       default:
         return page(404);
@@ -161,7 +161,7 @@ export function adminRouter(behind: Behind) {
     answer,
     restarts(): void {
       const { requests, milliseconds } = settings.away;
-      away = { requests, until: Date.now() + milliseconds, said: 0 };
+      away = { requests, until: Date.now() + milliseconds, output: 0 };
     },
   };
 }

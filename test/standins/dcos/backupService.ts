@@ -9,7 +9,7 @@ import type {
   MarathonGroup,
   RestoreMetadata,
 } from './contract';
-import { parsed } from './iam';
+import { tryParseJson } from './iam';
 import * as shapes from './shapes';
 
 /** Answered as `{"errors":[…]}`. */
@@ -33,7 +33,7 @@ interface Work {
   end(failed: ComponentStatus | undefined): void;
 }
 
-interface Kept {
+interface StoredBackup {
   metadata: BackupMetadata;
   /** The index of the master that stores the backup. */
   master: number;
@@ -43,7 +43,7 @@ interface Kept {
 }
 
 /** The backup service's dependencies. */
-export interface Surroundings {
+export interface ServiceDependencies {
   settings: DcosSettings;
   version: string;
   masters: number;
@@ -60,30 +60,35 @@ export class BackupService {
   /** Work of this kind does not finish while this is set. */
   held: DcosWork | undefined;
   readonly broken: string[] = [];
-  readonly #kept: Kept[] = [];
+  readonly #stored: StoredBackup[] = [];
   #asked = 0;
 
-  constructor(private readonly around: Surroundings) {}
+  constructor(private readonly around: ServiceDependencies) {}
 
   /** Handles a request below `/system/v1/backup/v1`. Undefined means an empty response. */
   answer(method: string, url: URL, body: string): unknown {
     const { master } = this.around.settings;
-    const here = master === 'alternating' ? this.#asked++ % this.around.masters : master;
+    const masterIndex = master === 'alternating' ? this.#asked++ % this.around.masters : master;
     switch (`${method} ${url.pathname}`) {
       case 'GET /list': {
-        const list = this.#list(url.searchParams.get('prefix') ?? '', here);
-        return this.#formed(this.#told(shapes.backupList, list));
+        const list = this.#list(url.searchParams.get('prefix') ?? '', masterIndex);
+        return this.#wrapResponse(this.#validateResponse(shapes.backupList, list));
       }
       case 'POST /create':
-        return this.#formed(this.#told(shapes.backupMetadata, this.#create(body, here)));
+        return this.#wrapResponse(
+          this.#validateResponse(shapes.backupMetadata, this.#create(body, masterIndex)),
+        );
       case 'POST /restore': {
-        const backup = this.#told(shapes.backupMetadata, this.#restore(body, here));
+        const backup = this.#validateResponse(
+          shapes.backupMetadata,
+          this.#restore(body, masterIndex),
+        );
         const restore = [backup.restores ?? []].flat().at(-1);
         const isTested = this.around.settings.answers === 'tested' && restore?.id !== undefined;
-        return this.#formed(isTested ? restore : backup);
+        return this.#wrapResponse(isTested ? restore : backup);
       }
       case 'DELETE /delete':
-        this.#delete(body, here);
+        this.#delete(body, masterIndex);
         return undefined;
       default:
         throw new ServiceRefusal(400, `no such call: ${method} ${url.pathname}`);
@@ -91,61 +96,61 @@ export class BackupService {
   }
 
   /** Wraps a response in `backup_info`, as in the vendor's test. An empty list has no such member. */
-  #formed(value: unknown): unknown {
+  #wrapResponse(value: unknown): unknown {
     if (this.around.settings.answers === 'described') return value;
     return Array.isArray(value) && value.length === 0 ? {} : { backup_info: value };
   }
 
   /** Only one backup or restore can run at a time. */
-  #mustBeFree(): void {
+  #assertIdle(): void {
     const { answers } = this.around.settings;
-    if (answers === 'tested' && this.#kept.some(({ work }) => work !== undefined)) {
+    if (answers === 'tested' && this.#stored.some(({ work }) => work !== undefined)) {
       throw new ServiceRefusal(500, 'currently busy: lock is already held');
     }
   }
 
   get backups(): BackupMetadata[] {
-    return this.#kept.map(({ metadata }) => structuredClone(metadata));
+    return this.#stored.map(({ metadata }) => structuredClone(metadata));
   }
 
   keep(label: string, more: Partial<BackupMetadata>, master: number): string {
-    const kept = this.#made(label, master);
-    Object.assign(kept.metadata, more);
-    return kept.metadata.id;
+    const stored = this.#addBackup(label, master);
+    Object.assign(stored.metadata, more);
+    return stored.metadata.id;
   }
 
   clear(): void {
-    this.#kept.length = 0;
+    this.#stored.length = 0;
   }
 
-  #list(prefix: string, here: number): BackupMetadata[] {
-    const found = this.#kept.filter(
-      ({ metadata, master }) => master === here && metadata.id.startsWith(prefix),
+  #list(prefix: string, masterIndex: number): BackupMetadata[] {
+    const found = this.#stored.filter(
+      ({ metadata, master }) => master === masterIndex && metadata.id.startsWith(prefix),
     );
-    for (const kept of found) this.#look(kept);
+    for (const stored of found) this.#poll(stored);
     return found.map(({ metadata }) => structuredClone(metadata));
   }
 
   /** Counts a poll, and finishes the work if it has had enough polls and time. */
-  #look(kept: Kept): void {
-    const { work } = kept;
+  #poll(stored: StoredBackup): void {
+    const { work } = stored;
     if (work === undefined || work.fault?.kind === 'stuck' || work.kind === this.held) return;
     const { begun, limits, fault } = work;
     const over = work.looks >= limits.looks && Date.now() - begun >= limits.milliseconds;
     work.looks++;
     if (!over) return;
-    kept.work = undefined;
+    stored.work = undefined;
     work.end(fault === undefined ? undefined : { status: 'STATUS_ERROR', error: fault.reason });
   }
 
-  #create(body: string, here: number): BackupMetadata {
-    const { label } = read(shapes.createRequest, body);
-    this.#mustBeFree();
-    const kept = this.#made(label, here);
-    const { metadata } = kept;
+  #create(body: string, masterIndex: number): BackupMetadata {
+    const { label } = parseBody(shapes.createRequest, body);
+    this.#assertIdle();
+    const stored = this.#addBackup(label, masterIndex);
+    const { metadata } = stored;
     metadata.status = 'STATUS_BACKING_UP';
     metadata.component_status = { marathon: { status: 'STATUS_BACKING_UP' } };
-    kept.work = this.#begin('backup', this.backupFault, (failed) => {
+    stored.work = this.#begin('backup', this.backupFault, (failed) => {
       metadata.status = failed === undefined ? 'STATUS_READY' : 'STATUS_ERROR';
       metadata.component_status = { marathon: failed ?? { status: 'STATUS_READY' } };
     });
@@ -153,10 +158,10 @@ export class BackupService {
     return structuredClone(metadata);
   }
 
-  #restore(body: string, here: number): BackupMetadata {
-    const kept = this.#find(read(shapes.idRequest, body).id, here);
-    const { metadata, groups } = kept;
-    this.#mustBeFree();
+  #restore(body: string, masterIndex: number): BackupMetadata {
+    const stored = this.#find(parseBody(shapes.idRequest, body).id, masterIndex);
+    const { metadata, groups } = stored;
+    this.#assertIdle();
     if (metadata.status !== 'STATUS_READY') {
       throw new ServiceRefusal(400, `backup ${metadata.id} is not ready: ${metadata.status}`);
     }
@@ -175,7 +180,7 @@ export class BackupService {
       metadata.restores = [...[metadata.restores ?? []].flat(), restore];
     }
     own('STATUS_RESTORING');
-    kept.work = this.#begin('restore', this.restoreFault, (failed) => {
+    stored.work = this.#begin('restore', this.restoreFault, (failed) => {
       restore.component_status = { marathon: failed ?? { status: 'STATUS_READY' } };
       const status = failed === undefined ? 'STATUS_READY' : 'STATUS_ERROR';
       if (form === 'array') restore.status = status;
@@ -189,9 +194,9 @@ export class BackupService {
     return structuredClone(metadata);
   }
 
-  #delete(body: string, here: number): void {
-    const kept = this.#find(read(shapes.idRequest, body).id, here);
-    this.#kept.splice(this.#kept.indexOf(kept), 1);
+  #delete(body: string, masterIndex: number): void {
+    const stored = this.#find(parseBody(shapes.idRequest, body).id, masterIndex);
+    this.#stored.splice(this.#stored.indexOf(stored), 1);
   }
 
   #begin(kind: DcosWork, fault: DcosWorkFault | undefined, end: Work['end']): Work {
@@ -199,8 +204,8 @@ export class BackupService {
     return { kind, begun: Date.now(), looks: 0, fault, limits, end };
   }
 
-  #made(label: string, master: number): Kept {
-    const kept: Kept = {
+  #addBackup(label: string, master: number): StoredBackup {
+    const stored: StoredBackup = {
       metadata: {
         id: `${label}-${randomUUID()}`,
         dcos_version: this.around.version.split('.').slice(0, 2).join('.'),
@@ -212,25 +217,27 @@ export class BackupService {
       groups: structuredClone(this.around.groups()),
       work: undefined,
     };
-    this.#kept.push(kept);
-    return kept;
+    this.#stored.push(stored);
+    return stored;
   }
 
-  #find(id: string, here: number): Kept {
-    const found = this.#kept.find(({ metadata, master }) => master === here && metadata.id === id);
+  #find(id: string, masterIndex: number): StoredBackup {
+    const found = this.#stored.find(
+      ({ metadata, master }) => master === masterIndex && metadata.id === id,
+    );
     if (found === undefined) throw new ServiceRefusal(400, `backup ${id} does not exist`);
     return found;
   }
 
-  #told<T>(shape: z.ZodType, value: T): T {
+  #validateResponse<T>(shape: z.ZodType, value: T): T {
     const checked = shape.safeParse(value);
     if (!checked.success) this.broken.push(JSON.stringify(value));
     return value;
   }
 }
 
-function read<T extends z.ZodType>(shape: T, body: string): z.infer<T> {
-  const checked = shape.safeParse(parsed(body));
+function parseBody<T extends z.ZodType>(shape: T, body: string): z.infer<T> {
+  const checked = shape.safeParse(tryParseJson(body));
   if (checked.success) return checked.data;
   const [issue] = checked.error.issues;
   const where = issue?.path.join('.') ?? '';
@@ -241,5 +248,5 @@ function read<T extends z.ZodType>(shape: T, body: string): z.infer<T> {
 }
 
 function now(): string {
-  return shapes.nanoseconds(new Date(), randomInt(1, 999_999));
+  return shapes.nanosecondTimestamp(new Date(), randomInt(1, 999_999));
 }

@@ -28,10 +28,10 @@ export interface DcosSettings {
   /** The deployments that Marathon reports. Default: none. */
   deployments: { id: string; affectedApps: string[]; affectedPods: string[] }[];
   /** Marathon embeds all optional fields, even if they were not requested. Default: false. */
-  tellsAll: boolean;
+  embedsAll: boolean;
 }
 
-export interface DcosStandInOptions extends Partial<DcosSettings> {
+export interface DcosMockOptions extends Partial<DcosSettings> {
   /** HTTPS with a certificate of a CA of its own. Default: plain HTTP. */
   tls?: boolean;
   /** The version in `dcos-version.json`. Default: 2.1.0. */
@@ -125,7 +125,7 @@ export interface RestoreMetadata {
   component_status: Record<string, ComponentStatus>;
 }
 
-export interface DcosStandIn {
+export interface DcosMock {
   readonly address: string;
   /** The CA's certificate, also served at `/ca/dcos-ca.crt`. Only with `tls`. */
   readonly caFile: string;
@@ -144,17 +144,17 @@ export interface DcosStandIn {
   /** The backups of all masters. Reading this does not count as a poll. */
   readonly backups: readonly BackupMetadata[];
   /** Responses that did not match their schema. */
-  readonly broken: readonly string[];
+  readonly schemaViolations: readonly string[];
   /** Marathon's groups. Tests may replace or modify them. */
   groups: MarathonGroup;
   /** Adds a fault. The first matching fault applies. Undefined removes all faults. */
-  spoil(fault: DcosFault | undefined, rule?: FaultRule): void;
-  spoilBackups(fault: DcosWorkFault | undefined): void;
-  spoilRestores(fault: DcosWorkFault | undefined): void;
+  injectFault(fault: DcosFault | undefined, rule?: FaultRule): void;
+  injectBackupFault(fault: DcosWorkFault | undefined): void;
+  injectRestoreFault(fault: DcosWorkFault | undefined): void;
   /** Keeps operations of this kind from finishing. Undefined releases them. */
   hold(kind: DcosWork | undefined): void;
   /** Adds a backup of Marathon's current state, and returns its ID. */
-  keep(label: string, more?: Partial<BackupMetadata>, master?: number): string;
+  addBackup(label: string, more?: Partial<BackupMetadata>, master?: number): string;
   /** Deletes all backups and recorded requests. */
   clear(): void;
   /** Returns a token, as a login would. */

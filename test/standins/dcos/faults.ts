@@ -6,13 +6,16 @@ import { page } from './pages';
 export class Faults {
   #faults: { fault: DcosFault; line: RegExp; left: number; before: number }[] = [];
 
-  spoil(fault: DcosFault | undefined, { line = /^/, times = Infinity, after = 0 }: FaultRule = {}) {
+  inject(
+    fault: DcosFault | undefined,
+    { line = /^/, times = Infinity, after = 0 }: FaultRule = {},
+  ) {
     if (fault === undefined) this.#faults = [];
     else this.#faults.push({ fault, line, left: times, before: after });
   }
 
   /** Returns the first matching fault, and counts its use. */
-  of(line: string): DcosFault | undefined {
+  take(line: string): DcosFault | undefined {
     for (const one of this.#faults) {
       if (one.left <= 0 || !one.line.test(line)) continue;
       if (one.before > 0) {

@@ -24,7 +24,7 @@ const loginSchema = z.union([
 /** Accounts, permissions and tokens. Tokens are JWTs signed with RS256. */
 export class Iam {
   /** The IDs of the issued tokens. */
-  readonly #given = new Set<string>();
+  readonly #issued = new Set<string>();
 
   private constructor(
     private readonly accounts: readonly Account[],
@@ -46,33 +46,33 @@ export class Iam {
 
   /** Returns a token for the JSON body of a login, or undefined if the login is refused. */
   async logIn(body: string, seconds: number): Promise<string | undefined> {
-    const asked = loginSchema.safeParse(parsed(body));
+    const asked = loginSchema.safeParse(tryParseJson(body));
     if (!asked.success) return undefined;
     const { data } = asked;
     const account = this.accounts.find(({ id }) => id === data.uid);
     if (account === undefined) return undefined;
-    const known =
+    const isValid =
       'password' in data
         ? account.password !== undefined && account.password === data.password
         : account.publicKey !== undefined &&
           verifyJwt(data.token, account.publicKey)?.['uid'] === data.uid;
-    return known ? this.token(account.id, seconds) : undefined;
+    return isValid ? this.token(account.id, seconds) : undefined;
   }
 
   token(uid: string, seconds: number): Promise<string> {
     const jti = randomUUID();
-    this.#given.add(jti);
+    this.#issued.add(jti);
     return Promise.resolve(signJwt({ uid, jti }, this.key.privateKey, seconds));
   }
 
   revokeAll(): void {
-    this.#given.clear();
+    this.#issued.clear();
   }
 
   /** Returns the request's user, or undefined without a valid token. A header takes precedence over a cookie. */
-  whoAsks(headers: IncomingHttpHeaders): Promise<string | undefined> {
-    const { jti, uid } = verifyJwt(presented(headers).token ?? '', this.key.publicKey) ?? {};
-    return Promise.resolve(this.#given.has(String(jti)) ? String(uid) : undefined);
+  authenticate(headers: IncomingHttpHeaders): Promise<string | undefined> {
+    const { jti, uid } = verifyJwt(readCredentials(headers).token ?? '', this.key.publicKey) ?? {};
+    return Promise.resolve(this.#issued.has(String(jti)) ? String(uid) : undefined);
   }
 
   may(user: string, permission: Permission): boolean {
@@ -82,7 +82,7 @@ export class Iam {
 }
 
 /** Returns the token of a request, and how it was sent. */
-export function presented(headers: IncomingHttpHeaders): {
+export function readCredentials(headers: IncomingHttpHeaders): {
   auth: DcosRequest['auth'];
   token?: string;
 } {
@@ -96,7 +96,7 @@ export function presented(headers: IncomingHttpHeaders): {
   return token === undefined ? { auth: 'none' } : { auth: 'cookie', token };
 }
 
-export function parsed(body: string): unknown {
+export function tryParseJson(body: string): unknown {
   try {
     return JSON.parse(body);
   } catch {

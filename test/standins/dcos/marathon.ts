@@ -48,28 +48,28 @@ export const SAMPLE_GROUPS: MarathonGroup = {
  *
  * @param all includes all optional fields, requested or not
  */
-export function toldGroups(group: MarathonGroup, embed: readonly string[], all: boolean): Json {
-  const asked = (what: string) =>
+export function renderGroups(group: MarathonGroup, embed: readonly string[], all: boolean): Json {
+  const isEmbedded = (what: string) =>
     all || embed.includes(`group.${what}`) || embed.includes(what.replace(/^apps/, 'app'));
   const when = new Date().toISOString();
-  const told = (of: MarathonGroup): { [name: string]: Json } => {
+  const renderGroup = (of: MarathonGroup): { [name: string]: Json } => {
     const { groups = [], apps = [], pods = [], ...own } = of;
     const fields = own as { [name: string]: Json };
     return {
       ...fields,
       version: when,
       enforceRole: fields['enforceRole'] ?? false,
-      ...(asked('groups') ? { groups: groups.map(told) } : {}),
-      ...(asked('apps') ? { apps: apps.map((app) => toldApp(app, asked, when)) } : {}),
-      ...(asked('pods') ? { pods: pods.map((pod) => ({ ...pod, version: when })) } : {}),
+      ...(isEmbedded('groups') ? { groups: groups.map(renderGroup) } : {}),
+      ...(isEmbedded('apps') ? { apps: apps.map((app) => renderApp(app, isEmbedded, when)) } : {}),
+      ...(isEmbedded('pods') ? { pods: pods.map((pod) => ({ ...pod, version: when })) } : {}),
     };
   };
-  return told(group);
+  return renderGroup(group);
 }
 
-function toldApp(
+function renderApp(
   app: { id: string; [field: string]: Json },
-  asked: (what: string) => boolean,
+  isEmbedded: (what: string) => boolean,
   when: string,
 ): Json {
   const instances = Number(app['instances'] ?? 1);
@@ -77,7 +77,7 @@ function toldApp(
     ...app,
     version: when,
     versionInfo: { lastScalingAt: when, lastConfigChangeAt: when },
-    ...(asked('apps.counts')
+    ...(isEmbedded('apps.counts')
       ? {
           tasksStaged: 0,
           tasksRunning: instances,
@@ -85,11 +85,11 @@ function toldApp(
           tasksUnhealthy: 0,
         }
       : {}),
-    ...(asked('apps.deployments') ? { deployments: [{ id: 'd7a1b6a0' }] } : {}),
-    ...(asked('apps.tasks') ? { tasks: [{ id: `${app.id}.1`, host: '10.0.0.7' }] } : {}),
-    ...(asked('apps.taskStats') ? { taskStats: { totalSummary: { stats: {} } } } : {}),
-    ...(asked('apps.readiness') ? { readinessCheckResults: [{ ready: true }] } : {}),
-    ...(asked('apps.lastTaskFailure')
+    ...(isEmbedded('apps.deployments') ? { deployments: [{ id: 'd7a1b6a0' }] } : {}),
+    ...(isEmbedded('apps.tasks') ? { tasks: [{ id: `${app.id}.1`, host: '10.0.0.7' }] } : {}),
+    ...(isEmbedded('apps.taskStats') ? { taskStats: { totalSummary: { stats: {} } } } : {}),
+    ...(isEmbedded('apps.readiness') ? { readinessCheckResults: [{ ready: true }] } : {}),
+    ...(isEmbedded('apps.lastTaskFailure')
       ? { lastTaskFailure: { appId: app.id, message: 'exit 1', timestamp: when } }
       : {}),
   };

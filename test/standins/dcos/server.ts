@@ -6,13 +6,13 @@ import type { AddressInfo } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { makeEngineCertificates } from '../../../src/sandbox/parts/dockerTls';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { silent } from '../../../src/sandbox/parts/log';
-import { adminRouter } from './adminRouter';
+import { noLog } from '../../../src/sandbox/parts/log';
+import { createAdminRouter } from './adminRouter';
 import type { Reply } from './adminRouter';
-import type { DcosRequest, DcosSettings, DcosStandIn, DcosStandInOptions } from './contract';
+import type { DcosRequest, DcosSettings, DcosMock, DcosMockOptions } from './contract';
 import { BackupService } from './backupService';
 import { Faults } from './faults';
-import { Iam, parsed, presented } from './iam';
+import { Iam, tryParseJson, readCredentials } from './iam';
 import { SAMPLE_GROUPS } from './marathon';
 import { fillForTryOut, TRY_OUT } from './tryOut';
 
@@ -23,7 +23,7 @@ const SERVICE = 'cluster-backup';
 const FIVE_DAYS = 5 * 24 * 3600;
 
 /** Starts a stateful mock of a DC/OS master's backup features on a port of 127.0.0.1. */
-export async function startDcosStandIn(options: DcosStandInOptions = {}): Promise<DcosStandIn> {
+export async function startDcosMock(options: DcosMockOptions = {}): Promise<DcosMock> {
   const { version = '2.1.0', variant = 'enterprise', masters = 1, tryOut = false } = options;
   const settings: DcosSettings = {
     backup: { looks: 2, milliseconds: 0 },
@@ -35,9 +35,9 @@ export async function startDcosStandIn(options: DcosStandInOptions = {}): Promis
     tokenSeconds: FIVE_DAYS,
     master: 0,
     deployments: [],
-    tellsAll: false,
+    embedsAll: false,
     ...(tryOut ? TRY_OUT : {}),
-    ...known(options),
+    ...pickSettings(options),
   };
   let groups = structuredClone(options.groups ?? SAMPLE_GROUPS);
   const iam = await Iam.make(SERVICE, [
@@ -55,7 +55,7 @@ export async function startDcosStandIn(options: DcosStandInOptions = {}): Promis
   const tls =
     folder === undefined
       ? undefined
-      : await makeEngineCertificates(folder.path, ['IP:127.0.0.1', 'DNS:localhost'], silent);
+      : await makeEngineCertificates(folder.path, ['IP:127.0.0.1', 'DNS:localhost'], noLog);
   const service: BackupService = new BackupService({
     settings,
     version,
@@ -64,7 +64,7 @@ export async function startDcosStandIn(options: DcosStandInOptions = {}): Promis
     setGroups: (next) => void (groups = next),
     restarts: () => router.restarts(),
   });
-  const router = adminRouter({
+  const router = createAdminRouter({
     settings,
     version,
     variant,
@@ -82,11 +82,11 @@ export async function startDcosStandIn(options: DcosStandInOptions = {}): Promis
     requests.push({
       method,
       path,
-      auth: presented(headers).auth,
+      auth: readCredentials(headers).auth,
       body: path.startsWith('/acs/') ? withoutSecrets(body) : body,
       headers: { ...headers, authorization: undefined, cookie: undefined },
     });
-    const fault = faults.of(`${method} ${path}`);
+    const fault = faults.take(`${method} ${path}`);
     if (fault?.kind === 'cut' && fault.when === 'before') return void request.socket.destroy();
     if (fault?.kind === 'tokensRunOut') iam.revokeAll();
     const reply: Reply =
@@ -124,10 +124,10 @@ export async function startDcosStandIn(options: DcosStandInOptions = {}): Promis
   return {
     address: `${tls === undefined ? 'http' : 'https'}://127.0.0.1:${port}`,
     get caFile() {
-      return withTls(tls).caFile;
+      return requireTls(tls).caFile;
     },
     get otherCaFile() {
-      return withTls(tls).otherCaFile;
+      return requireTls(tls).otherCaFile;
     },
     admin: ADMIN,
     operator: OPERATOR,
@@ -138,18 +138,18 @@ export async function startDcosStandIn(options: DcosStandInOptions = {}): Promis
     get backups() {
       return service.backups;
     },
-    broken: service.broken,
+    schemaViolations: service.broken,
     get groups() {
       return groups;
     },
     set groups(next) {
       groups = next;
     },
-    spoil: (fault, rule) => faults.spoil(fault, rule),
-    spoilBackups: (fault) => void (service.backupFault = fault),
-    spoilRestores: (fault) => void (service.restoreFault = fault),
+    injectFault: (fault, rule) => faults.inject(fault, rule),
+    injectBackupFault: (fault) => void (service.backupFault = fault),
+    injectRestoreFault: (fault) => void (service.restoreFault = fault),
     hold: (kind) => void (service.held = kind),
-    keep: (label, more = {}, master = 0) => service.keep(label, more, master),
+    addBackup: (label, more = {}, master = 0) => service.keep(label, more, master),
     clear: () => {
       service.clear();
       requests.length = 0;
@@ -164,7 +164,7 @@ export async function startDcosStandIn(options: DcosStandInOptions = {}): Promis
   };
 }
 
-function known(options: DcosStandInOptions): Partial<DcosSettings> {
+function pickSettings(options: DcosMockOptions): Partial<DcosSettings> {
   const {
     tls: _tls,
     version: _version,
@@ -177,13 +177,13 @@ function known(options: DcosStandInOptions): Partial<DcosSettings> {
   return settings;
 }
 
-function withTls<T>(tls: T | undefined): T {
+function requireTls<T>(tls: T | undefined): T {
   if (tls === undefined) throw new Error('Started without tls: there is no CA.');
   return tls;
 }
 
 /** Reduces the body of a login to its user. */
 function withoutSecrets(body: string): string {
-  const { uid } = (parsed(body) ?? {}) as { uid?: unknown };
+  const { uid } = (tryParseJson(body) ?? {}) as { uid?: unknown };
   return JSON.stringify({ uid });
 }

@@ -36,6 +36,6 @@ export const backupMetadata = z.strictObject({
 export const backupList = z.array(backupMetadata);
 
 /** Formats a time with nanoseconds. `below` supplies the digits below a millisecond. */
-export function nanoseconds(now: Date, below: number): string {
+export function nanosecondTimestamp(now: Date, below: number): string {
   return now.toISOString().replace('Z', `${String(below % 1_000_000).padStart(6, '0')}Z`);
 }

@@ -1,6 +1,6 @@
 import type { BackupService } from './backupService';
 import type { DcosSettings } from './contract';
-import { nanoseconds } from './shapes';
+import { nanosecondTimestamp } from './shapes';
 
 const SECONDS = 1000;
 const DAY = 24 * 3600 * SECONDS;
@@ -15,7 +15,7 @@ export const TRY_OUT: Partial<DcosSettings> = {
 /** Adds an intact backup, a restored one and a failed one. */
 export function fillForTryOut(service: BackupService): void {
   const before = (days: number) => ({
-    timestamp: nanoseconds(new Date(Date.now() - days * DAY), 197_172),
+    timestamp: nanosecondTimestamp(new Date(Date.now() - days * DAY), 197_172),
   });
   service.keep('before-upgrade', before(15), 0);
   service.keep(

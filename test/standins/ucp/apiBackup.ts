@@ -1,6 +1,6 @@
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { Backup, BackupRequest } from './apiShapes';
-import { importUcp, PLAIN, SOCKET } from './image';
+import { importUcp, NO_LOG_OR_NETWORK, SOCKET_MOUNT } from './image';
 
 /**
  * Creates a backup as the API does: UCP writes it to the manager's disk, as nobody:nogroup.
@@ -16,7 +16,7 @@ export async function backUpToDisk(
   const image = await importUcp(engine, version);
   await engine
     .docker(
-      ...['run', '--rm', '--name', 'ucp', ...PLAIN, ...SOCKET],
+      ...['run', '--rm', '--name', 'ucp', ...NO_LOG_OR_NETWORK, ...SOCKET_MOUNT],
       ...['--env', 'UCP_AS_NOBODY=1'],
       ...['--mount', `type=bind,src=${backup.backupPath},dst=/backup`, image],
       ...['backup', '--file', `/backup/${backup.fileName}`],
@@ -24,12 +24,12 @@ export async function backUpToDisk(
       ...(request.nopassphrase ? ['--no-passphrase'] : ['--passphrase', request.passphrase]),
     )
     .catch((error: unknown) => {
-      throw new Error(cause(String(error)));
+      throw new Error(extractCause(String(error)));
     });
 }
 
 /** Extracts only the cause, because the rest contains the command line with the passphrase. */
-function cause(text: string): string {
+function extractCause(text: string): string {
   const [, quoted] = /level=fatal msg=("(?:[^"\\]|\\.)*")/.exec(text) ?? [];
   if (quoted !== undefined) return JSON.parse(quoted) as string;
   const [, plain] = /(?:FATA\[\d+\]|Error response from daemon:) (.*)/.exec(text) ?? [];

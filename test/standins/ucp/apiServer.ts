@@ -8,7 +8,7 @@ import { TLSSocket } from 'node:tls';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { makeEngineCertificates } from '../../../src/sandbox/parts/dockerTls';
-import { silent } from '../../../src/sandbox/parts/log';
+import { noLog } from '../../../src/sandbox/parts/log';
 import { backUpToDisk } from './apiBackup';
 import * as shapes from './apiShapes';
 
@@ -58,10 +58,10 @@ export interface UcpApiServer {
   readonly requests: readonly { line: string; body: string }[];
   readonly backups: shapes.Backup[];
   /** Accepted requests, and responses, that did not match their schema. */
-  readonly broken: readonly string[];
+  readonly schemaViolations: readonly string[];
   /** Sets the fault. By default it applies to all requests, any number of times. */
-  spoil(fault: ApiFault | undefined, rule?: { line?: RegExp; times?: number }): void;
-  spoilBackups(fault: BackupFault | undefined): void;
+  injectFault(fault: ApiFault | undefined, rule?: { line?: RegExp; times?: number }): void;
+  injectBackupFault(fault: BackupFault | undefined): void;
   /** `true` keeps backups from finishing, and `false` releases them. */
   hold(held: boolean): void;
   /** Resolves when all started backups have finished. */
@@ -85,7 +85,7 @@ export async function startUcpApi(options: ApiServerOptions): Promise<UcpApiServ
   const tls = await makeEngineCertificates(
     options.folder,
     ['IP:127.0.0.1', 'DNS:localhost'],
-    silent,
+    noLog,
   );
   const node = options.node ?? engine?.hostname ?? 'manager1';
   const admin = { user: 'admin', password: 'orca-orca-orca' };
@@ -124,16 +124,17 @@ export async function startUcpApi(options: ApiServerOptions): Promise<UcpApiServ
     const body = Buffer.concat(chunks).toString();
     const line = `${method} ${url}`;
     requests.push({ line, body });
-    const wrong = faultFor(line);
-    if (wrong?.kind === 'cut' && wrong.when === 'before') return void request.socket.destroy();
-    if (wrong?.kind === 'slow') await delay(wrong.milliseconds);
-    if (wrong?.kind === 'tokenRunsOut') tokens.clear();
-    if (wrong?.kind === 'answer') {
-      response.writeHead(wrong.status, wrong.headers).end(wrong.body ?? '');
+    const activeFault = faultFor(line);
+    if (activeFault?.kind === 'cut' && activeFault.when === 'before')
+      return void request.socket.destroy();
+    if (activeFault?.kind === 'slow') await delay(activeFault.milliseconds);
+    if (activeFault?.kind === 'tokenRunsOut') tokens.clear();
+    if (activeFault?.kind === 'answer') {
+      response.writeHead(activeFault.status, activeFault.headers).end(activeFault.body ?? '');
       return;
     }
-    if (wrong?.kind === 'html') {
-      response.writeHead(wrong.status, { 'content-type': 'text/html' });
+    if (activeFault?.kind === 'html') {
+      response.writeHead(activeFault.status, { 'content-type': 'text/html' });
       response.end('<!DOCTYPE html><html><body><h1>Something</h1></body></html>');
       return;
     }
@@ -145,7 +146,7 @@ export async function startUcpApi(options: ApiServerOptions): Promise<UcpApiServ
       status = error instanceof Refusal ? error.status : 500;
       reply = { message: (error as Error).message };
     }
-    if (wrong?.kind === 'cut') return void request.socket.destroy();
+    if (activeFault?.kind === 'cut') return void request.socket.destroy();
     const text = typeof reply === 'string' ? reply : JSON.stringify(reply);
     const type = typeof reply === 'string' ? 'text/plain' : 'application/json';
     response.writeHead(status, { 'content-type': type }).end(text);
@@ -158,7 +159,7 @@ export async function startUcpApi(options: ApiServerOptions): Promise<UcpApiServ
   }
 
   /** Returns the request's user, by token or client certificate. */
-  function whoAsks(request: IncomingMessage): string {
+  function authenticate(request: IncomingMessage): string {
     const { socket } = request;
     if (socket instanceof TLSSocket && socket.authorized) return admin.user;
     const [, token] = /^Bearer (.+)$/.exec(request.headers.authorization ?? '') ?? [];
@@ -169,10 +170,10 @@ export async function startUcpApi(options: ApiServerOptions): Promise<UcpApiServ
 
   async function answer(line: string, body: string, request: IncomingMessage): Promise<unknown> {
     if (line === 'GET /_ping') return 'OK';
-    if (line === 'POST /auth/login') return checked(shapes.loginReply, logIn(body));
-    const who = whoAsks(request);
+    if (line === 'POST /auth/login') return validateResponse(shapes.loginReply, logIn(body));
+    const who = authenticate(request);
     if (line === 'GET /version') {
-      return checked(shapes.version, {
+      return validateResponse(shapes.version, {
         Version: `ucp/${version}`,
         ApiVersion: '1.40',
         Components: [{ Name: 'Universal Control Plane', Version: version }],
@@ -182,20 +183,24 @@ export async function startUcpApi(options: ApiServerOptions): Promise<UcpApiServ
       throw new Refusal(404, 'page not found');
     }
     if (who !== admin.user) throw new Refusal(403, 'access denied');
-    if (line === 'GET /api/ucp/backups') return checked(shapes.backups, backups);
-    if (line === 'POST /api/ucp/backup') return checked(shapes.backupCreated, await begin(body));
+    if (line === 'GET /api/ucp/backups') return validateResponse(shapes.backups, backups);
+    if (line === 'POST /api/ucp/backup')
+      return validateResponse(shapes.backupCreated, await startBackup(body));
     const [, id] = /^GET \/api\/ucp\/backup\/([^/]+)$/.exec(line) ?? [];
     const found = backups.find((backup) => backup.id === id);
     if (found === undefined) throw new Refusal(404, 'backup not found');
-    return checked(shapes.backup, found);
+    return validateResponse(shapes.backup, found);
   }
 
-  function checked(shape: { safeParse(value: unknown): { success: boolean } }, value: unknown) {
+  function validateResponse(
+    shape: { safeParse(value: unknown): { success: boolean } },
+    value: unknown,
+  ) {
     if (!shape.safeParse(value).success) broken.push(JSON.stringify(value));
     return value;
   }
 
-  function parsed(body: string): unknown {
+  function parseJson(body: string): unknown {
     try {
       return JSON.parse(body);
     } catch {
@@ -204,7 +209,7 @@ export async function startUcpApi(options: ApiServerOptions): Promise<UcpApiServ
   }
 
   function logIn(body: string): { auth_token: string } {
-    const { success, data } = shapes.loginRequest.safeParse(parsed(body));
+    const { success, data } = shapes.loginRequest.safeParse(parseJson(body));
     if (!success) {
       broken.push('a login of another form');
       throw new Refusal(400, 'invalid login');
@@ -216,8 +221,8 @@ export async function startUcpApi(options: ApiServerOptions): Promise<UcpApiServ
     return { auth_token: token };
   }
 
-  async function begin(body: string): Promise<{ backupId: string }> {
-    const { success, data } = shapes.backupRequest.safeParse(parsed(body));
+  async function startBackup(body: string): Promise<{ backupId: string }> {
+    const { success, data } = shapes.backupRequest.safeParse(parseJson(body));
     if (!success) throw new Refusal(400, 'invalid request body');
     const { passphrase, nopassphrase, filename, hostpath } = data;
     if (filename === '' || filename !== basename(filename)) {
@@ -246,7 +251,7 @@ export async function startUcpApi(options: ApiServerOptions): Promise<UcpApiServ
       completed_at: shapes.NOT_FINISHED,
     };
     backups.push(backup);
-    const work = make(backup, data)
+    const work = runBackup(backup, data)
       .then(
         () => void (backup.backupState = 'SUCCESS'),
         (error: unknown) => {
@@ -262,10 +267,10 @@ export async function startUcpApi(options: ApiServerOptions): Promise<UcpApiServ
     return Promise.resolve({ backupId: backup.id });
   }
 
-  async function make(backup: shapes.Backup, request: shapes.BackupRequest): Promise<void> {
-    const wrong = backupFault;
-    if (wrong?.kind === 'stuck') await new Promise(() => undefined);
-    if (wrong?.kind === 'fails') throw new Error(wrong.shortError);
+  async function runBackup(backup: shapes.Backup, request: shapes.BackupRequest): Promise<void> {
+    const activeFault = backupFault;
+    if (activeFault?.kind === 'stuck') await new Promise(() => undefined);
+    if (activeFault?.kind === 'fails') throw new Error(activeFault.shortError);
     await held?.passed;
     // A file of the same name is silently overwritten.
     if (engine === undefined) {
@@ -292,11 +297,11 @@ export async function startUcpApi(options: ApiServerOptions): Promise<UcpApiServ
     user,
     requests,
     backups,
-    broken,
-    spoil: (next, { line = /^/, times = Infinity } = {}) => {
+    schemaViolations: broken,
+    injectFault: (next, { line = /^/, times = Infinity } = {}) => {
       fault = next === undefined ? undefined : { fault: next, line, left: times };
     },
-    spoilBackups: (next) => void (backupFault = next),
+    injectBackupFault: (next) => void (backupFault = next),
     hold: (wanted) => {
       held?.open();
       held = undefined;

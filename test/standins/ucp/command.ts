@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { buffer, text } from 'node:stream/consumers';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { PLAIN, SOCKET } from './image';
+import { NO_LOG_OR_NETWORK, SOCKET_MOUNT } from './image';
 
 /** The result of a command of the mock. The whole output is kept in memory. */
 export interface UcpRun {
@@ -32,8 +32,8 @@ export async function runUcp(
   const child = spawn(
     engine.cli,
     [
-      ...['--host', engine.host, 'run', '--rm', '-i', '--name', name, ...PLAIN],
-      ...[...(bare ? [] : SOCKET), ...docker, image, ...args],
+      ...['--host', engine.host, 'run', '--rm', '-i', '--name', name, ...NO_LOG_OR_NETWORK],
+      ...[...(bare ? [] : SOCKET_MOUNT), ...docker, image, ...args],
     ],
     { env: { PATH: process.env['PATH'], HOME: engine.folder } },
   );

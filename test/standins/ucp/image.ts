@@ -4,10 +4,14 @@ import { basename, dirname, join } from 'node:path';
 import { ensureDebianPackage } from '../../../src/sandbox/parts/debian';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { runInNode } from '../../../src/sandbox/parts/dockerNode';
-import { cacheFolder, makeOnce, repositoryRoot } from '../../../src/sandbox/parts/folders';
-import { silent } from '../../../src/sandbox/parts/log';
+import {
+  cacheFolder,
+  ensureCachedFolder,
+  repositoryRoot,
+} from '../../../src/sandbox/parts/folders';
+import { noLog } from '../../../src/sandbox/parts/log';
 import { run } from '../../../src/sandbox/parts/processes';
-import { ask } from '../../support/swarm/engineApi';
+import { engineRequest } from '../../support/swarm/engineApi';
 
 /** The faults that the mock can simulate. The shell scripts in this folder describe each one. */
 export const UCP_FAULTS = [
@@ -41,7 +45,7 @@ const SCRIPTS = join(repositoryRoot, 'test/standins/ucp');
 const RENAMED_AT: Readonly<Record<number, number>> = { 1: 15, 2: 8, 3: 2 };
 const FAULT_VOLUME = 'ucp-stand-in';
 
-let made: Promise<string> | undefined;
+let cachedRootTar: Promise<string> | undefined;
 
 /**
  * Imports the mock UCP image of a version, such as `3.2.4`, into an engine.
@@ -53,15 +57,17 @@ export async function importUcp(engine: RunningEngine, version: string): Promise
   const renamed =
     version.startsWith('3.') && (minor > 3 || patch >= (RENAMED_AT[minor] ?? Infinity));
   const reference = `${renamed ? 'mirantis' : 'docker'}/ucp:${version}`;
-  await giveSocket(engine);
-  const known = await ask(engine.socket, 'GET', `/images/${reference}/json`).catch(() => undefined);
+  await linkDockerSocket(engine);
+  const known = await engineRequest(engine.socket, 'GET', `/images/${reference}/json`).catch(
+    () => undefined,
+  );
   if (known !== undefined) return reference;
   await engine.docker(
     'import',
     ...['--change', 'ENTRYPOINT ["/bin/sh", "/stand-in/ucp.sh"]'],
     ...['--change', `ENV UCP_VERSION=${version} PATH=/bin OPENSSL_CONF=/etc/openssl.cnf`],
     ...['--message', 'A stand-in of the vendor’s image'],
-    ...[await (made ??= rootTar()), reference],
+    ...[await (cachedRootTar ??= ensureRootTar()), reference],
   );
   return reference;
 }
@@ -73,7 +79,7 @@ export async function installUcp(
   options: UcpInstallation = {},
 ): Promise<void> {
   const image = await importUcp(engine, version);
-  const { Swarm } = (await ask(engine.socket, 'GET', '/info')) as {
+  const { Swarm } = (await engineRequest(engine.socket, 'GET', '/info')) as {
     Swarm: { LocalNodeState: string };
   };
   if (Swarm.LocalNodeState === 'inactive') {
@@ -81,7 +87,7 @@ export async function installUcp(
   }
   const names = [engine.hostname, engine.address, ...(options.sans ?? [])];
   await engine.docker(
-    ...['run', '--rm', '--name', 'ucp', ...PLAIN, ...SOCKET, image],
+    ...['run', '--rm', '--name', 'ucp', ...NO_LOG_OR_NETWORK, ...SOCKET_MOUNT, image],
     ...['stand-in-install', ...names.flatMap((name) => ['--san', name])],
     ...(options.bytes === undefined ? [] : ['--bytes', String(options.bytes)]),
     ...(options.files === undefined ? [] : ['--files', String(options.files)]),
@@ -90,7 +96,7 @@ export async function installUcp(
 
 // UCP expects the engine's socket at the usual path. That path belongs to this machine's own engine, so the node gets a
 // private /run in its mount namespace.
-async function giveSocket(engine: RunningEngine): Promise<void> {
+async function linkDockerSocket(engine: RunningEngine): Promise<void> {
   await runInNode(
     engine.node,
     ...['sh', '-ec'],
@@ -103,10 +109,10 @@ async function giveSocket(engine: RunningEngine): Promise<void> {
 }
 
 /** Arguments for `docker run` that skip the log and the network, which would take longer than the run itself. */
-export const PLAIN = ['--log-driver', 'none', '--network', 'host'] as const;
+export const NO_LOG_OR_NETWORK = ['--log-driver', 'none', '--network', 'host'] as const;
 
 /** Arguments for `docker run` that mount the engine's socket. */
-export const SOCKET = ['-v', '/var/run/docker.sock:/var/run/docker.sock'] as const;
+export const SOCKET_MOUNT = ['-v', '/var/run/docker.sock:/var/run/docker.sock'] as const;
 
 /**
  * Sets a fault, or clears it with `undefined`. Commands read it when they start, and `unhealthy` is read at every
@@ -119,17 +125,17 @@ export async function setFault(
   fault: UcpFault | undefined,
   seconds?: number,
 ): Promise<void> {
-  await ask(engine.socket, 'DELETE', `/volumes/${FAULT_VOLUME}?force=1`);
+  await engineRequest(engine.socket, 'DELETE', `/volumes/${FAULT_VOLUME}?force=1`);
   if (fault === undefined) return;
   const Labels = { fault, ...(seconds === undefined ? {} : { seconds: String(seconds) }) };
-  await ask(engine.socket, 'POST', '/volumes/create', { Name: FAULT_VOLUME, Labels });
+  await engineRequest(engine.socket, 'POST', '/volumes/create', { Name: FAULT_VOLUME, Labels });
 }
 
 /** Lists all containers of an engine through its API. */
 export async function containersOf(
   engine: RunningEngine,
 ): Promise<{ id: string; name: string; state: string }[]> {
-  const all = (await ask(engine.socket, 'GET', '/containers/json?all=1')) as {
+  const all = (await engineRequest(engine.socket, 'GET', '/containers/json?all=1')) as {
     Id: string;
     Names: string[];
     State: string;
@@ -142,7 +148,7 @@ export async function containersOf(
 }
 
 export async function volumesOf(engine: RunningEngine): Promise<string[]> {
-  const { Volumes } = (await ask(engine.socket, 'GET', '/volumes')) as {
+  const { Volumes } = (await engineRequest(engine.socket, 'GET', '/volumes')) as {
     Volumes: { Name: string }[] | null;
   };
   return (Volumes ?? []).map(({ Name }) => Name);
@@ -151,11 +157,12 @@ export async function volumesOf(engine: RunningEngine): Promise<string[]> {
 /** Force-removes UCP's containers and volumes, as a user might have done. */
 export async function removeUcp(engine: RunningEngine): Promise<void> {
   for (const { id, name } of await containersOf(engine)) {
-    if (/^ucp(-|$)/.test(name)) await ask(engine.socket, 'DELETE', `/containers/${id}?force=1&v=1`);
+    if (/^ucp(-|$)/.test(name))
+      await engineRequest(engine.socket, 'DELETE', `/containers/${id}?force=1&v=1`);
   }
   for (const name of await volumesOf(engine)) {
     if (/^ucp-/.test(name) && name !== FAULT_VOLUME) {
-      await ask(engine.socket, 'DELETE', `/volumes/${name}?force=1`);
+      await engineRequest(engine.socket, 'DELETE', `/volumes/${name}?force=1`);
     }
   }
 }
@@ -166,10 +173,10 @@ export async function isUcpInstalled(engine: RunningEngine): Promise<boolean> {
 }
 
 /** Returns the tar of the image's root folder. It is cached until a program or script changes. */
-async function rootTar(): Promise<string> {
+async function ensureRootTar(): Promise<string> {
   const programs: string[] = [];
   for (const [program, packageName] of PROGRAMS) {
-    programs.push(await ensureDebianPackage(packageName, program, silent));
+    programs.push(await ensureDebianPackage(packageName, program, noLog));
   }
   const libraries = await sharedLibraries(programs);
   const scripts = (await readdir(SCRIPTS)).filter((name) => name.endsWith('.sh')).sort();
@@ -178,7 +185,7 @@ async function rootTar(): Promise<string> {
     sum.update(`${file}\n`).update(await readFile(file));
   }
   const folder = join(cacheFolder(), 'standins', `ucp-${sum.digest('hex').slice(0, 16)}`);
-  await makeOnce(folder, (draft) => writeRoot(draft, programs, libraries, scripts));
+  await ensureCachedFolder(folder, (draft) => writeRoot(draft, programs, libraries, scripts));
   return join(folder, 'root.tar');
 }
 

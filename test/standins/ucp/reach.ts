@@ -7,7 +7,7 @@ import { startProcess } from '../../../src/sandbox/parts/processes';
  * Forwards a port of 127.0.0.1 to the controller's port 443, which this process can't reach directly. The caller must
  * stop it.
  */
-export async function reachController(
+export async function forwardToController(
   engine: RunningEngine,
 ): Promise<{ port: number; stop: () => Promise<void> }> {
   const port = await freePort();

@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ActivityFault } from './contract';
-import { makeActivity, moment } from './make';
+import { makeActivity, platformTimestamp } from './make';
 import type { Activity, ProjectState } from './model';
 
 /** The description of an activity, and its effect when it succeeds. */
-export interface Work {
+export interface ActivitySpec {
   state: ProjectState;
   type: string;
   /** The IDs of its environments, which are busy while it runs. */
@@ -35,7 +35,10 @@ export class Activities {
   /** @param step milliseconds between two steps */
   constructor(private readonly step: number) {}
 
-  spoil(fault: ActivityFault | undefined, rule: { type?: string; times?: number } = {}): void {
+  injectFault(
+    fault: ActivityFault | undefined,
+    rule: { type?: string; times?: number } = {},
+  ): void {
     const { type, times = Infinity } = rule;
     this.#fault = fault === undefined ? undefined : { fault, type, left: times };
   }
@@ -54,7 +57,7 @@ export class Activities {
     return this.#busy.has(key(state, environment));
   }
 
-  begin(work: Work): Activity {
+  begin(work: ActivitySpec): Activity {
     const { state, type, environments, text, payload = {}, parameters = {} } = work;
     const activity = makeActivity({
       type,
@@ -86,7 +89,7 @@ export class Activities {
 
   cancel(activity: Activity): void {
     activity.state = 'cancelled';
-    activity.cancelled_at = activity.updated_at = moment();
+    activity.cancelled_at = activity.updated_at = platformTimestamp();
   }
 
   async idle(): Promise<void> {
@@ -107,7 +110,11 @@ export class Activities {
     return rule.fault;
   }
 
-  async #run(work: Work, activity: Activity, fault: ActivityFault | undefined): Promise<void> {
+  async #run(
+    work: ActivitySpec,
+    activity: Activity,
+    fault: ActivityFault | undefined,
+  ): Promise<void> {
     const { signal } = this.#stopped;
     const log = [...work.log];
     for (const percent of STEPS.slice(1)) {
@@ -123,44 +130,44 @@ export class Activities {
       else this.#advance(work, activity, percent, fault, log);
     }
     if (activity.state === 'cancelled') {
-      this.#say(work.state, activity, 'The activity was cancelled.');
+      this.#appendLog(work.state, activity, 'The activity was cancelled.');
       work.failed?.();
     }
   }
 
   #advance(
-    work: Work,
+    work: ActivitySpec,
     activity: Activity,
     percent: number,
     fault: ActivityFault | undefined,
     log: string[],
   ): void {
     const { state } = work;
-    const now = moment();
+    const now = platformTimestamp();
     activity.updated_at = now;
     activity.started_at ??= now;
     if (percent < 100) {
       activity.state = 'in_progress';
       activity.completion_percent = percent;
       const message = log.shift();
-      if (message !== undefined) this.#say(state, activity, message);
+      if (message !== undefined) this.#appendLog(state, activity, message);
       return;
     }
-    for (const message of log) this.#say(state, activity, message);
+    for (const message of log) this.#appendLog(state, activity, message);
     const fails = fault?.kind === 'fails' ? fault : undefined;
     if (fails === undefined) work.done();
     else work.failed?.();
-    this.#say(state, activity, fails === undefined ? 'Done' : (fails.log ?? 'E: It failed.'));
+    this.#appendLog(state, activity, fails === undefined ? 'Done' : (fails.log ?? 'E: It failed.'));
     activity.result = fails === undefined ? 'success' : 'failure';
     activity.failure_reason = fails === undefined ? null : (fails.reason ?? null);
     activity.timings = { wait: 0.1, execute: 1.5 };
-    activity.completed_at = moment();
+    activity.completed_at = platformTimestamp();
     activity.completion_percent = 100;
     activity.state = 'complete';
   }
 
-  #say(state: ProjectState, activity: Activity, message: string): void {
-    const data = { timestamp: moment(), message: `${message}\n` };
+  #appendLog(state: ProjectState, activity: Activity, message: string): void {
+    const data = { timestamp: platformTimestamp(), message: `${message}\n` };
     state.logs.get(activity.id)?.push({ _id: randomUUID(), data });
   }
 }

@@ -39,7 +39,7 @@ export interface UpsunFaults {
   clear(): void;
 }
 
-export interface UpsunStandInOptions {
+export interface UpsunMockOptions {
   /** Milliseconds between two steps of an activity, of which there are five. Default 10. */
   step?: number;
   /** The lifetime of access tokens. Default: 900. */
@@ -78,7 +78,7 @@ export interface UpsunRequest {
 }
 
 /** A stateful mock of Upsun's REST API that validates all requests and responses. */
-export interface UpsunStandIn {
+export interface UpsunMock {
   /** `http://127.0.0.1:<port>` */
   readonly apiAddress: string;
   readonly authAddress: string;
@@ -98,7 +98,7 @@ export interface UpsunStandIn {
   /** Violations of the API descriptions. Must be empty at the end of each test. */
   readonly violations: readonly string[];
   /** The API descriptions in use: `the project's own`, and `the vendor's` if its file exists. */
-  readonly heldTo: readonly string[];
+  readonly validatedAgainst: readonly string[];
   /** `true` pauses all activities, and `false` resumes them. */
   hold(held: boolean): void;
   /** Resolves when all activities have finished, except stuck ones. */

@@ -1,8 +1,8 @@
 import * as accounts from './schemasOfAccounts';
 import * as environments from './schemasOfEnvironments';
 import * as projects from './schemasOfProjects';
-import { anything, beyond, closed, list, map, oneOf, open, orNull, text, whole } from './shape';
-import { BEYOND, float, formatted, flag, withLinks } from './shape';
+import { anything, beyond, closed, list, map, oneOf, open, orNull, text, integer } from './shape';
+import { NOT_IN_VENDOR_SPEC, float, formatted, flag, withLinks } from './shape';
 import type { Schema } from './shape';
 
 // Our own description of the parts of Upsun's REST API that we use, so that requests and responses can be validated
@@ -24,14 +24,14 @@ const inPath = (name: string, schema: Schema = text): Parameter => ({
 const inQuery = (name: string, schema: Schema): Parameter => ({ name, in: 'query', schema });
 const beyondQuery = (name: string, schema: Schema): Parameter => ({
   ...inQuery(name, schema),
-  [BEYOND]: true,
+  [NOT_IN_VENDOR_SPEC]: true,
 });
 
 const project = [inPath('projectId')];
 const environment = [...project, inPath('environmentId')];
 const backup = [...environment, inPath('backupId')];
 const activity = [...project, inPath('activityId')];
-const activityThere = [...environment, inPath('activityId')];
+const environmentActivity = [...environment, inPath('activityId')];
 const organization = [inPath('organization_id', formatted('ulid'))];
 
 /** All filters can be repeated. `starts_at` selects activities created before that time. */
@@ -39,12 +39,12 @@ const filters = [
   beyondQuery('type', list(text)),
   beyondQuery('state', list(text)),
   beyondQuery('result', list(text)),
-  beyondQuery('count', { ...whole, minimum: 1 }),
+  beyondQuery('count', { ...integer, minimum: 1 }),
   beyondQuery('starts_at', formatted('date-time')),
 ];
 
 const pages = [
-  inQuery('page[size]', { ...whole, minimum: 1, maximum: 100 }),
+  inQuery('page[size]', { ...integer, minimum: 1, maximum: 100 }),
   inQuery('page[before]', text),
   inQuery('page[after]', text),
   inQuery('sort', text),
@@ -69,15 +69,17 @@ const operation = (
   ...more,
 });
 
-const takes = (schema: Schema) => ({ requestBody: { required: true, content: json(schema) } });
-const notInVendors = { [BEYOND]: true };
+const requiresBody = (schema: Schema) => ({
+  requestBody: { required: true, content: json(schema) },
+});
+const notInVendors = { [NOT_IN_VENDOR_SPEC]: true };
 
 const activityReply = withLinks(environments.activity);
 const accepted = withLinks(environments.acceptedResponse, {
   _embedded: beyond(open({}, { activities: list(activityReply), entity: anything })),
 });
 const page = (items: Schema): Schema =>
-  open({}, { count: whole, items: list(items), _links: accounts.listLinks });
+  open({}, { count: integer, items: list(items), _links: accounts.listLinks });
 const refs = (ref: Schema): Schema => map(orNull(ref));
 const refQuery = [inQuery('in', text), inQuery('sig', text)].map((parameter) => ({
   ...parameter,
@@ -162,7 +164,7 @@ const paths: Record<string, Partial<Record<Method, Schema>>> = {
       closed(
         {},
         {
-          count: whole,
+          count: integer,
           items: list(accounts.organizationProject),
           facets: accounts.projectFacets,
           _links: accounts.listLinks,
@@ -178,7 +180,12 @@ const paths: Record<string, Partial<Record<Method, Schema>>> = {
   },
   '/projects/{projectId}/settings': {
     get: operation('get-projects-settings', project, withLinks(projects.settings)),
-    patch: operation('update-projects-settings', project, accepted, takes(projects.settingsPatch)),
+    patch: operation(
+      'update-projects-settings',
+      project,
+      accepted,
+      requiresBody(projects.settingsPatch),
+    ),
   },
   '/projects/{projectId}/environments': {
     get: operation(
@@ -192,7 +199,12 @@ const paths: Record<string, Partial<Record<Method, Schema>>> = {
     delete: operation('delete-environment', environment, accepted),
   },
   '/projects/{projectId}/environments/{environmentId}/activate': {
-    post: operation('activate-environment', environment, accepted, takes(environments.activation)),
+    post: operation(
+      'activate-environment',
+      environment,
+      accepted,
+      requiresBody(environments.activation),
+    ),
   },
   '/projects/{projectId}/environments/{environmentId}/deactivate': {
     post: operation('deactivate-environment', environment, accepted),
@@ -201,7 +213,12 @@ const paths: Record<string, Partial<Record<Method, Schema>>> = {
     post: operation('resume-environment', environment, accepted),
   },
   '/projects/{projectId}/environments/{environmentId}/backup': {
-    post: operation('backup-environment', environment, accepted, takes(environments.backupInput)),
+    post: operation(
+      'backup-environment',
+      environment,
+      accepted,
+      requiresBody(environments.backupInput),
+    ),
   },
   '/projects/{projectId}/environments/{environmentId}/backups': {
     get: operation(
@@ -215,7 +232,7 @@ const paths: Record<string, Partial<Record<Method, Schema>>> = {
     delete: operation('delete-projects-environments-backups', backup, accepted),
   },
   '/projects/{projectId}/environments/{environmentId}/backups/{backupId}/restore': {
-    post: operation('restore-backup', backup, accepted, takes(environments.restoreInput)),
+    post: operation('restore-backup', backup, accepted, requiresBody(environments.restoreInput)),
   },
   '/projects/{projectId}/activities': {
     get: operation('list-projects-activities', [...project, ...filters], list(activityReply)),
@@ -232,9 +249,9 @@ const paths: Record<string, Partial<Record<Method, Schema>>> = {
       'read-log',
       [
         ...activity,
-        inQuery('start_at', { ...whole, minimum: 0 }),
-        inQuery('max_items', { ...whole, minimum: 0 }),
-        inQuery('max_delay', { ...whole, minimum: -1 }),
+        inQuery('start_at', { ...integer, minimum: 0 }),
+        inQuery('max_items', { ...integer, minimum: 0 }),
+        inQuery('max_delay', { ...integer, minimum: -1 }),
       ],
       logLine,
       notInVendors,
@@ -248,10 +265,14 @@ const paths: Record<string, Partial<Record<Method, Schema>>> = {
     ),
   },
   '/projects/{projectId}/environments/{environmentId}/activities/{activityId}': {
-    get: operation('get-projects-environments-activities', activityThere, activityReply),
+    get: operation('get-projects-environments-activities', environmentActivity, activityReply),
   },
   '/projects/{projectId}/environments/{environmentId}/activities/{activityId}/cancel': {
-    post: operation('action-projects-environments-activities-cancel', activityThere, accepted),
+    post: operation(
+      'action-projects-environments-activities-cancel',
+      environmentActivity,
+      accepted,
+    ),
   },
 };
 

@@ -1,14 +1,22 @@
-import { BEYOND } from './shape';
+import { NOT_IN_VENDOR_SPEC } from './shape';
 import type { OpenApi } from './vendors';
 
 /** An operation's request and response, normalized so that two descriptions can be compared. */
-export interface Facts {
+export interface OperationFacts {
   parameters: Record<string, unknown>;
   body: unknown;
   reply: unknown;
 }
 
-const WORDS = ['title', 'description', 'example', 'default', 'deprecated', 'nullable', BEYOND];
+const IGNORED_KEYS = [
+  'title',
+  'description',
+  'example',
+  'default',
+  'deprecated',
+  'nullable',
+  NOT_IN_VENDOR_SPEC,
+];
 
 interface Described {
   parameters?: {
@@ -27,38 +35,40 @@ type Content = Record<string, { schema: unknown }>;
  * Extracts an operation's names, types, required and nullable fields, enums and formats. Omits prose, and anything
  * marked as an addition to the vendor's description.
  */
-export function facts(document: OpenApi, path: string, method: string): Facts {
+export function operationFacts(document: OpenApi, path: string, method: string): OperationFacts {
   const operation = document.paths[path]?.[method] as unknown as Described;
   const { responses, requestBody } = operation;
   const good = responses['200'] ?? responses['2XX'] ?? responses['default'];
   const parameters = (operation.parameters ?? [])
-    .map((one) => (one.$ref === undefined ? one : (resolved(document, one.$ref) as typeof one)))
-    .filter((one) => !(BEYOND in one));
+    .map((one) =>
+      one.$ref === undefined ? one : (resolveReference(document, one.$ref) as typeof one),
+    )
+    .filter((one) => !(NOT_IN_VENDOR_SPEC in one));
   return {
     parameters: Object.fromEntries(
-      parameters.map(({ name = '', in: place = '', required = false, schema }) => [
-        `${place} ${name}`,
-        { required, schema: plain(document, schema) },
+      parameters.map(({ name = '', in: location = '', required = false, schema }) => [
+        `${location} ${name}`,
+        { required, schema: normalizeSchema(document, schema) },
       ]),
     ),
-    body: plain(document, requestBody?.content['application/json']?.schema),
-    reply: plain(document, good?.content?.['application/json']?.schema),
+    body: normalizeSchema(document, requestBody?.content['application/json']?.schema),
+    reply: normalizeSchema(document, good?.content?.['application/json']?.schema),
   };
 }
 
 /** Resolves references, drops prose and additions, and sorts lists. */
-function plain(document: OpenApi, value: unknown): unknown {
-  if (Array.isArray(value)) return value.map((inner) => plain(document, inner));
+function normalizeSchema(document: OpenApi, value: unknown): unknown {
+  if (Array.isArray(value)) return value.map((inner) => normalizeSchema(document, inner));
   if (typeof value !== 'object' || value === null) return value;
   const schema = value as Record<string, unknown>;
   if (typeof schema['$ref'] === 'string')
-    return plain(document, resolved(document, schema['$ref']));
+    return normalizeSchema(document, resolveReference(document, schema['$ref']));
   const { allOf } = schema;
-  if (Array.isArray(allOf) && allOf.length === 1) return plain(document, allOf[0]);
+  if (Array.isArray(allOf) && allOf.length === 1) return normalizeSchema(document, allOf[0]);
   const { properties, required, enum: values, nullable, ...rest } = schema;
-  const kept = Object.entries(rest).filter(([key]) => !WORDS.includes(key));
+  const kept = Object.entries(rest).filter(([key]) => !IGNORED_KEYS.includes(key));
   return {
-    ...Object.fromEntries(kept.map(([key, inner]) => [key, plain(document, inner)])),
+    ...Object.fromEntries(kept.map(([key, inner]) => [key, normalizeSchema(document, inner)])),
     ...(nullable === true ? { orNull: true } : {}),
     ...(Array.isArray(values) ? { enum: values.filter((one) => one !== null).sort() } : {}),
     ...(Array.isArray(required) ? { required: [...(required as string[])].sort() } : {}),
@@ -66,15 +76,15 @@ function plain(document: OpenApi, value: unknown): unknown {
       ? {
           properties: Object.fromEntries(
             Object.entries(properties as Record<string, object>)
-              .filter(([, inner]) => !(BEYOND in inner))
-              .map(([name, inner]) => [name, plain(document, inner)]),
+              .filter(([, inner]) => !(NOT_IN_VENDOR_SPEC in inner))
+              .map(([name, inner]) => [name, normalizeSchema(document, inner)]),
           ),
         }
       : {}),
   };
 }
 
-function resolved(document: OpenApi, reference: string): unknown {
+function resolveReference(document: OpenApi, reference: string): unknown {
   let found: unknown = document;
   for (const part of reference.split('/').slice(1)) {
     found = (found as Record<string, unknown>)[part];

@@ -33,19 +33,23 @@ export class Logs {
     response: ServerResponse,
     check: (line: object) => void,
   ): Promise<void> {
-    if ([...query.keys()].some((name) => !KNOWN.includes(name))) {
+    if ([...query.keys()].some((name) => !QUERY_PARAMETERS.includes(name))) {
       throw new Refusal(400, 'The query is not one of a log.');
     }
-    if (this.fault?.kind === 'missing' || counted(this.#missing, activity.id, this.missing)) {
+    if (
+      this.fault?.kind === 'missing' ||
+      isAmongFirstCalls(this.#missing, activity.id, this.missing)
+    ) {
       throw new Refusal(404, 'There is no log yet.');
     }
-    const most = Number(query.get('max_items') ?? 0);
-    const longest = Number(query.get('max_delay') ?? 0);
-    const patience = longest < 0 ? Infinity : longest * 1000;
+    const maxItems = Number(query.get('max_items') ?? 0);
+    const maxDelaySeconds = Number(query.get('max_delay') ?? 0);
+    const timeoutMs = maxDelaySeconds < 0 ? Infinity : maxDelaySeconds * 1000;
     let next = Number(query.get('start_at') ?? 0);
-    const end = most === 0 ? Infinity : next + most;
+    const end = maxItems === 0 ? Infinity : next + maxItems;
     const isCutShort =
-      this.fault?.kind === 'neverSeals' || counted(this.#unsealed, activity.id, this.unsealed);
+      this.fault?.kind === 'neverSeals' ||
+      isAmongFirstCalls(this.#unsealed, activity.id, this.unsealed);
     const write = (line: object): void => {
       check(line);
       response.write(`${JSON.stringify(line)}\n`);
@@ -58,7 +62,7 @@ export class Logs {
       const isAtEnd = isOver(activity);
       for (; next < Math.min(items.length, end); next++) write(items[next] ?? {});
       if (isAtEnd || next >= end || (isCutShort && next > 0)) break;
-      if (Date.now() - begun > patience) break;
+      if (Date.now() - begun > timeoutMs) break;
       await delay(5);
     }
     if (isOver(activity) && next >= items.length && !isCutShort) write({ seal: true });
@@ -66,11 +70,11 @@ export class Logs {
   }
 }
 
-const KNOWN = ['start_at', 'max_items', 'max_delay'];
+const QUERY_PARAMETERS = ['start_at', 'max_items', 'max_delay'];
 
 /** Counts a call, and returns true for the first `limit` calls. */
-function counted(counts: Map<string, number>, id: string, most: number): boolean {
+function isAmongFirstCalls(counts: Map<string, number>, id: string, limit: number): boolean {
   const before = counts.get(id) ?? 0;
   counts.set(id, before + 1);
-  return before < most;
+  return before < limit;
 }

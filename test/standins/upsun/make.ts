@@ -5,14 +5,14 @@ import type { Project, Settings } from './model';
 const BASE32 = 'abcdefghijklmnopqrstuvwxyz234567';
 const CROCKFORD = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
 
-const letters = (count: number, alphabet: string): string =>
+const randomLetters = (count: number, alphabet: string): string =>
   Array.from(randomBytes(count), (byte) => alphabet[byte % alphabet.length]).join('');
 
 /** The platform's IDs have 26 characters for a backup, and 13 for a project or an activity. */
-export const backupId = (): string => letters(26, BASE32);
-export const shortId = (): string => letters(13, BASE32);
+export const backupId = (): string => randomLetters(26, BASE32);
+export const shortId = (): string => randomLetters(13, BASE32);
 /** A ULID. */
-export const organizationId = (): string => `01${letters(24, CROCKFORD)}`;
+export const organizationId = (): string => `01${randomLetters(24, CROCKFORD)}`;
 
 let last = 0;
 
@@ -21,7 +21,7 @@ let last = 0;
  *
  * @param at milliseconds since 1970. Default: now
  */
-export function moment(at?: number): string {
+export function platformTimestamp(at?: number): string {
   last = Math.max(Date.now() * 1000, last + 1);
   const micros = at === undefined ? last : Math.floor(at) * 1000;
   const text = new Date(micros / 1000).toISOString().slice(0, -1);
@@ -32,29 +32,29 @@ const hex = (): string => randomBytes(20).toString('hex');
 
 /** Creates an organization with defaults for missing fields. */
 export function makeOrganization(
-  given: Partial<Organization> & { name: string; owner_id: string },
+  fields: Partial<Organization> & { name: string; owner_id: string },
 ): Organization {
-  const at = moment(Date.UTC(2024, 0, 15));
+  const at = platformTimestamp(Date.UTC(2024, 0, 15));
   return {
     id: organizationId(),
     type: 'flexible',
     namespace: 'upsun',
-    label: given.name,
+    label: fields.name,
     country: 'AT',
     capabilities: [],
     vendor: 'upsun',
     status: 'active',
     created_at: at,
     updated_at: at,
-    ...given,
+    ...fields,
   };
 }
 
 export function makeProject(
-  given: Partial<Project> & { title: string; owner: string; organization: string },
+  fields: Partial<Project> & { title: string; owner: string; organization: string },
 ): Project {
-  const { id = shortId() } = given;
-  const at = moment(Date.UTC(2024, 1, 1));
+  const { id = shortId() } = fields;
+  const at = platformTimestamp(Date.UTC(2024, 1, 1));
   return {
     id,
     created_at: at,
@@ -78,17 +78,17 @@ export function makeProject(
       user_licenses: 1,
     },
     maintenance: null,
-    ...given,
+    ...fields,
   };
 }
 
 export function makeEnvironment(
-  given: Partial<Environment> & { id: string; project: string },
+  fields: Partial<Environment> & { id: string; project: string },
 ): Environment {
-  const { id, status = 'active' } = given;
-  const at = moment(Date.UTC(2024, 1, 1));
+  const { id, status = 'active' } = fields;
+  const at = platformTimestamp(Date.UTC(2024, 1, 1));
   const running = status !== 'inactive';
-  const machineName = `${id.replace(/[^a-z0-9]+/gi, '-')}-${letters(7, BASE32)}`;
+  const machineName = `${id.replace(/[^a-z0-9]+/gi, '-')}-${randomLetters(7, BASE32)}`;
   return {
     created_at: at,
     updated_at: at,
@@ -115,22 +115,22 @@ export function makeEnvironment(
     max_instance_count: null,
     last_active_at: running ? at : null,
     last_backup_at: null,
-    is_main: given.type === 'production',
+    is_main: fields.type === 'production',
     is_dirty: false,
     has_staged_activities: false,
     can_rolling_deploy: false,
     supports_rolling_deployments: false,
     has_code: true,
     head_commit: hex(),
-    merge_info: { commits_ahead: 0, commits_behind: 0, parent_ref: given.parent ?? null },
+    merge_info: { commits_ahead: 0, commits_behind: 0, parent_ref: fields.parent ?? null },
     has_deployment: running,
     supports_restrict_robots: true,
-    ...given,
+    ...fields,
   };
 }
 
-export function makeBackup(given: Partial<Backup> & { environment: string }): Backup {
-  const at = given.created_at ?? moment();
+export function makeBackup(fields: Partial<Backup> & { environment: string }): Backup {
+  const at = fields.created_at ?? platformTimestamp();
   return {
     id: backupId(),
     created_at: at,
@@ -146,14 +146,14 @@ export function makeBackup(given: Partial<Backup> & { environment: string }): Ba
     deployment: null,
     restorable: true,
     automated: false,
-    ...given,
+    ...fields,
   };
 }
 
 export function makeActivity(
-  given: Partial<Activity> & { type: string; project: string },
+  fields: Partial<Activity> & { type: string; project: string },
 ): Activity {
-  const at = given.created_at ?? moment();
+  const at = fields.created_at ?? platformTimestamp();
   return {
     id: shortId(),
     created_at: at,
@@ -174,7 +174,7 @@ export function makeActivity(
     text: null,
     expires_at: null,
     commands: [],
-    ...given,
+    ...fields,
   };
 }
 

@@ -1,5 +1,5 @@
 import type { Activities } from './activities';
-import { backupId, makeBackup, makeEnvironment, moment } from './make';
+import { backupId, makeBackup, makeEnvironment, platformTimestamp } from './make';
 import type { Activity, Backup, Environment, ProjectState } from './model';
 import { Refusal } from './refusal';
 import { evict } from './retention';
@@ -24,16 +24,16 @@ export class Platform {
   ) {}
 
   project(id: string): ProjectState {
-    return found(this.projects.find(({ project }) => project.id === id));
+    return orNotFound(this.projects.find(({ project }) => project.id === id));
   }
 
   environment(state: ProjectState, id: string): Environment {
-    return found(state.environments.find((environment) => environment.id === id));
+    return orNotFound(state.environments.find((environment) => environment.id === id));
   }
 
   backup(state: ProjectState, environment: string, id: string): Backup {
-    const backup = found(state.backups.find((one) => one.id === id));
-    return found(backup.environment === environment ? backup : undefined);
+    const backup = orNotFound(state.backups.find((one) => one.id === id));
+    return orNotFound(backup.environment === environment ? backup : undefined);
   }
 
   /** Returns the operations that are currently allowed, as listed in the environment's links. */
@@ -53,7 +53,7 @@ export class Platform {
     return is_dirty || this.activities.isBusy(state, id);
   }
 
-  #must(state: ProjectState, environment: Environment, operation: string): void {
+  #assertAllowed(state: ProjectState, environment: Environment, operation: string): void {
     if (this.operations(state, environment).includes(operation)) return;
     throw new Refusal(
       400,
@@ -64,7 +64,7 @@ export class Platform {
   }
 
   createBackup(state: ProjectState, environment: Environment, safe: boolean): Activity {
-    this.#must(state, environment, 'backup');
+    this.#assertAllowed(state, environment, 'backup');
     const id = backupId();
     return this.activities.begin({
       state,
@@ -89,7 +89,7 @@ export class Platform {
             size_used: size,
           }),
         );
-        environment.last_backup_at = moment();
+        environment.last_backup_at = platformTimestamp();
         evict(state, environment, this.manualLimit);
       },
     });
@@ -133,7 +133,7 @@ export class Platform {
         // Git stays as it is: `head_commit` does not change.
         target.status = 'active';
         target.has_deployment = true;
-        target.last_active_at = moment();
+        target.last_active_at = platformTimestamp();
       },
     });
   }
@@ -145,7 +145,7 @@ export class Platform {
     if (target !== undefined) {
       if (parent !== undefined) throw new Refusal(400, `${id} is there: it is not branched`);
       // A restore has the same conditions as a backup: the environment is active and not busy.
-      this.#must(state, target, 'backup');
+      this.#assertAllowed(state, target, 'backup');
       return target;
     }
     const from = state.environments.find((one) => one.id === (parent ?? backup.environment));
@@ -162,7 +162,7 @@ export class Platform {
   }
 
   activate(state: ProjectState, environment: Environment): Activity {
-    this.#must(state, environment, 'activate');
+    this.#assertAllowed(state, environment, 'activate');
     return this.activities.begin({
       state,
       type: 'environment.activate',
@@ -172,13 +172,13 @@ export class Platform {
       done: () => {
         environment.status = 'active';
         environment.has_deployment = true;
-        environment.last_active_at = moment();
+        environment.last_active_at = platformTimestamp();
       },
     });
   }
 
   deactivate(state: ProjectState, environment: Environment): Activity {
-    this.#must(state, environment, 'deactivate');
+    this.#assertAllowed(state, environment, 'deactivate');
     return this.activities.begin({
       state,
       type: 'environment.deactivate',
@@ -203,7 +203,7 @@ export class Platform {
   }
 
   resume(state: ProjectState, environment: Environment): Activity {
-    this.#must(state, environment, 'resume');
+    this.#assertAllowed(state, environment, 'resume');
     return this.activities.begin({
       state,
       type: 'environment.resume',
@@ -237,7 +237,7 @@ export class Platform {
   }
 }
 
-export function found<T>(value: T | undefined): T {
+export function orNotFound<T>(value: T | undefined): T {
   if (value === undefined) throw new Refusal(404, 'Resource not found.');
   return value;
 }

@@ -133,7 +133,10 @@ export class Replies {
 }
 
 /** Filters activities by the query, newest first. */
-export function chosen(activities: readonly Activity[], query: URLSearchParams): Activity[] {
+export function filterActivities(
+  activities: readonly Activity[],
+  query: URLSearchParams,
+): Activity[] {
   const isOf = (name: string, value: string | null) =>
     !query.has(name) || (value !== null && query.getAll(name).includes(value));
   const before = query.get('starts_at');

@@ -11,7 +11,7 @@ interface PatchOfType {
 export type Merge = 'deep' | 'types' | 'whole';
 
 /** The defaults for an environment type that a PATCH names for the first time. */
-const EMPTY: RetentionOfType = {
+const DEFAULT_RETENTION: RetentionOfType = {
   max_backups: 100,
   default_config: { manual_count: 10, schedule: [{ interval: '1d', count: 2 }] },
 };
@@ -21,21 +21,28 @@ const EMPTY: RetentionOfType = {
  *
  * @throws `Refusal` 400 for an invalid interval or count
  */
-export function merged(now: DataRetention, patch: RetentionPatch, merge: Merge): DataRetention {
+export function mergeRetention(
+  now: DataRetention,
+  patch: RetentionPatch,
+  merge: Merge,
+): DataRetention {
   if (patch === null) return null;
   const next: Record<string, RetentionOfType> = merge === 'whole' ? {} : { ...now };
   for (const [type, given] of Object.entries(patch)) {
-    const before = merge === 'deep' ? (now?.[type] ?? EMPTY) : EMPTY;
+    const before = merge === 'deep' ? (now?.[type] ?? DEFAULT_RETENTION) : DEFAULT_RETENTION;
     next[type] = {
       max_backups: given.max_backups ?? before.max_backups,
       default_config: { ...before.default_config, ...given.default_config },
     };
-    check(type, next[type]);
+    assertValidRetention(type, next[type]);
   }
   return next;
 }
 
-function check(type: string, { max_backups, default_config }: RetentionOfType): void {
+function assertValidRetention(
+  type: string,
+  { max_backups, default_config }: RetentionOfType,
+): void {
   if (!['production', 'staging', 'development'].includes(type)) {
     throw new Refusal(400, `${type} is no type of environment`);
   }

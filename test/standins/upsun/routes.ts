@@ -1,15 +1,15 @@
 import { createHash } from 'node:crypto';
-import type { UpsunStandInOptions } from './contract';
+import type { UpsunMockOptions } from './contract';
 import type { Activity, Organization, ProjectState } from './model';
-import { found } from './platform';
+import { orNotFound } from './platform';
 import type { Platform, RestoreInput } from './platform';
 import { Refusal } from './refusal';
-import { chosen } from './replies';
+import { filterActivities } from './replies';
 import type { Replies } from './replies';
-import { merged } from './retention';
+import { mergeRetention } from './retention';
 import type { RetentionPatch } from './retention';
 
-export interface Asked {
+export interface RouteRequest {
   /** From the path, decoded. */
   params: Readonly<Record<string, string>>;
   query: URLSearchParams;
@@ -19,38 +19,40 @@ export interface Asked {
 }
 
 /** A response body that contains its own status code. */
-type Answered = { code: number } & Record<string, unknown>;
+type BodyWithStatus = { code: number } & Record<string, unknown>;
 export interface Reply {
   status: number;
   value: unknown;
 }
 
-interface Parts {
-  options: UpsunStandInOptions;
+interface RouteDependencies {
+  options: UpsunMockOptions;
   platform: Platform;
   replies: Replies;
   organizations: Organization[];
   user: Record<string, unknown> & { id: string };
 }
 
-type Route = (asked: Asked, state: ProjectState) => unknown;
+type Route = (request: RouteRequest, state: ProjectState) => unknown;
 
 /** Returns the handlers by operation ID. The log is not among them, because it is a stream. */
-export function routes(parts: Parts): Record<string, (asked: Asked) => Reply> {
+export function createRoutes(
+  parts: RouteDependencies,
+): Record<string, (request: RouteRequest) => Reply> {
   const { options, platform, replies, organizations, user } = parts;
 
-  const environmentOf = ({ params }: Asked, state: ProjectState) =>
+  const environmentOf = ({ params }: RouteRequest, state: ProjectState) =>
     platform.environment(state, params['environmentId'] ?? '');
-  const backupOf = (asked: Asked, state: ProjectState) =>
-    platform.backup(state, environmentOf(asked, state).id, asked.params['backupId'] ?? '');
-  const activityOf = ({ params }: Asked, state: ProjectState) => {
+  const backupOf = (request: RouteRequest, state: ProjectState) =>
+    platform.backup(state, environmentOf(request, state).id, request.params['backupId'] ?? '');
+  const activityOf = ({ params }: RouteRequest, state: ProjectState) => {
     const { activityId, environmentId } = params;
-    const activity = found(state.activities.find(({ id }) => id === activityId));
+    const activity = orNotFound(state.activities.find(({ id }) => id === activityId));
     const isThere = environmentId === undefined || activity.environments.includes(environmentId);
-    return found(isThere ? activity : undefined);
+    return orNotFound(isThere ? activity : undefined);
   };
-  const listed = (activities: readonly Activity[], { query, search }: Asked) =>
-    chosen(activities, query).map((activity) => replies.activity(activity, search));
+  const listed = (activities: readonly Activity[], { query, search }: RouteRequest) =>
+    filterActivities(activities, query).map((activity) => replies.activity(activity, search));
 
   const reads: Record<string, Route> = {
     'get-projects': (_, state) => replies.project(state),
@@ -58,54 +60,56 @@ export function routes(parts: Parts): Record<string, (asked: Asked) => Reply> {
     'get-projects-settings': (_, state) => replies.settings(state),
     'list-projects-environments': (_, state) =>
       state.environments.map((environment) => replies.environment(state, environment)),
-    'get-environment': (asked, state) => replies.environment(state, environmentOf(asked, state)),
-    'list-projects-environments-backups': (asked, state) => {
-      const { id } = environmentOf(asked, state);
+    'get-environment': (request, state) =>
+      replies.environment(state, environmentOf(request, state)),
+    'list-projects-environments-backups': (request, state) => {
+      const { id } = environmentOf(request, state);
       return state.backups
         .filter(({ environment }) => environment === id)
         .sort((a, b) => Date.parse(b.created_at) - Date.parse(a.created_at))
         .map((backup) => replies.backup(state, backup));
     },
-    'get-projects-environments-backups': (asked, state) =>
-      replies.backup(state, backupOf(asked, state)),
-    'list-projects-activities': (asked, state) => listed(state.activities, asked),
-    'list-projects-environments-activities': (asked, state) => {
-      const { id } = environmentOf(asked, state);
+    'get-projects-environments-backups': (request, state) =>
+      replies.backup(state, backupOf(request, state)),
+    'list-projects-activities': (request, state) => listed(state.activities, request),
+    'list-projects-environments-activities': (request, state) => {
+      const { id } = environmentOf(request, state);
       return listed(
         state.activities.filter(({ environments }) => environments.includes(id)),
-        asked,
+        request,
       );
     },
-    'get-projects-activities': (asked, state) => replies.activity(activityOf(asked, state)),
-    'get-projects-environments-activities': (asked, state) =>
-      replies.activity(activityOf(asked, state)),
+    'get-projects-activities': (request, state) => replies.activity(activityOf(request, state)),
+    'get-projects-environments-activities': (request, state) =>
+      replies.activity(activityOf(request, state)),
   };
 
-  const begins: Record<string, (asked: Asked, state: ProjectState) => Activity> = {
-    'backup-environment': (asked, state) => {
-      const { safe = true } = asked.body as { safe?: boolean };
-      return platform.createBackup(state, environmentOf(asked, state), safe);
+  const begins: Record<string, (request: RouteRequest, state: ProjectState) => Activity> = {
+    'backup-environment': (request, state) => {
+      const { safe = true } = request.body as { safe?: boolean };
+      return platform.createBackup(state, environmentOf(request, state), safe);
     },
-    'restore-backup': (asked, state) =>
-      platform.restore(state, backupOf(asked, state), asked.body as RestoreInput),
-    'delete-projects-environments-backups': (asked, state) =>
-      platform.deleteBackup(state, backupOf(asked, state)),
-    'activate-environment': (asked, state) => platform.activate(state, environmentOf(asked, state)),
-    'deactivate-environment': (asked, state) =>
-      platform.deactivate(state, environmentOf(asked, state)),
-    'delete-environment': (asked, state) => platform.remove(state, environmentOf(asked, state)),
-    'resume-environment': (asked, state) => platform.resume(state, environmentOf(asked, state)),
-    'action-projects-activities-cancel': cancelled,
-    'action-projects-environments-activities-cancel': cancelled,
+    'restore-backup': (request, state) =>
+      platform.restore(state, backupOf(request, state), request.body as RestoreInput),
+    'delete-projects-environments-backups': (request, state) =>
+      platform.deleteBackup(state, backupOf(request, state)),
+    'activate-environment': (request, state) =>
+      platform.activate(state, environmentOf(request, state)),
+    'deactivate-environment': (request, state) =>
+      platform.deactivate(state, environmentOf(request, state)),
+    'delete-environment': (request, state) => platform.remove(state, environmentOf(request, state)),
+    'resume-environment': (request, state) => platform.resume(state, environmentOf(request, state)),
+    'action-projects-activities-cancel': cancelActivity,
+    'action-projects-environments-activities-cancel': cancelActivity,
   };
 
-  function cancelled(asked: Asked, state: ProjectState): Activity {
-    const activity = activityOf(asked, state);
+  function cancelActivity(request: RouteRequest, state: ProjectState): Activity {
+    const activity = activityOf(request, state);
     platform.cancel(activity);
     return activity;
   }
 
-  function patched({ body }: Asked, state: ProjectState): Answered {
+  function patchSettings({ body }: RouteRequest, state: ProjectState): BodyWithStatus {
     if (!state.capabilities.data_retention.enabled) {
       throw new Refusal(403, 'The data retention of this project cannot be changed.');
     }
@@ -114,7 +118,7 @@ export function routes(parts: Parts): Record<string, (asked: Asked) => Reply> {
     const next =
       data_retention === undefined
         ? state.settings.data_retention
-        : merged(state.settings.data_retention, data_retention, merge);
+        : mergeRetention(state.settings.data_retention, data_retention, merge);
     const change = () => void Object.assign(state.settings, others, { data_retention: next });
     if (settingsActivity) return replies.accepted(platform.changeSettings(state, change));
     change();
@@ -123,7 +127,7 @@ export function routes(parts: Parts): Record<string, (asked: Asked) => Reply> {
   }
 
   /** A page, with the link to the next. The cursor is the number of items before it. */
-  function paged<T>(path: string, all: readonly T[], query: URLSearchParams) {
+  function paginate<T>(path: string, all: readonly T[], query: URLSearchParams) {
     const size = Number(query.get('page[size]') ?? options.pageSize ?? 2);
     const after = Number(query.get('page[after]') ?? 0);
     const rest = new URLSearchParams(query);
@@ -140,10 +144,10 @@ export function routes(parts: Parts): Record<string, (asked: Asked) => Reply> {
     };
   }
 
-  const accounts: Record<string, (asked: Asked) => unknown> = {
+  const accounts: Record<string, (request: RouteRequest) => unknown> = {
     'get-current-user': () => user,
     'list-orgs': ({ query }) =>
-      paged(
+      paginate(
         '/organizations',
         organizations.map((one) => replies.organization(one)),
         query,
@@ -151,18 +155,18 @@ export function routes(parts: Parts): Record<string, (asked: Asked) => Reply> {
     'get-org': ({ params }) => {
       const { organization_id: id = '' } = params;
       const one = organizations.find((o) => o.id === id || `name=${o.name}` === id);
-      return replies.organization(found(one));
+      return replies.organization(orNotFound(one));
     },
     'list-org-projects': ({ params, query }) => {
-      const { id } = found(organizations.find((one) => one.id === params['organization_id']));
+      const { id } = orNotFound(organizations.find((one) => one.id === params['organization_id']));
       const all = platform.projects.filter(({ project }) => project.organization === id);
       const items = all.map((one) => replies.organizationProject(one));
-      return paged(`/organizations/${id}/projects`, items, query);
+      return paginate(`/organizations/${id}/projects`, items, query);
     },
     'list-extended-access': ({ params, query }) => {
       if (params['user_id'] !== user.id) throw new Refusal(403, 'That is somebody else.');
       const path = `/users/${user.id}/extended-access`;
-      const page = paged(path, grants(query.get('filter[resource_type]')), query);
+      const page = paginate(path, grants(query.get('filter[resource_type]')), query);
       const ids = (of: (grant: Grant) => string) => [...new Set(page.items.map(of))].join(',');
       const ref = (kind: string, given: string) => ({
         href: replies.href(`/ref/${kind}?in=${given}&sig=${signature(given)}`),
@@ -212,19 +216,22 @@ export function routes(parts: Parts): Record<string, (asked: Asked) => Reply> {
   }
 
   return {
-    ...mapped(accounts, (route) => (asked) => ({ status: 200, value: route(asked) })),
-    ...mapped(reads, (route) => (asked) => ({ status: 200, value: route(asked, stateOf(asked)) })),
-    ...mapped(begins, (route) => (asked) => ({
-      status: 202,
-      value: replies.accepted(route(asked, stateOf(asked))),
+    ...mapValues(accounts, (route) => (request) => ({ status: 200, value: route(request) })),
+    ...mapValues(reads, (route) => (request) => ({
+      status: 200,
+      value: route(request, stateOf(request)),
     })),
-    'update-projects-settings': (asked) => {
-      const value = patched(asked, stateOf(asked));
+    ...mapValues(begins, (route) => (request) => ({
+      status: 202,
+      value: replies.accepted(route(request, stateOf(request))),
+    })),
+    'update-projects-settings': (request) => {
+      const value = patchSettings(request, stateOf(request));
       return { status: value.code, value };
     },
   };
 
-  function stateOf({ params }: Asked): ProjectState {
+  function stateOf({ params }: RouteRequest): ProjectState {
     return platform.project(params['projectId'] ?? '');
   }
 }
@@ -250,6 +257,6 @@ function refs(query: URLSearchParams, one: (id: string) => object | null) {
   return Object.fromEntries(ids.map((id) => [id, one(id)]));
 }
 
-function mapped<A, B>(record: Record<string, A>, to: (value: A) => B): Record<string, B> {
+function mapValues<A, B>(record: Record<string, A>, to: (value: A) => B): Record<string, B> {
   return Object.fromEntries(Object.entries(record).map(([key, value]) => [key, to(value)]));
 }

@@ -1,5 +1,5 @@
 import { makeActivity, makeBackup, makeCapabilities, makeEnvironment } from './make';
-import { makeOrganization, makeProject, makeSettings, moment } from './make';
+import { makeOrganization, makeProject, makeSettings, platformTimestamp } from './make';
 import type { Organization, ProjectState } from './model';
 
 const HOUR = 3_600_000;
@@ -14,7 +14,10 @@ export const SHOP = 'shop4uy2mkqwe';
  *
  * @param owner the user's id
  */
-export function sample(owner: string): { organizations: Organization[]; projects: ProjectState[] } {
+export function sampleAccount(owner: string): {
+  organizations: Organization[];
+  projects: ProjectState[];
+} {
   const organizations = ['acme', 'side-projects', 'nothing-yet'].map((name) =>
     makeOrganization({ name, label: LABELS[name] ?? name, owner_id: owner }),
   );
@@ -22,10 +25,10 @@ export function sample(owner: string): { organizations: Organization[]; projects
   return {
     organizations,
     projects: [
-      shop(owner, acme),
-      small('Blog', owner, acme),
-      small('Handbook', owner, acme),
-      small('Weekend', owner, side),
+      shopProject(owner, acme),
+      minimalProject('Blog', owner, acme),
+      minimalProject('Handbook', owner, acme),
+      minimalProject('Weekend', owner, side),
     ],
   };
 }
@@ -33,7 +36,7 @@ export function sample(owner: string): { organizations: Organization[]; projects
 const LABELS: Record<string, string> = { acme: 'Acme', 'side-projects': 'Side Projects' };
 
 /** A project with nothing but `main`. */
-export function small(title: string, owner: string, organization: string): ProjectState {
+export function minimalProject(title: string, owner: string, organization: string): ProjectState {
   const project = makeProject({ title, owner, organization });
   return {
     project,
@@ -46,7 +49,7 @@ export function small(title: string, owner: string, organization: string): Proje
   };
 }
 
-function shop(owner: string, organization: string): ProjectState {
+function shopProject(owner: string, organization: string): ProjectState {
   const project = makeProject({ id: SHOP, title: 'Shop', owner, organization });
   const of = { project: project.id };
   const environments = [
@@ -60,13 +63,13 @@ function shop(owner: string, organization: string): ProjectState {
   ];
   const now = Date.now();
   const daily = (index: number) => ({
-    created_at: moment(now - index * DAY - 2 * HOUR),
-    expires_at: moment(now - index * DAY + 46 * HOUR),
+    created_at: platformTimestamp(now - index * DAY - 2 * HOUR),
+    expires_at: platformTimestamp(now - index * DAY + 46 * HOUR),
     index,
     automated: true,
     safe: false,
   });
-  const manual = (ago: number) => ({ created_at: moment(now - ago) });
+  const manual = (ago: number) => ({ created_at: platformTimestamp(now - ago) });
   const backups = [
     makeBackup({ environment: 'main', ...daily(0), size_of_volumes: 2048, size_used: 611 }),
     makeBackup({ environment: 'main', ...daily(1), size_of_volumes: 2048, size_used: 598 }),
@@ -83,12 +86,12 @@ function shop(owner: string, organization: string): ProjectState {
   }
   const [, , kept] = backups;
   const activities = [
-    past(project.id, 'environment.backup', now - 6 * DAY, {
+    pastActivity(project.id, 'environment.backup', now - 6 * DAY, {
       result: 'failure',
       failure_reason: 'error',
       text: 'Anna created a backup of Main',
     }),
-    past(project.id, 'environment.backup', now - 5 * DAY, {
+    pastActivity(project.id, 'environment.backup', now - 5 * DAY, {
       payload: { backup_name: kept?.id ?? '' },
       text: 'Anna created a backup of Main',
     }),
@@ -102,8 +105,8 @@ function shop(owner: string, organization: string): ProjectState {
       activities.map(({ id, created_at, result }) => [
         id,
         [
-          logged(created_at, 'Creating a backup of main'),
-          logged(created_at, result === 'success' ? 'Done' : 'E: No space left on device'),
+          logItem(created_at, 'Creating a backup of main'),
+          logItem(created_at, result === 'success' ? 'Done' : 'E: No space left on device'),
         ],
       ]),
     ),
@@ -112,12 +115,12 @@ function shop(owner: string, organization: string): ProjectState {
   };
 }
 
-const logged = (at: string, message: string) => ({
+const logItem = (at: string, message: string) => ({
   _id: `${at}-${message.length}`,
   data: { timestamp: at, message: `${message}\n` },
 });
 
-function past(
+function pastActivity(
   project: string,
   type: string,
   at: number,
@@ -127,10 +130,10 @@ function past(
     type,
     project,
     environments: ['main'],
-    created_at: moment(at),
-    updated_at: moment(at + 40_000),
-    started_at: moment(at + 1000),
-    completed_at: moment(at + 40_000),
+    created_at: platformTimestamp(at),
+    updated_at: platformTimestamp(at + 40_000),
+    started_at: platformTimestamp(at + 1000),
+    completed_at: platformTimestamp(at + 40_000),
     completion_percent: 100,
     state: 'complete',
     result: 'success',

@@ -6,7 +6,7 @@ import {
   formatted,
   list,
   map,
-  moment,
+  dateTime,
   oneOf,
   open,
   orNull,
@@ -34,10 +34,10 @@ export const user: Schema = open(
     company: text,
     website: formatted('uri'),
     country: { ...text, minLength: 2, maxLength: 2 },
-    created_at: moment,
-    updated_at: moment,
+    created_at: dateTime,
+    updated_at: dateTime,
   },
-  { consented_at: moment, consent_method: oneOf('opt-in', 'text-ref') },
+  { consented_at: dateTime, consent_method: oneOf('opt-in', 'text-ref') },
 );
 
 export const organization: Schema = open(
@@ -60,8 +60,8 @@ export const organization: Schema = open(
       { can_enable: flag, performance_agent_enabled: flag, log_analyzer_agent_enabled: flag },
     ),
     status: oneOf('active', 'restricted', 'suspended', 'deleted'),
-    created_at: moment,
-    updated_at: moment,
+    created_at: dateTime,
+    updated_at: dateTime,
     _links: open(
       {},
       {
@@ -129,8 +129,8 @@ export const organizationProject: Schema = closed(
     trial_plan: flag,
     project_ui: text,
     dedicated_tag: text,
-    created_at: moment,
-    updated_at: moment,
+    created_at: dateTime,
+    updated_at: dateTime,
     activities: orNull(list(activity)),
     fastly_service_ids: orNull(list(text)),
     project_options: projectOptionsAggregated,

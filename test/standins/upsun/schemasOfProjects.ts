@@ -5,28 +5,28 @@ import {
   float,
   list,
   map,
-  moment,
+  dateTime,
   oneOf,
   orNull,
   text,
-  whole,
+  integer,
 } from './shape';
 import type { Schema } from './shape';
 
 const enabled = closed({ enabled: flag });
 const integration = closed({}, { enabled: flag, role: text });
-const schedule = closed({ interval: text, count: whole });
+const schedule = closed({ interval: text, count: integer });
 const resources = closed({
   legacy_development: flag,
   max_cpu: orNull(float),
-  max_memory: orNull(whole),
-  max_environments: orNull(whole),
+  max_memory: orNull(integer),
+  max_environments: orNull(integer),
 });
 
 export const project: Schema = closed({
   id: text,
-  created_at: orNull(moment),
-  updated_at: orNull(moment),
+  created_at: orNull(dateTime),
+  updated_at: orNull(dateTime),
   attributes: map(text),
   title: text,
   description: text,
@@ -42,12 +42,12 @@ export const project: Schema = closed({
   subscription: closed(
     {
       license_uri: text,
-      storage: whole,
-      included_users: whole,
+      storage: integer,
+      included_users: integer,
       subscription_management_uri: text,
       restricted: flag,
       suspended: flag,
-      user_licenses: whole,
+      user_licenses: integer,
     },
     {
       plan: oneOf(
@@ -65,7 +65,7 @@ export const project: Schema = closed({
         'xlarge',
         'xlarge-high-memory',
       ),
-      environments: whole,
+      environments: integer,
       resources: closed({
         container_profiles: flag,
         production: resources,
@@ -75,23 +75,23 @@ export const project: Schema = closed({
       image_types: closed({}, { only: list(text), exclude: list(text) }),
     },
   ),
-  maintenance: orNull(closed({ next_maintenance: moment })),
+  maintenance: orNull(closed({ next_maintenance: dateTime })),
 });
 
 export const capabilities: Schema = closed(
   {
     tasks: enabled,
     metrics: closed({ max_range: text }),
-    logs_forwarding: closed({ max_extra_payload_size: whole }),
-    guaranteed_resources: closed({ enabled: flag, instance_limit: whole }),
+    logs_forwarding: closed({ max_extra_payload_size: integer }),
+    guaranteed_resources: closed({ enabled: flag, instance_limit: integer }),
     images: map(map(closed({ available: flag }))),
-    instance_limit: whole,
-    build_resources: closed({ enabled: flag, max_cpu: float, max_memory: whole }),
+    instance_limit: integer,
+    build_resources: closed({ enabled: flag, max_cpu: float, max_memory: integer }),
     data_retention: enabled,
     autoscaling: enabled,
   },
   {
-    custom_domains: closed({ enabled: flag, environments_with_domains_limit: whole }),
+    custom_domains: closed({ enabled: flag, environments_with_domains_limit: integer }),
     source_operations: enabled,
     runtime_operations: enabled,
     outbound_firewall: enabled,
@@ -145,13 +145,13 @@ export const settings: Schema = closed({
   certificate_renewal_activity: flag,
   development_domain_template: orNull(text),
   enable_state_api_deployments: flag,
-  temporary_disk_size: orNull(whole),
-  local_disk_size: orNull(whole),
-  cron_minimum_interval: whole,
-  cron_maximum_jitter: whole,
-  cron_production_expiry_interval: whole,
-  cron_non_production_expiry_interval: whole,
-  concurrency_limits: map(orNull(whole)),
+  temporary_disk_size: orNull(integer),
+  local_disk_size: orNull(integer),
+  cron_minimum_interval: integer,
+  cron_maximum_jitter: integer,
+  cron_production_expiry_interval: integer,
+  cron_non_production_expiry_interval: integer,
+  concurrency_limits: map(orNull(integer)),
   flexible_build_cache: flag,
   strict_configuration: flag,
   has_sleepy_crons: flag,
@@ -162,8 +162,8 @@ export const settings: Schema = closed({
   data_retention: orNull(
     map(
       closed({
-        max_backups: whole,
-        default_config: closed({ manual_count: whole, schedule: list(schedule) }),
+        max_backups: integer,
+        default_config: closed({ manual_count: integer, schedule: list(schedule) }),
       }),
     ),
   ),
@@ -171,13 +171,13 @@ export const settings: Schema = closed({
   enforce_mfa: flag,
   systemd: flag,
   router_gen2: flag,
-  build_resources: closed({ cpu: float, memory: whole }),
+  build_resources: closed({ cpu: float, memory: integer }),
   outbound_restrictions_default_policy: oneOf('allow', 'deny'),
   self_upgrade: flag,
   self_upgrade_latest_major: flag,
   additional_hosts: map(text),
-  max_allowed_routes: whole,
-  max_allowed_redirects_paths: whole,
+  max_allowed_routes: integer,
+  max_allowed_redirects_paths: integer,
   enable_incremental_backups: flag,
   sizing_api_enabled: flag,
   enable_cache_grace_period: flag,
@@ -185,7 +185,7 @@ export const settings: Schema = closed({
   enable_admin_agent: flag,
   certifier_url: text,
   centralized_permissions: flag,
-  glue_server_max_request_size: whole,
+  glue_server_max_request_size: integer,
   persistent_endpoints_ssh: flag,
   persistent_endpoints_ssl_certificates: flag,
   enable_disk_health_monitoring: flag,
@@ -200,20 +200,20 @@ export const settings: Schema = closed({
   disable_agent_error_reporter: flag,
   requires_domain_ownership: flag,
   enable_guaranteed_resources: flag,
-  git_server: closed({ push_size_hard_limit: whole }),
-  activity_logs_max_size: whole,
+  git_server: closed({ push_size_hard_limit: integer }),
+  activity_logs_max_size: integer,
   allow_manual_deployments: flag,
   allow_rolling_deployments: flag,
   maintenance_window: orNull(
-    closed({ recurrence: closed({ interval: text, day_of_week: whole, time: text }) }),
+    closed({ recurrence: closed({ interval: text, day_of_week: integer, time: text }) }),
   ),
   allow_activity_reschedule: flag,
   allow_burst: flag,
   router_resources: closed({
     baseline_cpu: float,
-    baseline_memory: whole,
+    baseline_memory: integer,
     max_cpu: float,
-    max_memory: whole,
+    max_memory: integer,
   }),
   allow_scaling_to_zero: flag,
   save_applications_vendors: flag,
@@ -228,14 +228,14 @@ export const settingsPatch: Schema = closed(
     data_retention: orNull(
       map(
         closed(
-          { default_config: closed({}, { manual_count: whole, schedule: list(schedule) }) },
-          { max_backups: whole },
+          { default_config: closed({}, { manual_count: integer, schedule: list(schedule) }) },
+          { max_backups: integer },
         ),
       ),
     ),
-    build_resources: closed({}, { cpu: float, memory: whole }),
+    build_resources: closed({}, { cpu: float, memory: integer }),
     maintenance_window: orNull(
-      closed({ recurrence: closed({ interval: text, day_of_week: whole, time: text }) }),
+      closed({ recurrence: closed({ interval: text, day_of_week: integer, time: text }) }),
     ),
   },
 );

@@ -3,13 +3,13 @@ export type Schema = Readonly<Record<string, unknown>>;
 
 export const text: Schema = { type: 'string' };
 export const flag: Schema = { type: 'boolean' };
-export const whole: Schema = { type: 'integer' };
+export const integer: Schema = { type: 'integer' };
 export const float: Schema = { type: 'number', format: 'float' };
 export const anything: Schema = { type: 'object' };
 
 export const formatted = (format: string): Schema => ({ type: 'string', format });
 /** RFC 3339. */
-export const moment = formatted('date-time');
+export const dateTime = formatted('date-time');
 
 export const orNull = (schema: Schema): Schema => {
   const values = schema['enum'];
@@ -39,8 +39,8 @@ export const closed = (required: Properties, optional: Properties = {}): Schema 
 });
 
 /** Marks additions to the vendor's description, taken from the vendor's clients and documentation. */
-export const BEYOND = 'x-beyond-vendor';
-export const beyond = (schema: Schema): Schema => ({ ...schema, [BEYOND]: true });
+export const NOT_IN_VENDOR_SPEC = 'x-beyond-vendor';
+export const beyond = (schema: Schema): Schema => ({ ...schema, [NOT_IN_VENDOR_SPEC]: true });
 
 const link = open({ href: text });
 

@@ -2,30 +2,30 @@ import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Activities } from './activities';
-import type { AnswerFault, UpsunRequest, UpsunStandIn, UpsunStandInOptions } from './contract';
+import type { AnswerFault, UpsunRequest, UpsunMock, UpsunMockOptions } from './contract';
 import { listen } from './listen';
 import { Logs } from './logs';
-import { moment } from './make';
-import { found, Platform } from './platform';
+import { platformTimestamp } from './make';
+import { orNotFound, Platform } from './platform';
 import { Refusal } from './refusal';
 import { Replies } from './replies';
-import { routes } from './routes';
+import { createRoutes } from './routes';
 import type { Reply } from './routes';
-import { sample } from './sample';
+import { sampleAccount } from './sample';
 import { AccessTokens } from './tokens';
-import { sharedJudges } from './validation';
-import type { Received } from './validation';
+import { sharedValidators } from './validation';
+import type { ReceivedRequest } from './validation';
 
 const TOKEN_LINE = 'POST /oauth2/token';
 
 /** Starts a mock of Upsun's REST API and of its token service, each on a port of 127.0.0.1. */
-export async function startUpsunStandIn(options: UpsunStandInOptions = {}): Promise<UpsunStandIn> {
+export async function startUpsunMock(options: UpsunMockOptions = {}): Promise<UpsunMock> {
   const { step = 10, tokenSeconds = 900, links = 'region', tls } = options;
   const apiToken = `stand-in-${randomUUID()}`;
   const user = makeUser();
   const { organizations, projects } =
-    options.empty === true ? { organizations: [], projects: [] } : sample(user.id);
-  const all = await sharedJudges();
+    options.empty === true ? { organizations: [], projects: [] } : sampleAccount(user.id);
+  const validators = await sharedValidators();
   const tokens = new AccessTokens(apiToken, tokenSeconds);
   const logs = new Logs(options.logMissing ?? 1, options.logUnsealed ?? 1);
   const activities = new Activities(step);
@@ -43,7 +43,7 @@ export async function startUpsunStandIn(options: UpsunStandInOptions = {}): Prom
   }[links] as [string, string];
   const platform = new Platform(projects, activities, 'Anna', options.manualLimit ?? Infinity);
   const replies = new Replies(platform, region, gateway);
-  const answers = routes({ options, platform, replies, organizations, user });
+  const answers = createRoutes({ options, platform, replies, organizations, user });
 
   function faultFor(line: string): AnswerFault | undefined {
     if (fault === undefined || fault.left <= 0 || !fault.line.test(line)) return undefined;
@@ -51,18 +51,21 @@ export async function startUpsunStandIn(options: UpsunStandInOptions = {}): Prom
     return fault.fault;
   }
 
-  function judge(what: string, problems: (one: (typeof all)[number]) => string[]): string[] {
-    const told = all.flatMap((one) =>
+  function recordViolations(
+    what: string,
+    problems: (one: (typeof validators)[number]) => string[],
+  ): string[] {
+    const messages = validators.flatMap((one) =>
       problems(one).map((problem) => `${what}: ${problem.trim()} (by ${one.name} description)`),
     );
-    violations.push(...told);
-    return told;
+    violations.push(...messages);
+    return messages;
   }
 
   async function serve(
     request: IncomingMessage,
     response: ServerResponse,
-    place: 'api' | 'auth',
+    service: 'api' | 'auth',
   ): Promise<void> {
     open.add(response);
     response.on('close', () => open.delete(response));
@@ -75,9 +78,9 @@ export async function startUpsunStandIn(options: UpsunStandInOptions = {}): Prom
       const path = url.replace(/^\/api(?=\/)/, '');
       const line = `${method} ${path}`;
       requests.push({ line, headers, body });
-      const received: Received = { method, path, headers, body };
-      const wrong = judge(line, (one) => one.request(received));
-      await answer(received, response, place, wrong, faultFor(line));
+      const received: ReceivedRequest = { method, path, headers, body };
+      const problems = recordViolations(line, (one) => one.request(received));
+      await answer(received, response, service, problems, faultFor(line));
     } catch (error) {
       violations.push(`the stand-in itself failed: ${String(error)}`);
       response.destroy();
@@ -85,19 +88,20 @@ export async function startUpsunStandIn(options: UpsunStandInOptions = {}): Prom
   }
 
   async function answer(
-    received: Received,
+    received: ReceivedRequest,
     response: ServerResponse,
-    place: 'api' | 'auth',
-    wrong: readonly string[],
-    spoilt: AnswerFault | undefined,
+    service: 'api' | 'auth',
+    problems: readonly string[],
+    activeFault: AnswerFault | undefined,
   ): Promise<void> {
-    if (spoilt?.kind === 'cut' && spoilt.when === 'before') return void response.destroy();
-    if (spoilt?.kind === 'slow') await delay(spoilt.milliseconds);
-    if (spoilt?.kind === 'tokenRunsOut') tokens.revoke();
-    if (spoilt !== undefined && spoiltAnswer(spoilt, response)) return;
+    if (activeFault?.kind === 'cut' && activeFault.when === 'before')
+      return void response.destroy();
+    if (activeFault?.kind === 'slow') await delay(activeFault.milliseconds);
+    if (activeFault?.kind === 'tokenRunsOut') tokens.revoke();
+    if (activeFault !== undefined && sendFaultResponse(activeFault, response)) return;
     let reply: Reply;
     try {
-      const streamed = await replyTo(received, response, place, wrong);
+      const streamed = await replyTo(received, response, service, problems);
       if (streamed === undefined) return;
       reply = streamed;
     } catch (error) {
@@ -105,51 +109,55 @@ export async function startUpsunStandIn(options: UpsunStandInOptions = {}): Prom
       reply = refusal(error);
     }
     const line = `${received.method} ${received.path}`;
-    judge(`the reply to ${line}`, (one) => one.reply(received, reply.status, reply.value));
+    recordViolations(`the reply to ${line}`, (one) =>
+      one.reply(received, reply.status, reply.value),
+    );
     const text = JSON.stringify(reply.value);
     response.writeHead(reply.status, {
       'content-type': 'application/json',
       'content-length': Buffer.byteLength(text),
     });
-    if (spoilt?.kind !== 'cut') return void response.end(text);
+    if (activeFault?.kind !== 'cut') return void response.end(text);
     response.write(text.slice(0, text.length / 2), () => response.destroy());
   }
 
   async function replyTo(
-    received: Received,
+    received: ReceivedRequest,
     response: ServerResponse,
-    place: 'api' | 'auth',
-    wrong: readonly string[],
+    service: 'api' | 'auth',
+    problems: readonly string[],
   ): Promise<Reply | undefined> {
     const { method, path, headers, body } = received;
     const [bare = '', search = ''] = path.split('?');
     const isToken = `${method} ${bare}` === TOKEN_LINE;
-    if (isToken !== (place === 'auth')) throw new Refusal(404, 'Not Found');
+    if (isToken !== (service === 'auth')) throw new Refusal(404, 'Not Found');
     if (isToken) {
       const value = tokens.exchange(headers['authorization'] as string, new URLSearchParams(body));
       return { status: 200, value };
     }
     tokens.check(headers['authorization'] as string | undefined);
-    const operation = all[0]?.operation(received);
+    const operation = validators[0]?.operation(received);
     if (operation?.operationId === undefined) throw new Refusal(404, 'Not Found');
-    const params = parameters(operation.path, bare);
+    const params = pathParameters(operation.path, bare);
     const query = new URLSearchParams(search);
     if (operation.operationId === 'read-log') {
       const state = platform.project(params['projectId'] ?? '');
-      const activity = found(state.activities.find(({ id }) => id === params['activityId']));
+      const activity = orNotFound(state.activities.find(({ id }) => id === params['activityId']));
       const items = state.logs.get(activity.id) ?? [];
       await logs.send(activity, items, query, response, (sent) => {
-        judge(`a line of the log of ${activity.id}`, (one) => one.reply(received, 200, sent));
+        recordViolations(`a line of the log of ${activity.id}`, (one) =>
+          one.reply(received, 200, sent),
+        );
       });
       return undefined;
     }
-    if (wrong.length > 0) throw new Refusal(400, wrong.join('; '));
+    if (problems.length > 0) throw new Refusal(400, problems.join('; '));
     const content: unknown = body === '' ? undefined : JSON.parse(body);
-    return found(answers[operation.operationId])({ params, query, search, body: content });
+    return orNotFound(answers[operation.operationId])({ params, query, search, body: content });
   }
 
   const stateOf = (id = projects[0]?.project.id ?? '') => platform.project(id);
-  const there = <T>(what: string, value: T | undefined): T => {
+  const required = <T>(what: string, value: T | undefined): T => {
     if (value === undefined) throw new Error(`The stand-in has no ${what}`);
     return value;
   };
@@ -163,17 +171,17 @@ export async function startUpsunStandIn(options: UpsunStandInOptions = {}): Prom
     projects,
     project: stateOf,
     environment: (id, project) =>
-      there(
+      required(
         id,
         stateOf(project).environments.find((one) => one.id === id),
       ),
     backup: (id, project) =>
-      there(
+      required(
         id,
         stateOf(project).backups.find((one) => one.id === id),
       ),
     activity: (id, project) =>
-      there(
+      required(
         id,
         stateOf(project).activities.find((one) => one.id === id),
       ),
@@ -181,17 +189,17 @@ export async function startUpsunStandIn(options: UpsunStandInOptions = {}): Prom
       answers: (next, { line = /^/, times = Infinity } = {}) => {
         fault = next === undefined ? undefined : { fault: next, line, left: times };
       },
-      activities: (next, rule) => activities.spoil(next, rule),
+      activities: (next, rule) => activities.injectFault(next, rule),
       logs: (next) => void (logs.fault = next),
       clear: () => {
         fault = undefined;
-        activities.spoil(undefined);
+        activities.injectFault(undefined);
         logs.fault = undefined;
       },
     },
     requests,
     violations,
-    heldTo: all.map(({ name }) => name),
+    validatedAgainst: validators.map(({ name }) => name),
     hold: (held) => activities.hold(held),
     idle: () => activities.idle(),
     stop: async () => {
@@ -202,7 +210,7 @@ export async function startUpsunStandIn(options: UpsunStandInOptions = {}): Prom
   };
 }
 
-function spoiltAnswer(fault: AnswerFault, response: ServerResponse): boolean {
+function sendFaultResponse(fault: AnswerFault, response: ServerResponse): boolean {
   if (fault.kind === 'answer') {
     response.writeHead(fault.status, fault.headers).end(fault.body ?? '');
   } else if (fault.kind === 'html') {
@@ -224,7 +232,7 @@ function refusal(error: unknown): Reply {
 }
 
 /** Returns the decoded values of a path template's parameters. */
-function parameters(template: string, path: string): Record<string, string> {
+function pathParameters(template: string, path: string): Record<string, string> {
   const given = path.split('/');
   const pairs = template.split('/').flatMap((part, index) => {
     const [, name] = /^\{(.+)\}$/.exec(part) ?? [];
@@ -234,7 +242,7 @@ function parameters(template: string, path: string): Record<string, string> {
 }
 
 function makeUser() {
-  const at = moment(Date.UTC(2023, 5, 1));
+  const at = platformTimestamp(Date.UTC(2023, 5, 1));
   return {
     id: randomUUID(),
     deactivated: false,

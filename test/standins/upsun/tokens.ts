@@ -3,7 +3,7 @@ import { Refusal } from './refusal';
 
 /** Exchanges API tokens for access tokens, and validates those. */
 export class AccessTokens {
-  readonly #given = new Map<string, number>();
+  readonly #expiries = new Map<string, number>();
 
   /** @param seconds the lifetime of an access token */
   constructor(
@@ -14,30 +14,30 @@ export class AccessTokens {
   /** @throws `Refusal` with an OAuth error body */
   exchange(authorization: string | undefined, form: URLSearchParams): object {
     const client = `Basic ${Buffer.from('platform-api-user:').toString('base64')}`;
-    if (authorization !== client) throw refused(401, 'invalid_client', 'Unknown client.');
+    if (authorization !== client) throw oauthError(401, 'invalid_client', 'Unknown client.');
     if (form.get('grant_type') !== 'api_token') {
-      throw refused(400, 'unsupported_grant_type', 'Not given for that.');
+      throw oauthError(400, 'unsupported_grant_type', 'Not given for that.');
     }
     if (form.get('api_token') !== this.apiToken) {
-      throw refused(400, 'invalid_grant', 'Invalid API token.');
+      throw oauthError(400, 'invalid_grant', 'Invalid API token.');
     }
     const token = randomUUID();
-    this.#given.set(token, Date.now() + this.seconds * 1000);
+    this.#expiries.set(token, Date.now() + this.seconds * 1000);
     return { access_token: token, expires_in: this.seconds, token_type: 'bearer' };
   }
 
   /** @throws `Refusal` 401 */
   check(authorization: string | undefined): void {
     const [, token = ''] = /^Bearer (.+)$/i.exec(authorization ?? '') ?? [];
-    if ((this.#given.get(token) ?? 0) > Date.now()) return;
-    throw refused(401, 'invalid_token', 'The access token expired or is not known.');
+    if ((this.#expiries.get(token) ?? 0) > Date.now()) return;
+    throw oauthError(401, 'invalid_token', 'The access token expired or is not known.');
   }
 
   /** Invalidates all issued tokens. */
   revoke(): void {
-    this.#given.clear();
+    this.#expiries.clear();
   }
 }
 
-const refused = (status: number, error: string, error_description: string): Refusal =>
+const oauthError = (status: number, error: string, error_description: string): Refusal =>
   new Refusal(status, error_description, { error, error_description });

@@ -1,9 +1,9 @@
 import type { Document, OpenAPIBackend, Operation } from 'openapi-backend';
 import * as z from 'zod';
 import { description } from './description';
-import { usableVendors, vendorsDescription } from './vendors';
+import { prepareVendorDescription, readVendorDescription } from './vendors';
 
-export interface Received {
+export interface ReceivedRequest {
   method: string;
   /** With its query. */
   path: string;
@@ -12,7 +12,7 @@ export interface Received {
 }
 
 /** Validates requests and responses against one OpenAPI document. */
-export class Judge {
+export class ApiValidator {
   private constructor(
     /** The document's name in messages. */
     readonly name: string,
@@ -31,23 +31,23 @@ export class Judge {
       ajvOpts: { strict: false, allErrors: true, formats },
     });
     await api.init();
-    return new Judge(name, api, strangers);
+    return new ApiValidator(name, api, strangers);
   }
 
   /** Returns the operation for a request's path and method, if there is one. */
-  operation({ method, path }: Received): Operation | undefined {
+  operation({ method, path }: ReceivedRequest): Operation | undefined {
     return this.api.router.matchOperation({ method, path, headers: {} });
   }
 
   /** Returns the problems of a request. */
-  request(received: Received): string[] {
+  request(received: ReceivedRequest): string[] {
     const operation = this.operation(received);
     if (operation === undefined) {
       return this.strangers === 'passed' ? [] : ['there is no such operation'];
     }
     const [path = ''] = received.path.split('?');
     const { headers, body } = received;
-    const wrong = this.api.validator.validateRequest(
+    const errors = this.api.validator.validateRequest(
       {
         method: received.method,
         path,
@@ -57,7 +57,7 @@ export class Judge {
       },
       operation,
     ).errors;
-    const problems = (wrong ?? []).map(
+    const problems = (errors ?? []).map(
       ({ instancePath, message = '', params }) =>
         `${instancePath} ${message} ${JSON.stringify(params)}`,
     );
@@ -68,13 +68,13 @@ export class Judge {
   }
 
   /** Returns the problems of a response. */
-  reply(received: Received, status: number, value: unknown): string[] {
+  reply(received: ReceivedRequest, status: number, value: unknown): string[] {
     const operation = this.operation(received);
     if (operation === undefined) return [];
     // A lone `default` describes only the successful response.
     if (status >= 400 && 'default' in (operation.responses ?? {})) return [];
-    const wrong = this.api.validator.validateResponse(value, operation, status).errors;
-    return (wrong ?? []).map(
+    const errors = this.api.validator.validateResponse(value, operation, status).errors;
+    return (errors ?? []).map(
       ({ instancePath, message = '', params }) =>
         `${instancePath} ${message} ${JSON.stringify(params)}`,
     );
@@ -103,19 +103,22 @@ export class Judge {
   }
 }
 
-let shared: Promise<Judge[]> | undefined;
+let shared: Promise<ApiValidator[]> | undefined;
 
 /** The validators, compiled once for all mocks of a process. */
-export const sharedJudges = (): Promise<Judge[]> => (shared ??= judges());
+export const sharedValidators = (): Promise<ApiValidator[]> => (shared ??= createValidators());
 
 /** Returns a validator for our own description, and one for the vendor's if it is available. */
-export async function judges(vendors = vendorsDescription()) {
-  const own = await Judge.from("the project's own", description, 'refused');
+export async function createValidators(vendors = readVendorDescription()) {
+  const own = await ApiValidator.from("the project's own", description, 'refused');
   if (vendors === undefined) return [own];
-  return [own, await Judge.from("the vendor's", usableVendors(vendors), 'passed')];
+  return [
+    own,
+    await ApiValidator.from("the vendor's", prepareVendorDescription(vendors), 'passed'),
+  ];
 }
 
-function content(headers: Received['headers'], body: string): string | object | undefined {
+function content(headers: ReceivedRequest['headers'], body: string): string | object | undefined {
   const type = String(headers['content-type'] ?? '').split(';')[0];
   if (body === '') return undefined;
   if (type === 'application/json') return body;

@@ -15,7 +15,7 @@ export interface OpenApi {
 }
 
 /** Reads the vendor's description. Returns undefined if the file is missing, as in a fresh clone. */
-export function vendorsDescription(file = VENDORS_FILE): OpenApi | undefined {
+export function readVendorDescription(file = VENDORS_FILE): OpenApi | undefined {
   return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as OpenApi) : undefined;
 }
 
@@ -24,7 +24,7 @@ export function vendorsDescription(file = VENDORS_FILE): OpenApi | undefined {
  * from the real platform: nullable enums get null as a value, and closed resources get HAL's `_links` (Accepted also
  * gets `_embedded`).
  */
-export function usableVendors(vendors: OpenApi): OpenApi {
+export function prepareVendorDescription(vendors: OpenApi): OpenApi {
   const { components, ...rest } = structuredClone(vendors);
   const paths: OpenApi['paths'] = {};
   for (const [path, methods] of Object.entries(description.paths)) {
@@ -34,7 +34,7 @@ export function usableVendors(vendors: OpenApi): OpenApi {
       Object.entries(theirs).filter(([method]) => method in methods),
     );
   }
-  withNulls(components);
+  addNullToEnums(components);
   for (const name of RESOURCES) {
     const schema = components?.schemas?.[name] as { properties?: Record<string, Schema> };
     Object.assign((schema.properties ??= {}), { _links: { type: 'object' } });
@@ -56,11 +56,11 @@ const RESOURCES = [
   'AcceptedResponse',
 ];
 
-function withNulls(value: unknown): void {
+function addNullToEnums(value: unknown): void {
   if (typeof value !== 'object' || value === null) return;
   if ('nullable' in value && value.nullable === true && 'enum' in value) {
     const values = value.enum as unknown[];
     if (!values.includes(null)) values.push(null);
   }
-  for (const inner of Object.values(value)) withNulls(inner);
+  for (const inner of Object.values(value)) addNullToEnums(inner);
 }

@@ -10,7 +10,7 @@ async function main(): Promise<void> {
     cluster: ResolvedCluster;
     id: string;
   };
-  const silent = () => undefined;
+  const noop = () => undefined;
   await createOperations(options).fetchHosted(
     { cluster, id },
     {
@@ -18,7 +18,7 @@ async function main(): Promise<void> {
       progress: ({ done = 0 }) => {
         if (done > 100_000) process.kill(process.pid, 'SIGKILL');
       },
-      log: { debug: silent, info: silent, warn: silent, error: silent },
+      log: { debug: noop, info: noop, warn: noop, error: noop },
       clock: { now: () => new Date() },
     },
   );

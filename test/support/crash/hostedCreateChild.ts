@@ -11,7 +11,7 @@ async function main(): Promise<void> {
     on: string;
     mode: string;
   };
-  const silent = () => undefined;
+  const noop = () => undefined;
   await createOperations(options).backup(
     { cluster, on, mode },
     {
@@ -19,7 +19,7 @@ async function main(): Promise<void> {
       progress: ({ unit }) => {
         if (unit === 'percent') process.kill(process.pid, 'SIGKILL');
       },
-      log: { debug: silent, info: silent, warn: silent, error: silent },
+      log: { debug: noop, info: noop, warn: noop, error: noop },
       clock: { now: () => new Date() },
     },
   );

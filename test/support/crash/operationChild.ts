@@ -1,5 +1,5 @@
 import { createOperations } from '../../../src/app/operations';
-import { withParts } from '../../../src/app/parts';
+import { withClusterParts } from '../../../src/app/parts';
 import { vaultOptions } from '../../../src/app/vaultOptions';
 import { backUp } from '../../../src/core/operations/backup';
 import { planRestore } from '../../../src/core/operations/planRestore';
@@ -12,15 +12,15 @@ import { clusterAt } from '../../integration/operations/support';
 // Runs one operation and kills itself before its Nth step. Arguments: folder, address, operation, N. A step is any call
 // of the vault, its writer or the cluster, or any progress report of an import.
 
-const [, , folder = '', address = '', what = '', limit = '0'] = process.argv;
-let left = Number(limit);
+const [, , folder = '', address = '', operation = '', limit = '0'] = process.argv;
+let stepsLeft = Number(limit);
 
 function step(): void {
-  if (--left === 0) process.kill(process.pid, 'SIGKILL');
+  if (--stepsLeft === 0) process.kill(process.pid, 'SIGKILL');
 }
 
 /** Counts every method call as a step, also on the writers and locks that are returned. */
-function counted<T extends object>(target: T): T {
+function countCalls<T extends object>(target: T): T {
   return new Proxy(target, {
     get(object, key, receiver) {
       const value: unknown = Reflect.get(object, key, receiver);
@@ -29,7 +29,9 @@ function counted<T extends object>(target: T): T {
         step();
         const result: unknown = await (value as (...a: unknown[]) => unknown).apply(object, args);
         const isWriter = key === 'create' || key === 'lock';
-        return isWriter && typeof result === 'object' && result !== null ? counted(result) : result;
+        return isWriter && typeof result === 'object' && result !== null
+          ? countCalls(result)
+          : result;
       };
     },
   });
@@ -49,9 +51,9 @@ async function main(): Promise<void> {
     log,
     clock: { now: () => new Date() },
   };
-  if (what === 'take') {
+  if (operation === 'take') {
     const options = { activities: place.activities, state: `${folder}/state`, by: 'test', env: {} };
-    await createOperations(options).takeFile(
+    await createOperations(options).importFile(
       {
         vault: place.vault,
         cluster: { name: 'prod', system: 'consul' },
@@ -63,20 +65,20 @@ async function main(): Promise<void> {
     return;
   }
   const cluster = await clusterAt(place, address);
-  await withParts(cluster, { env: {}, state: `${folder}/state` }, log, async (parts) => {
+  await withClusterParts(cluster, { env: {}, state: `${folder}/state` }, log, async (parts) => {
     const watched: ClusterParts = {
       ...parts,
-      vault: counted(parts.vault),
-      adapter: counted(parts.adapter),
+      vault: countCalls(parts.vault),
+      adapter: countCalls(parts.adapter),
     };
-    if (what === 'backup') {
+    if (operation === 'backup') {
       await backUp(watched, { origin: { kind: 'manual' } }, context);
       return;
     }
     const vault = openFolderVault(vaultOptions(place.vault, log));
     const [backup] = await vault.list('prod');
     if (backup === undefined) throw new Error('no backup');
-    if (what === 'delete') {
+    if (operation === 'delete') {
       const lock = await watched.vault.lock('prod', 'delete');
       await watched.vault.remove(backup.manifest.id);
       await lock.release();

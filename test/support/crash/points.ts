@@ -8,19 +8,19 @@ export interface CrashPoint {
 }
 
 /** Whether to test all cases instead of a random sample. */
-const all = (): boolean => process.env['CLUSTER_BACKUP_TEST_CRASHES'] === 'all';
+const testsAllCrashes = (): boolean => process.env['CLUSTER_BACKUP_TEST_CRASHES'] === 'all';
 
-function drawnSeed(what: string): number {
+function announceSeed(what: string): number {
   const seed = firstSeed();
   console.log(`      ${what} as CLUSTER_BACKUP_TEST_SEED=${seed} says`);
   return seed;
 }
 
 /** Picks one of the crash scenarios by the seed, or all if CLUSTER_BACKUP_TEST_CRASHES is `all`. */
-export function drawnStories<T>(stories: readonly T[]): readonly T[] {
-  if (all()) return stories;
-  const at = drawnSeed('drawn') % stories.length;
-  return stories.slice(at, at + 1);
+export function pickScenarios<T>(scenarios: readonly T[]): readonly T[] {
+  if (testsAllCrashes()) return scenarios;
+  const at = announceSeed('drawn') % scenarios.length;
+  return scenarios.slice(at, at + 1);
 }
 
 /**
@@ -31,13 +31,13 @@ export function drawnStories<T>(stories: readonly T[]): readonly T[] {
  */
 export function crashPoints(changes: readonly string[]): CrashPoint[] {
   const steps = changes.map((change, index) => ({ step: index + 1, change }));
-  if (all()) {
+  if (testsAllCrashes()) {
     return steps.flatMap((one) => [
       { ...one, moment: 'before' },
       { ...one, moment: 'after' },
     ]);
   }
-  const seed = drawnSeed('killed');
+  const seed = announceSeed('killed');
   // The same change twice in a row, such as the stop of two services, is one kind.
   const kinds: (typeof steps)[] = [];
   for (const one of steps) {

@@ -10,7 +10,7 @@ import { swarmConnectionSchema } from '../../../src/systems/swarm/definition';
 
 const [, , socketPath = '', folder = '', volume = '', limit = '0', moment = 'before'] =
   process.argv;
-let left = Number(limit);
+let changesLeft = Number(limit);
 
 const die = (): void => void process.kill(process.pid, 'SIGKILL');
 
@@ -22,10 +22,10 @@ const kindOf = (url: string): string =>
     .map((part) => (/\d/.test(part) ? '*' : part))
     .join('/');
 
-function pass(from: IncomingMessage, to: ServerResponse): void {
+function proxyRequest(from: IncomingMessage, to: ServerResponse): void {
   const isChange = from.method !== 'GET' && from.method !== 'HEAD';
   if (isChange) console.log(`${from.method ?? ''} ${kindOf(from.url ?? '')}`);
-  const isStep = isChange && --left === 0;
+  const isStep = isChange && --changesLeft === 0;
   if (isStep && moment === 'before') {
     die();
     return;
@@ -48,19 +48,22 @@ function pass(from: IncomingMessage, to: ServerResponse): void {
 }
 
 async function main(): Promise<void> {
-  const server = createServer(pass);
-  const own = join(folder, 'engine.sock');
-  await new Promise<void>((resolve) => server.listen(own, resolve));
-  const connection = swarmConnectionSchema.parse({ host: `unix://${own}`, timeouts: { pause: 2 } });
+  const server = createServer(proxyRequest);
+  const proxySocket = join(folder, 'engine.sock');
+  await new Promise<void>((resolve) => server.listen(proxySocket, resolve));
+  const connection = swarmConnectionSchema.parse({
+    host: `unix://${proxySocket}`,
+    timeouts: { pause: 2 },
+  });
   const cluster = { name: 'prod', system: 'swarm', connection, secrets: {} };
   const adapter = createSwarmAdapter(cluster, {}, { state: folder });
-  const silent = () => undefined;
+  const noop = () => undefined;
   const source = await adapter.backup(
     { mode: 'consistent', scope: { only: [{ kind: 'volume', name: volume }] } },
     {
       signal: new AbortController().signal,
-      progress: silent,
-      log: { debug: silent, info: silent, warn: silent, error: silent },
+      progress: noop,
+      log: { debug: noop, info: noop, warn: noop, error: noop },
       clock: { now: () => new Date() },
     },
   );

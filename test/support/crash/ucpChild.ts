@@ -9,13 +9,13 @@ async function main(): Promise<void> {
   const connection = ucpConnectionSchema.parse({ host });
   const cluster = { name: 'prod', system: 'ucp', connection, secrets: {} };
   const adapter = createUcpAdapter(cluster, {}, { state });
-  const silent = () => undefined;
+  const noop = () => undefined;
   const source = await adapter.backup(
     { mode: 'container' },
     {
       signal: new AbortController().signal,
       progress: ({ phase }) => void process.stdout.write(`${phase}\n`),
-      log: { debug: silent, info: silent, warn: silent, error: silent },
+      log: { debug: noop, info: noop, warn: noop, error: noop },
       clock: { now: () => new Date() },
     },
   );

@@ -38,8 +38,8 @@ const actions: Record<string, () => Promise<unknown>> = {
   trash: () =>
     vault.remove(argument, (path) => rename(path, join(dirname(folder), basename(path)))),
   adopt: async () => {
-    for (const { path, former } of await vault.strays())
-      await vault.adopt(path, manifestFor(Buffer.alloc(7)), former?.id);
+    for (const { path, previous } of await vault.findUnmanagedFiles())
+      await vault.importFile(path, manifestFor(Buffer.alloc(7)), previous?.id);
   },
   /** Keeps only the newest manual backups. */
   prune: () =>
@@ -53,7 +53,7 @@ const actions: Record<string, () => Promise<unknown>> = {
       },
     ),
   recover: async () => {
-    for (const line of await vault.recover()) writeFileSync(1, `${line}\n`);
+    for (const line of await vault.cleanUp()) writeFileSync(1, `${line}\n`);
   },
   lock: async () => {
     await vault.lock('prod', 'backup');

@@ -29,7 +29,7 @@ export async function query(
 }
 
 /** Waits until a server accepts queries. */
-export async function untilReady(
+export async function waitForDatabase(
   engine: RunningEngine,
   container: string,
   server: DatabaseServer,
@@ -40,7 +40,7 @@ export async function untilReady(
 }
 
 /** Commits one row after the other, and records outside of the database when each commit was confirmed. */
-export class Writer {
+export class DatabaseWriter {
   /** Milliseconds since 1970 by row; the first row is 1. */
   readonly committed: number[] = [];
   private err = '';
@@ -65,15 +65,15 @@ export class Writer {
     engine: RunningEngine,
     container: string,
     server: DatabaseServer,
-  ): Promise<Writer> {
+  ): Promise<DatabaseWriter> {
     await query(engine, container, server, 'CREATE TABLE written (n INT PRIMARY KEY, t TEXT);');
-    const writer = new Writer(spawn(engine.cli, execArgs(engine, container, server)));
+    const writer = new DatabaseWriter(spawn(engine.cli, execArgs(engine, container, server)));
     writer.next();
     return writer;
   }
 
   /** Waits for further commits. */
-  async more(count: number): Promise<void> {
+  async waitForRows(count: number): Promise<void> {
     const wanted = this.committed.length + count;
     await waitFor(`${count} more rows`, () => this.committed.length >= wanted || undefined, {
       timeoutMs: 60_000,

@@ -12,7 +12,7 @@ export async function activatedServices(): Promise<Services> {
   const extension = vscode.extensions.getExtension<Services>('cluster-backup.cluster-backup');
   assert.ok(extension, 'the extension is not known to the editor');
   const services = await extension.activate();
-  services.store.seen();
+  services.store.enableHealthChecks();
   return services;
 }
 
@@ -36,7 +36,7 @@ export async function configure(services: Services, config: unknown): Promise<vo
 export async function unconfigure(services: Services): Promise<void> {
   await rm(join(workspaceFolder(), 'cluster-backup.jsonc'), { force: true });
   await services.store.reload();
-  await services.changes.keep([]);
+  await services.changes.cancelExcept([]);
   await removeFolder(join(workspaceFolder(), 'vault'));
   await removeFolder(join(services.store.folders.state, 'vaults'));
 }
@@ -57,20 +57,20 @@ export interface Answers {
 }
 
 /** Returns a UI that gives the scripted answers, and records the notifications and questions. */
-export function answering(answers: Answers): Ui & { told: string[]; asked: string[] } {
+export function scriptedUi(answers: Answers): Ui & { told: string[]; asked: string[] } {
   const told: string[] = [];
   const asked: string[] = [];
   const picks = [...(answers.picks ?? [])];
   const inputs = [...(answers.inputs ?? [])];
   const ticks = [...(answers.ticks ?? [])];
   /** Returns the label as displayed, with its icon. */
-  const shown = ({ label, icon }: vscode.QuickPickItem & { icon?: string }): string =>
+  const displayedLabel = ({ label, icon }: vscode.QuickPickItem & { icon?: string }): string =>
     icon === undefined ? label : `$(${icon}) ${label}`;
   const choose = <T extends vscode.QuickPickItem>(items: readonly T[]): T | undefined => {
     const wanted = picks.shift();
     assert.ok(wanted !== undefined, `nobody foresaw ${items.map((i) => i.label).join()}`);
     const item = items.find((i) =>
-      typeof wanted === 'string' ? i.label.includes(wanted) : wanted.test(shown(i)),
+      typeof wanted === 'string' ? i.label.includes(wanted) : wanted.test(displayedLabel(i)),
     );
     assert.ok(item, `${String(wanted)} is not among ${items.map((i) => i.label).join()}`);
     return item;
@@ -83,7 +83,7 @@ export function answering(answers: Answers): Ui & { told: string[]; asked: strin
   };
   const decisions = [...(answers.decisions ?? [])];
   const presses = [...(answers.presses ?? [])];
-  const tell = (message: string, ...actions: string[]): Promise<string | undefined> => {
+  const notify = (message: string, ...actions: string[]): Promise<string | undefined> => {
     told.push([message, ...actions.map((action) => `[${action}]`)].join(' '));
     const at = presses.findIndex((press) => actions.includes(press));
     return Promise.resolve(at < 0 ? undefined : presses.splice(at, 1)[0]);
@@ -140,17 +140,21 @@ export function answering(answers: Answers): Ui & { told: string[]; asked: strin
     },
     openFile: () => assert.fail('nobody foresaw a file dialog'),
     saveFile: () => assert.fail('nobody foresaw a save dialog'),
-    info: tell,
-    warn: tell,
-    error: tell,
+    info: notify,
+    warn: notify,
+    error: notify,
   };
 }
 
 /** Waits until the condition is true, and fails with the description after the timeout. */
-export async function until(what: string, holds: () => unknown, ms = 60_000): Promise<void> {
+export async function until(
+  description: string,
+  condition: () => unknown,
+  ms = 60_000,
+): Promise<void> {
   const end = Date.now() + ms;
-  while (!(await holds())) {
-    assert.ok(Date.now() < end, `not in time: ${what}`);
+  while (!(await condition())) {
+    assert.ok(Date.now() < end, `not in time: ${description}`);
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
 }

@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { ulid } from 'ulid';
 import type { Manifest } from '../../../src/core/model';
-import { MARK } from '../../../src/vault/names';
+import { IDENTITY_FILE } from '../../../src/vault/names';
 
 /** Options for a small sample backup with a matching manifest, as another program might have written it. */
-export interface LaidDown {
+export interface SampleBackupOptions {
   created: Date;
   origin?: Manifest['origin'];
   check?: 'ok' | 'damaged';
@@ -17,10 +17,10 @@ export interface LaidDown {
 }
 
 /** Writes a sample backup into a cluster's folder of a vault. */
-export async function layDown(
+export async function writeSampleBackup(
   vault: string,
   cluster: string,
-  { created, origin = { kind: 'manual' }, check, pin, label, incomplete }: LaidDown,
+  { created, origin = { kind: 'manual' }, check, pin, label, incomplete }: SampleBackupOptions,
 ): Promise<Manifest> {
   const folder = join(vault, cluster);
   const id = ulid(created.getTime());
@@ -49,7 +49,7 @@ export async function layDown(
   await mkdir(folder, { recursive: true });
   // All tests use the same vault identity. Otherwise a late listing from the previous test would remember the wrong
   // one.
-  const mark = join(vault, MARK);
+  const mark = join(vault, IDENTITY_FILE);
   await writeFile(`${mark}.new`, JSON.stringify({ version: 1, vault: 'laid-down' }));
   await rename(`${mark}.new`, mark);
   await writeFile(join(folder, manifest.file), bytes);

@@ -24,8 +24,9 @@ export const notebookFormat: SnapshotFormat = {
       push: (chunk) => Promise.resolve(void chunks.push(Uint8Array.from(chunk))),
       finish() {
         const report = partial();
-        const [, said] = /^Notebook: (\d+) notes\n/.exec(Buffer.concat(chunks).toString()) ?? [];
-        if (Number(said) === report.counts['Note']) return Promise.resolve(report);
+        const [, declaredCount] =
+          /^Notebook: (\d+) notes\n/.exec(Buffer.concat(chunks).toString()) ?? [];
+        if (Number(declaredCount) === report.counts['Note']) return Promise.resolve(report);
         return Promise.reject(snapshotErrors.truncated({ message: 'Some notes are missing.' }));
       },
       partial,

@@ -1,5 +1,5 @@
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
-import type { Draw } from './draw';
+import type { SeededRandom } from './draw';
 
 type Value = Record<string, unknown>;
 
@@ -20,15 +20,15 @@ async function send(
 const idOf = (made: unknown): string => (made as { ID: string }).ID;
 
 /** Fills an empty Consul with a bit of everything. ACLs and Connect must be enabled. */
-export async function fillConsul(consul: RunningConsul, draw: Draw): Promise<void> {
+export async function fillConsul(consul: RunningConsul, draw: SeededRandom): Promise<void> {
   const services = await addNodes(consul, draw);
   await addConfigEntries(consul, draw, services);
   await addIntentions(consul, draw, services);
   await addAccess(consul, draw, services);
-  for (const name of draw.some(services)) {
+  for (const name of draw.subset(services)) {
     const Service = {
-      ...{ Service: name, OnlyPassing: draw.chance(0.5), Near: draw.one(['', '_agent']) },
-      ...{ Tags: draw.some(['a', '!b']), Failover: { NearestN: draw.below(4) } },
+      ...{ Service: name, OnlyPassing: draw.chance(0.5), Near: draw.pick(['', '_agent']) },
+      ...{ Tags: draw.subset(['a', '!b']), Failover: { NearestN: draw.below(4) } },
     };
     await send(consul, 'POST', '/v1/query', { Name: `find-${name}`, Service, Token: '' });
   }
@@ -36,30 +36,30 @@ export async function fillConsul(consul: RunningConsul, draw: Draw): Promise<voi
 }
 
 /** Registers external nodes with services and checks, and returns the service names. */
-async function addNodes(consul: RunningConsul, draw: Draw): Promise<string[]> {
+async function addNodes(consul: RunningConsul, draw: SeededRandom): Promise<string[]> {
   const services = draw.times(
     1,
     5,
-    (index) => `${draw.one(['web', 'api', 'db_x', 'Mail'])}-${index}`,
+    (index) => `${draw.pick(['web', 'api', 'db_x', 'Mail'])}-${index}`,
   );
   const nodes = draw.times(1, 3, (index) => `outside-${index}`);
   for (const [number, Node] of nodes.entries()) {
     const Address = `192.0.2.${number + 1}`;
     const NodeMeta = { 'external-node': 'true', note: draw.text() };
     await send(consul, 'PUT', '/v1/catalog/register', { Node, Address, NodeMeta });
-    for (const Service of draw.some(services, 0.7)) {
+    for (const Service of draw.subset(services, 0.7)) {
       const ID = `${Service}:${draw.below(100)}`;
       await send(consul, 'PUT', '/v1/catalog/register', {
         ...{ Node, Address, SkipNodeUpdate: true },
         Service: {
           ...{ ID, Service, Port: draw.below(65_536), Tags: draw.times(0, 3, () => draw.text()) },
-          ...{ Address: draw.one(['', '198.51.100.7', 'name.test']), Meta: { note: draw.text() } },
+          ...{ Address: draw.pick(['', '198.51.100.7', 'name.test']), Meta: { note: draw.text() } },
           Weights: { Passing: draw.between(1, 9), Warning: draw.between(1, 9) },
           EnableTagOverride: draw.chance(0.3),
         },
         Check: {
           ...{ Node, CheckID: `check:${ID}`, Name: draw.text(), ServiceID: ID },
-          ...{ Status: draw.one(['passing', 'warning', 'critical']), Output: draw.text() },
+          ...{ Status: draw.pick(['passing', 'warning', 'critical']), Output: draw.text() },
         },
       });
     }
@@ -67,7 +67,11 @@ async function addNodes(consul: RunningConsul, draw: Draw): Promise<string[]> {
   return services;
 }
 
-async function addConfigEntries(consul: RunningConsul, draw: Draw, services: readonly string[]) {
+async function addConfigEntries(
+  consul: RunningConsul,
+  draw: SeededRandom,
+  services: readonly string[],
+) {
   const put = (entry: Value) => send(consul, 'PUT', '/v1/config', entry);
   if (draw.chance(0.5)) {
     const Config = { protocol: 'http', note: draw.text(), limits: { connections: draw.below(99) } };
@@ -75,7 +79,7 @@ async function addConfigEntries(consul: RunningConsul, draw: Draw, services: rea
   }
   // A router may lead to any service, and all of them need the same protocol.
   for (const Name of services) {
-    const MeshGateway = { Mode: draw.one(['', 'local', 'remote', 'none']) };
+    const MeshGateway = { Mode: draw.pick(['', 'local', 'remote', 'none']) };
     await put({ Kind: 'service-defaults', Name, Protocol: 'http', MeshGateway });
   }
   for (const Name of services) {
@@ -85,7 +89,7 @@ async function addConfigEntries(consul: RunningConsul, draw: Draw, services: rea
         v2: { Filter: '"b" in Service.Tags', OnlyPassing: true },
       };
       const ConnectTimeout = `${draw.between(1, 90)}s`;
-      const resolver = { DefaultSubset: draw.one(['v1', 'v2']), Subsets, ConnectTimeout };
+      const resolver = { DefaultSubset: draw.pick(['v1', 'v2']), Subsets, ConnectTimeout };
       await put({ Kind: 'service-resolver', Name, ...resolver });
       const first = draw.below(101);
       const Splits = [
@@ -96,16 +100,20 @@ async function addConfigEntries(consul: RunningConsul, draw: Draw, services: rea
     }
     if (draw.chance(0.4)) {
       const HTTP = { PathPrefix: `/${draw.below(9)}`, Header: [{ Name: 'x-a', Exact: 'b c' }] };
-      const Destination = { Service: draw.one([Name, ...services]), NumRetries: draw.below(9) };
+      const Destination = { Service: draw.pick([Name, ...services]), NumRetries: draw.below(9) };
       await put({ Kind: 'service-router', Name, Routes: [{ Match: { HTTP }, Destination }] });
     }
   }
 }
 
-async function addIntentions(consul: RunningConsul, draw: Draw, services: readonly string[]) {
-  for (const DestinationName of draw.some(services, 0.7)) {
-    for (const SourceName of draw.some(['*', ...services])) {
-      const Action = draw.one(['allow', 'deny']);
+async function addIntentions(
+  consul: RunningConsul,
+  draw: SeededRandom,
+  services: readonly string[],
+) {
+  for (const DestinationName of draw.subset(services, 0.7)) {
+    for (const SourceName of draw.subset(['*', ...services])) {
+      const Action = draw.pick(['allow', 'deny']);
       const more = { Description: draw.text(), Meta: draw.labels(), SourceType: 'consul' };
       const intention = { SourceName, DestinationName, Action, ...more };
       await send(consul, 'POST', '/v1/connect/intentions', intention);
@@ -114,32 +122,32 @@ async function addIntentions(consul: RunningConsul, draw: Draw, services: readon
 }
 
 /** Policies, roles and tokens. */
-async function addAccess(consul: RunningConsul, draw: Draw, services: readonly string[]) {
+async function addAccess(consul: RunningConsul, draw: SeededRandom, services: readonly string[]) {
   const policies: { ID: string }[] = [];
   const roles: { ID: string }[] = [];
   for (const Name of draw.times(
     1,
     4,
-    (index) => `${draw.one(['ops', 'Read_only', '0'])}-${index}`,
+    (index) => `${draw.pick(['ops', 'Read_only', '0'])}-${index}`,
   )) {
-    const Rules = `key_prefix "${draw.below(99)}/ü" { policy = "${draw.one(['read', 'write', 'deny'])}" }\n`;
+    const Rules = `key_prefix "${draw.below(99)}/ü" { policy = "${draw.pick(['read', 'write', 'deny'])}" }\n`;
     const policy = { Name, Rules, Description: draw.text() };
     policies.push({ ID: idOf(await send(consul, 'PUT', '/v1/acl/policy', policy)) });
   }
   const identities = (isLocal = false) =>
-    draw.some(services).map((name) => ({
+    draw.subset(services).map((name) => ({
       ServiceName: name.toLowerCase().replace('_', '-'),
       // A local token is valid in its own datacenter only.
       ...(!isLocal && draw.chance(0.5) ? { Datacenters: ['dc1'] } : {}),
     }));
   for (const Name of draw.times(0, 3, (index) => `role-${index}`)) {
-    const linked = { Policies: [policies[0], ...draw.some(policies.slice(1))] };
+    const linked = { Policies: [policies[0], ...draw.subset(policies.slice(1))] };
     const role = { Name, Description: draw.text(), ...linked, ServiceIdentities: identities() };
     roles.push({ ID: idOf(await send(consul, 'PUT', '/v1/acl/role', role)) });
   }
   for (let left = draw.below(6); left > 0; left--) {
     const Local = draw.chance(0.3);
-    const linked = { Policies: draw.some(policies), Roles: draw.some(roles) };
+    const linked = { Policies: draw.subset(policies), Roles: draw.subset(roles) };
     await send(consul, 'PUT', '/v1/acl/token', {
       ...{ Description: draw.text(), ...linked, ServiceIdentities: identities(Local) },
       ...{ Local, ...(draw.chance(0.3) ? { ExpirationTTL: '23h' } : {}) },
@@ -148,15 +156,15 @@ async function addAccess(consul: RunningConsul, draw: Draw, services: readonly s
 }
 
 /** Keys with odd names and values; some of them are locked by a session. */
-async function addKeys(consul: RunningConsul, draw: Draw): Promise<void> {
+async function addKeys(consul: RunningConsul, draw: SeededRandom): Promise<void> {
   const segment = () =>
-    draw.one([draw.text(), `k${draw.below(50)}`, 'a'.repeat(draw.between(1, 200)), '..', '%41']);
+    draw.pick([draw.text(), `k${draw.below(50)}`, 'a'.repeat(draw.between(1, 200)), '..', '%41']);
   const keys = draw.times(10, 60, () => draw.times(1, 4, segment).join('/')).filter(Boolean);
   const writes: string[] = [];
   for (const Key of new Set(keys)) {
     const value = draw.chance(0.5)
       ? Buffer.from(draw.text())
-      : draw.bytes(draw.one([0, 1, 100, 5000, draw.below(60_000)]));
+      : draw.bytes(draw.pick([0, 1, 100, 5000, draw.below(60_000)]));
     const isLocked = draw.chance(0.1);
     const session = isLocked ? { Session: await addSession(consul, draw) } : {};
     const Verb = isLocked ? 'lock' : 'set';
@@ -171,11 +179,11 @@ async function addKeys(consul: RunningConsul, draw: Draw): Promise<void> {
   }
 }
 
-async function addSession(consul: RunningConsul, draw: Draw): Promise<string> {
+async function addSession(consul: RunningConsul, draw: SeededRandom): Promise<string> {
   return idOf(
     await send(consul, 'PUT', '/v1/session/create', {
       ...{ Node: 'outside-0', NodeChecks: [], Checks: [], Name: draw.text() },
-      ...{ Behavior: draw.one(['release', 'delete']), LockDelay: `${draw.below(60)}s` },
+      ...{ Behavior: draw.pick(['release', 'delete']), LockDelay: `${draw.below(60)}s` },
     }),
   );
 }
@@ -189,14 +197,14 @@ const KINDS = [
  * Reads a Consul's whole state through its API. Omits what differs between clusters: the servers and their `consul`
  * service.
  */
-export async function consulState(consul: RunningConsul): Promise<Record<string, unknown>> {
+export async function readConsulState(consul: RunningConsul): Promise<Record<string, unknown>> {
   const get = (path: string) => send(consul, 'GET', path);
   const state: Record<string, unknown> = {};
   const each = async (list: string, path: string, id: string) => {
     const all = ((await get(list)) ?? []) as Record<string, string>[];
     for (const one of all) {
-      const place = `${path}/${one[id] ?? ''}`;
-      state[place] = await get(place);
+      const itemPath = `${path}/${one[id] ?? ''}`;
+      state[itemPath] = await get(itemPath);
     }
   };
   // Not parsed, because flags do not fit in a JavaScript number.

@@ -1,5 +1,5 @@
 /** A random generator that returns the same values for the same seed. */
-export class Draw {
+export class SeededRandom {
   private state: number;
 
   constructor(seed: number) {
@@ -30,12 +30,12 @@ export class Draw {
     return this.word() < share * 2 ** 32;
   }
 
-  one<T>(list: readonly [T, ...T[]]): T {
+  pick<T>(list: readonly [T, ...T[]]): T {
     return list[this.below(list.length)] ?? list[0];
   }
 
   /** Returns a random subset in the original order. */
-  some<T>(list: readonly T[], share = 0.4): T[] {
+  subset<T>(list: readonly T[], share = 0.4): T[] {
     return list.filter(() => this.chance(share));
   }
 
@@ -49,17 +49,17 @@ export class Draw {
 
   /** Returns a text that programs often mishandle. */
   text(): string {
-    return this.one(ODD) + (this.chance(0.5) ? String(this.below(1000)) : '');
+    return this.pick(UNUSUAL_TEXTS) + (this.chance(0.5) ? String(this.below(1000)) : '');
   }
 
   /** Labels or metadata with simple names and odd values. */
   labels(values = () => this.text()): Record<string, string> {
     const names = ['tier', 'com.example.team', 'x-1', 'UPPER', 'a.b/c'];
-    return Object.fromEntries(this.some(names).map((name) => [name, values()]));
+    return Object.fromEntries(this.subset(names).map((name) => [name, values()]));
   }
 }
 
-const ODD = [
+const UNUSUAL_TEXTS = [
   ...['', 'plain', 'two words', ' blanks around ', 'a=b', 'a:b:c', '"quoted"', "it's", '`$(id)`'],
   ...['${HOME}', '%s%n', '%2F', 'back\\slash', 'line\nbreak', 'tab\there', 'null', 'true', '0x10'],
   ...[

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { ask } from '../swarm/engineApi';
-import type { Draw } from './draw';
+import { engineRequest } from '../swarm/engineApi';
+import type { SeededRandom } from './draw';
 import { describeFolder, fillFolder } from './files';
 
 type Value = Record<string, unknown>;
@@ -13,9 +13,9 @@ const folderOf = (engine: RunningEngine, volume: string): string =>
   join(engine.dataRoot, 'volumes', volume, '_data');
 
 /** Fills a new swarm of one node with a bit of everything. No task of its services ever runs. */
-export async function fillSwarm(engine: RunningEngine, draw: Draw): Promise<void> {
+export async function fillSwarm(engine: RunningEngine, draw: SeededRandom): Promise<void> {
   const create = async (kind: string, body: Value): Promise<string> => {
-    const made = (await ask(engine.socket, 'POST', `/${kind}/create`, body)) as Value;
+    const made = (await engineRequest(engine.socket, 'POST', `/${kind}/create`, body)) as Value;
     return String(made['ID'] ?? made['Id'] ?? made['Name']);
   };
   const stack = draw.chance(0.5) ? { 'com.docker.stack.namespace': 'shop' } : {};
@@ -27,7 +27,7 @@ export async function fillSwarm(engine: RunningEngine, draw: Draw): Promise<void
   for (const Name of draw.times(
     1,
     3,
-    (index) => `${draw.one(['data', 'A_b.c-d', '0'])}-${index}`,
+    (index) => `${draw.pick(['data', 'A_b.c-d', '0'])}-${index}`,
   )) {
     await create('volumes', { Name, Labels: labels() });
     await fillFolder(folderOf(engine, Name), draw);
@@ -37,7 +37,7 @@ export async function fillSwarm(engine: RunningEngine, draw: Draw): Promise<void
   for (const Name of draw.times(
     0,
     4,
-    (index) => `${draw.one(['site.conf', 'Key', 'x_'])}-${index}`,
+    (index) => `${draw.pick(['site.conf', 'Key', 'x_'])}-${index}`,
   )) {
     const data = draw.chance(0.5)
       ? draw.bytes(draw.between(1, 3000))
@@ -62,7 +62,7 @@ export async function fillSwarm(engine: RunningEngine, draw: Draw): Promise<void
   }
 }
 
-interface Others {
+interface ServiceReferences {
   labels: () => Record<string, string>;
   volumes: readonly string[];
   configs: readonly Value[];
@@ -71,31 +71,31 @@ interface Others {
 
 function serviceOf(
   index: number,
-  draw: Draw,
-  { labels, volumes, configs, networks }: Others,
+  draw: SeededRandom,
+  { labels, volumes, configs, networks }: ServiceReferences,
 ): Value {
   const seconds = () => draw.between(1, 90) * 1_000_000_000;
   const update = () => ({
     ...{ Parallelism: draw.below(4), Delay: seconds(), Monitor: seconds() },
-    ...{ FailureAction: draw.one(['pause', 'continue']), MaxFailureRatio: 0 },
-    Order: draw.one(['start-first', 'stop-first']),
+    ...{ FailureAction: draw.pick(['pause', 'continue']), MaxFailureRatio: 0 },
+    Order: draw.pick(['start-first', 'stop-first']),
   });
   return {
-    ...{ Name: `${draw.one(['web', 'Db_1', 'x-y'])}-${index}`, Labels: labels() },
-    Mode: draw.one<Value>([{ Replicated: { Replicas: 0 } }, { Global: {} }]),
+    ...{ Name: `${draw.pick(['web', 'Db_1', 'x-y'])}-${index}`, Labels: labels() },
+    Mode: draw.pick<Value>([{ Replicated: { Replicas: 0 } }, { Global: {} }]),
     TaskTemplate: {
       ContainerSpec: {
-        Image: draw.one(IMAGES),
+        Image: draw.pick(IMAGES),
         ...{ Labels: draw.labels(), Env: draw.times(0, 3, (n) => `VAR_${n}=${draw.text()}`) },
         ...{ Command: ['sh', '-c'], Args: draw.times(0, 2, () => draw.text()) },
-        ...{ Dir: draw.one(['', '/srv/a b']), User: draw.one(['', '1000:1000']) },
+        ...{ Dir: draw.pick(['', '/srv/a b']), User: draw.pick(['', '1000:1000']) },
         ...{ Init: draw.chance(0.5), ReadOnly: draw.chance(0.3), TTY: draw.chance(0.2) },
-        ...{ StopGracePeriod: seconds(), Hosts: draw.some(['192.0.2.1 name.test']) },
+        ...{ StopGracePeriod: seconds(), Hosts: draw.subset(['192.0.2.1 name.test']) },
         ...{ Sysctls: draw.chance(0.2) ? { 'net.core.somaxconn': '1024' } : {} },
-        Mounts: draw.some(volumes).map((Source) => ({
+        Mounts: draw.subset(volumes).map((Source) => ({
           ...{ Type: 'volume', Source, Target: `/mnt/${Source}`, ReadOnly: draw.chance(0.3) },
         })),
-        Configs: draw.some(configs).map((config) => ({
+        Configs: draw.subset(configs).map((config) => ({
           ...config,
           File: { Name: `/etc/${String(config['ConfigName'])}`, UID: '0', GID: '5', Mode: 0o440 },
         })),
@@ -104,27 +104,29 @@ function serviceOf(
         Limits: { MemoryBytes: draw.between(8, 99) << 20, NanoCPUs: draw.between(1, 9) * 1e8 },
         Reservations: draw.chance(0.5) ? { MemoryBytes: 4 << 20 } : {},
       },
-      RestartPolicy: { Condition: draw.one(['any', 'none', 'on-failure']), Delay: seconds() },
+      RestartPolicy: { Condition: draw.pick(['any', 'none', 'on-failure']), Delay: seconds() },
       // No node has this label, so that a global service has no task either.
       Placement: { Constraints: ['node.labels.none == here'] },
-      Networks: draw.some(networks).map((Target) => ({ Target, Aliases: draw.some(['a', 'b.c']) })),
+      Networks: draw
+        .subset(networks)
+        .map((Target) => ({ Target, Aliases: draw.subset(['a', 'b.c']) })),
     },
     ...(draw.chance(0.5) ? { UpdateConfig: update(), RollbackConfig: update() } : {}),
     EndpointSpec: {
       Mode: 'vip',
       Ports: draw.times(0, 2, (n) => ({
-        ...{ Protocol: draw.one(['tcp', 'udp']), TargetPort: draw.between(1, 65_535) },
-        ...{ PublishedPort: 20_000 + index * 10 + n, PublishMode: draw.one(['ingress', 'host']) },
+        ...{ Protocol: draw.pick(['tcp', 'udp']), TargetPort: draw.between(1, 65_535) },
+        ...{ PublishedPort: 20_000 + index * 10 + n, PublishMode: draw.pick(['ingress', 'host']) },
       })),
     },
   };
 }
 
-const OWN = ['cluster-backup.restored', 'com.docker.network.driver.overlay.vxlanid_list'];
+const IGNORED_KEYS = ['cluster-backup.restored', 'com.docker.network.driver.overlay.vxlanid_list'];
 
 /** Reads the whole state of a single-node swarm. IDs differ between swarms, so they are replaced with names. */
-export async function swarmState(engine: RunningEngine): Promise<Record<string, unknown>> {
-  const get = async (path: string) => (await ask(engine.socket, 'GET', path)) as Value[];
+export async function readSwarmState(engine: RunningEngine): Promise<Record<string, unknown>> {
+  const get = async (path: string) => (await engineRequest(engine.socket, 'GET', path)) as Value[];
   const [networks, configs, services] = [
     (await get('/networks')).filter(
       ({ Driver, Ingress }) => Driver === 'overlay' && Ingress !== true,
@@ -132,7 +134,9 @@ export async function swarmState(engine: RunningEngine): Promise<Record<string, 
     await get('/configs'),
     await get('/services'),
   ];
-  const { Volumes } = (await ask(engine.socket, 'GET', '/volumes')) as { Volumes: Value[] | null };
+  const { Volumes } = (await engineRequest(engine.socket, 'GET', '/volumes')) as {
+    Volumes: Value[] | null;
+  };
   const names = new Map<string, string>();
   for (const { Id, Name } of networks) names.set(String(Id), `network ${String(Name)}`);
   for (const { ID, Spec } of configs)
@@ -140,7 +144,7 @@ export async function swarmState(engine: RunningEngine): Promise<Record<string, 
   const plain = (value: unknown): unknown =>
     JSON.parse(
       JSON.stringify(value, (key, one: unknown) => {
-        if (OWN.includes(key)) return undefined;
+        if (IGNORED_KEYS.includes(key)) return undefined;
         return typeof one === 'string' ? (names.get(one) ?? one) : one;
       }),
     );

@@ -1,9 +1,9 @@
-import { metricsText } from '../../../src/cli/agent/metrics';
+import { renderMetrics } from '../../../src/cli/agent/metrics';
 import { prose } from './markdown';
 
 /** Every metric of the agent, as an agent without clusters describes them. */
 export async function metricsPage(): Promise<string> {
-  const { text } = await metricsText({ started: 0, clusters: [] });
+  const { text } = await renderMetrics({ started: 0, clusters: [] });
   const metrics = [...text.matchAll(/^# HELP (\w+) (.*)\n# TYPE \w+ (\w+)$/gm)];
   if (metrics.length === 0) throw new Error('The agent describes no metrics.');
   const lines = metrics.map(

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { writeBigSnapshot } from './bigSnapshot';
 
 /** The number of keys that the performance promises refer to. The file has about 112 MB. */
-export const KEYS = 200_000;
+export const BENCH_KEYS = 200_000;
 /** Makes a file of about 1 GB. */
-export const KEYS_OF_LARGE = 2_000_000;
+export const LARGE_BENCH_KEYS = 2_000_000;
 
 /**
  * Returns the path of a snapshot with this many keys of 1 KB, cached in `folder`.

@@ -17,7 +17,7 @@ export interface BigSnapshot {
   keysOnly?: boolean;
 }
 
-const KEYS_A_PIECE = 500;
+const KEYS_PER_CHUNK = 500;
 
 /**
  * Writes a snapshot with many keys in little memory. It takes two passes, because the size comes before the records and
@@ -28,10 +28,10 @@ export async function writeBigSnapshot(path: string, shape: BigSnapshot): Promis
   const hash = createHash('sha256');
   let size = 0;
   const counted = async function* () {
-    for (const piece of pieces(shape)) {
-      hash.update(piece);
-      size += piece.length;
-      yield piece;
+    for (const chunk of stateChunks(shape)) {
+      hash.update(chunk);
+      size += chunk.length;
+      yield chunk;
       await Promise.resolve();
     }
   };
@@ -60,12 +60,12 @@ export async function writeBigSnapshot(path: string, shape: BigSnapshot): Promis
   }
 }
 
-function* pieces({ keys, valueBytes, keysOnly }: BigSnapshot): Generator<Buffer> {
+function* stateChunks({ keys, valueBytes, keysOnly }: BigSnapshot): Generator<Buffer> {
   yield stateBin(keysOnly ? [] : mixedRecords().slice(0, -1));
   const value = Buffer.alloc(valueBytes, 'compressible text, ');
-  for (let from = 0; from < keys; from += KEYS_A_PIECE) {
+  for (let from = 0; from < keys; from += KEYS_PER_CHUNK) {
     const records: Buffer[] = [];
-    for (let i = from; i < Math.min(keys, from + KEYS_A_PIECE); i++) {
+    for (let i = from; i < Math.min(keys, from + KEYS_PER_CHUNK); i++) {
       randomFillSync(value, 0, valueBytes >>> 1);
       const team = String(Math.floor(i / 1000)).padStart(5, '0');
       records.push(encodeRecord(kv(`teams/${team}/services/config-${i}`, value)));

@@ -1,10 +1,15 @@
 import assert from 'node:assert/strict';
 import { isClusterBackupError } from '../../../src/core/errors';
-import type { Contents, Scratch, SnapshotChecker, SnapshotReport } from '../../../src/core/ports';
+import type {
+  Contents,
+  EncryptedTempFile,
+  SnapshotChecker,
+  SnapshotReport,
+} from '../../../src/core/ports';
 import { ConsulContentsReader } from '../../../src/systems/consul/contents/reader';
 import { consulFormat } from '../../../src/systems/consul/snapshot/checker';
 
-export interface Reading {
+export interface ReadOutcome {
   report?: SnapshotReport;
   /** The error code, if the snapshot was rejected. */
   code?: string;
@@ -19,23 +24,23 @@ export interface Reading {
 export async function read(
   bytes: Uint8Array,
   sizes: readonly number[] = [65_536],
-): Promise<Reading> {
+): Promise<ReadOutcome> {
   const checked = await readWith(consulFormat.checker(), bytes, sizes);
-  const looked = await readWith(new ConsulContentsReader(memoryScratch()), bytes, sizes);
-  assert.deepEqual(looked, checked);
+  const browsed = await readWith(new ConsulContentsReader(memoryTempFile()), bytes, sizes);
+  assert.deepEqual(browsed, checked);
   return checked;
 }
 
 /** Returns the browsable contents of a snapshot. */
 export async function contentsOf(bytes: Uint8Array): Promise<Contents> {
-  const reader = new ConsulContentsReader(memoryScratch());
+  const reader = new ConsulContentsReader(memoryTempFile());
   await reader.push(bytes);
   await reader.finish();
   return reader.contents();
 }
 
 /** An unencrypted in-memory replacement for the encrypted temporary file. */
-export function memoryScratch(): Scratch {
+export function memoryTempFile(): EncryptedTempFile {
   let all = Buffer.alloc(0);
   let size = 0;
   const write = (bytes: Buffer): void => {
@@ -57,7 +62,7 @@ async function readWith(
   checker: SnapshotChecker,
   bytes: Uint8Array,
   sizes: readonly number[],
-): Promise<Reading> {
+): Promise<ReadOutcome> {
   try {
     for (let at = 0, i = 0; at < bytes.length; i++) {
       const size = sizes[i % sizes.length] ?? bytes.length;

@@ -26,13 +26,13 @@ export function membersOf(archive: Buffer): OuterMember[] {
 }
 
 /** Packs members into an archive, by default with recomputed checksums. */
-export async function packed(members: OuterMember[], resum = true): Promise<Buffer> {
+export async function packMembers(members: OuterMember[], updateChecksums = true): Promise<Buffer> {
   const tar = pack();
   const all = buffer(tar);
   let sums = '';
   for (const { name, content, header } of members) {
     const isSums = name === 'SHA256SUMS';
-    const bytes = isSums && resum ? Buffer.from(sums) : content;
+    const bytes = isSums && updateChecksums ? Buffer.from(sums) : content;
     // The chunks of a content share one checksum, which is in the summary.
     const isPiece = /\/tar\.\d{6}$/.test(name);
     if (!isPiece) sums += `${createHash('sha256').update(bytes).digest('hex')}  ${name}\n`;
@@ -43,7 +43,7 @@ export async function packed(members: OuterMember[], resum = true): Promise<Buff
 }
 
 /** Verifies an archive, and returns the report and any error. */
-export async function checked(
+export async function checkSwarmArchive(
   archive: Buffer,
   chunkBytes = 65_536,
 ): Promise<{ report: SnapshotReport; code?: string; message?: string }> {

@@ -20,13 +20,13 @@ export function certificate(name: 'ca' | 'server' | 'expired'): string {
 /** Not a key: it only looks like one. */
 export const KEY = '-----BEGIN EC PRIVATE KEY-----\nbm8ga2V5\n-----END EC PRIVATE KEY-----\n';
 
-const OLDER: readonly string[] = ['ucp-metrics-data', 'ucp-node-certs'];
+const OLDER_ONLY_VOLUMES: readonly string[] = ['ucp-metrics-data', 'ucp-node-certs'];
 
 /** Returns the members of a UCP backup: `./`, then each volume with its files. */
 export function ucpMembers(family: 'current' | 'older' = 'current'): Member[] {
   const members: Member[] = [{ name: './', type: 'directory' }];
   for (const volume of UCP_VOLUMES) {
-    if (family === 'current' && OLDER.includes(volume)) continue;
+    if (family === 'current' && OLDER_ONLY_VOLUMES.includes(volume)) continue;
     members.push({ name: `./${volume}/`, type: 'directory' });
     if (/certs$/.test(volume)) {
       const leaf = volume === 'ucp-controller-server-certs' ? 'server' : 'expired';
@@ -84,7 +84,7 @@ export async function ucpArchive(family: 'current' | 'older' = 'current'): Promi
 }
 
 /** Verifies a backup in chunks, and returns the report and any error. */
-export async function checkedUcp(
+export async function checkUcpArchive(
   bytes: Buffer,
   chunkBytes = bytes.length || 1,
 ): Promise<{ checker: UcpChecker; report: SnapshotReport; code?: string; message?: string }> {

@@ -1,6 +1,10 @@
-import { definitionId, stackIn, type Definition } from '../../../src/systems/swarm/archive/layout';
+import {
+  definitionId,
+  stackFromLabels,
+  type Definition,
+} from '../../../src/systems/swarm/archive/layout';
 import { nameMapOf } from '../../../src/systems/swarm/archive/portable';
-import type { Source, Target } from '../../../src/systems/swarm/restore/model';
+import type { RestoreSource, RestoreTarget } from '../../../src/systems/swarm/restore/model';
 import { manifestOf } from '../snapshots/swarm';
 
 type Value = Record<string, unknown>;
@@ -60,13 +64,13 @@ function define(
   node: string,
   labels: Record<string, string>,
 ): Definition {
-  const stack = stackIn(labels);
+  const stack = stackFromLabels(labels);
   const id = definitionId(kind, name, node);
   return { id, kind, name, node, value, ...(stack === undefined ? {} : { stack }) };
 }
 
 /** A backup of an engine in no swarm. */
-export function engineBackup(definitions: Definition[]): Source {
+export function engineBackup(definitions: Definition[]): RestoreSource {
   return {
     manifest: manifestOf({ definitions }),
     definitions,
@@ -78,7 +82,7 @@ export function engineBackup(definitions: Definition[]): Source {
 }
 
 /** Returns a restore target: a standalone engine with these definitions. */
-export function engineWith(definitions: Definition[], name = 'node1'): Target {
+export function engineWith(definitions: Definition[], name = 'node1'): RestoreTarget {
   return {
     swarm: false,
     swarmId: undefined,

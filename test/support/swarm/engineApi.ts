@@ -6,7 +6,7 @@ import { definitionsOf } from './definitions';
 type Value = Record<string, unknown>;
 
 /** Sends a request to an engine's socket, independently of our own Docker client. */
-export async function ask(
+export async function engineRequest(
   socketPath: string,
   method: string,
   path: string,
@@ -37,7 +37,7 @@ export async function ask(
 /** Reads all definitions of the swarm, including node-local networks that services use. */
 export async function readDefinitions(socket: string, node: string): Promise<Definition[]> {
   const list = async (path: string): Promise<Value[]> =>
-    (await ask(socket, 'GET', path)) as Value[];
+    (await engineRequest(socket, 'GET', path)) as Value[];
   const services = await list('/services');
   const scope = encodeURIComponent(JSON.stringify({ scope: ['swarm'] }));
   const ids = new Set((await list(`/networks?filters=${scope}`)).map(({ Id }) => String(Id)));
@@ -46,11 +46,12 @@ export async function readDefinitions(socket: string, node: string): Promise<Def
     for (const { Target } of task.Networks ?? []) ids.add(Target);
   }
   const networks: Value[] = [];
-  for (const id of ids) networks.push((await ask(socket, 'GET', `/networks/${id}`)) as Value);
-  const volumes = (await ask(socket, 'GET', '/volumes')) as { Volumes: Value[] | null };
+  for (const id of ids)
+    networks.push((await engineRequest(socket, 'GET', `/networks/${id}`)) as Value);
+  const volumes = (await engineRequest(socket, 'GET', '/volumes')) as { Volumes: Value[] | null };
   return definitionsOf(
     {
-      swarm: (await ask(socket, 'GET', '/swarm')) as Value,
+      swarm: (await engineRequest(socket, 'GET', '/swarm')) as Value,
       nodes: await list('/nodes'),
       networks,
       secrets: await list('/secrets'),
@@ -70,6 +71,10 @@ export async function hasHelper(socket: string, volume: string): Promise<boolean
   const filters = encodeURIComponent(
     JSON.stringify({ volume: [volume], label: ['cluster-backup.run'] }),
   );
-  const found = (await ask(socket, 'GET', `/containers/json?all=1&filters=${filters}`)) as Value[];
+  const found = (await engineRequest(
+    socket,
+    'GET',
+    `/containers/json?all=1&filters=${filters}`,
+  )) as Value[];
   return found.length > 0;
 }

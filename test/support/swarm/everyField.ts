@@ -3,7 +3,7 @@ type Value = Record<string, unknown>;
 const SECOND = 1_000_000_000;
 
 /** The IDs of the objects that the service refers to. */
-export interface Named {
+export interface ReferencedIds {
   network: string;
   secret: string;
   config: string;
@@ -14,7 +14,7 @@ export interface Named {
  * Omits fields that an engine accepts but never returns: a mount's consistency and three bind options. No node runs its
  * tasks.
  */
-export function everyField({ network, secret, config }: Named): Value {
+export function everyField({ network, secret, config }: ReferencedIds): Value {
   const update = {
     Parallelism: 2,
     Delay: SECOND,
@@ -150,7 +150,7 @@ export function everyField({ network, secret, config }: Named): Value {
 }
 
 /** The API version that introduced each field. All other fields are older than any engine under test. */
-const CAME_WITH: readonly (readonly [path: RegExp, api: string])[] = [
+const INTRODUCED_IN: readonly (readonly [path: RegExp, api: string])[] = [
   [/\.Mounts\.4/, '1.42'],
   [/\.(Seccomp|AppArmor|NoNewPrivileges|StartInterval)\b/, '1.44'],
   [/\.Subpath$/, '1.45'],
@@ -159,8 +159,8 @@ const CAME_WITH: readonly (readonly [path: RegExp, api: string])[] = [
 ];
 
 /** Returns the API version that introduced a field, or undefined for old fields. */
-export function cameWith(path: string): string | undefined {
-  return CAME_WITH.find(([pattern]) => pattern.test(path))?.[1];
+export function apiVersionOfField(path: string): string | undefined {
+  return INTRODUCED_IN.find(([pattern]) => pattern.test(path))?.[1];
 }
 
 /** Returns all leaf values of a JSON value by path, such as `.Mode.Replicated.Replicas`. */

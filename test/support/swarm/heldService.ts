@@ -1,9 +1,9 @@
-import { holdService } from '../../../src/systems/shared/docker/cluster/heldServices';
+import { stopService } from '../../../src/systems/shared/docker/cluster/heldServices';
 import { Journal } from '../../../src/systems/shared/docker/cluster/journal';
 import type { SwarmConnections } from '../../../src/systems/swarm/connections';
 
 /** Leaves services scaled to zero, as a backup of an earlier release did when it was killed. */
-export async function leaveHeld(
+export async function leaveScaledToZero(
   swarm: SwarmConnections,
   services: readonly string[],
 ): Promise<void> {
@@ -14,8 +14,8 @@ export async function leaveHeld(
   });
   const held = { since: journal.since, by: journal.run };
   for (const service of services) {
-    await holdService(engine, service, held, (entry) => journal.add(entry), signal);
+    await stopService(engine, service, held, (entry) => journal.add(entry), signal);
   }
-  journal.leave();
+  journal.leaveForCleanup();
   await swarm.close();
 }

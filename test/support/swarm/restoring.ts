@@ -1,6 +1,10 @@
 import type { RestoreChoices } from '../../../src/core/model';
 import type { PlannedChange } from '../../../src/core/plan';
-import type { PlanInput, Source, Target } from '../../../src/systems/swarm/restore/model';
+import type {
+  PlanInput,
+  RestoreSource,
+  RestoreTarget,
+} from '../../../src/systems/swarm/restore/model';
 import { planObjects } from '../../../src/systems/swarm/restore/planner';
 import { subnetsOf } from '../../../src/systems/swarm/restore/decideNetwork';
 import { volumeFolder, type Definition } from '../../../src/systems/swarm/archive/layout';
@@ -91,7 +95,7 @@ export const service = (name: string, shape: ServiceShape = {}): Value => ({
 });
 
 /** Returns a backup of these objects. Volumes are on `node1` and have content. */
-export function sourceWith(lists: EngineLists): Source {
+export function sourceWith(lists: EngineLists): RestoreSource {
   const definitions = definitionsOf(lists);
   const volumes = definitions.filter(({ kind }) => kind === 'volume');
   return {
@@ -110,7 +114,7 @@ export function sourceWith(lists: EngineLists): Source {
 }
 
 /** Returns a restore target with these objects. */
-export function targetWith(lists: EngineLists, more: Partial<Target> = {}): Target {
+export function targetWith(lists: EngineLists, more: Partial<RestoreTarget> = {}): RestoreTarget {
   const definitions = definitionsOf({ nodes: [node('node1')], ...lists });
   return {
     swarm: true,
@@ -137,8 +141,8 @@ export function targetWith(lists: EngineLists, more: Partial<Target> = {}): Targ
 
 /** Plans a restore, and returns the changes by ID. */
 export function planOf(
-  source: Source,
-  target: Target,
+  source: RestoreSource,
+  target: RestoreTarget,
   choices: RestoreChoices = {},
   more: Partial<PlanInput> = {},
 ): Record<string, PlannedChange> {

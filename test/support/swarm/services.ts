@@ -1,6 +1,6 @@
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { ask } from './engineApi';
+import { engineRequest } from './engineApi';
 
 interface Task {
   Status: { State: string };
@@ -8,11 +8,11 @@ interface Task {
 
 async function tasksOf(engine: RunningEngine, filters: Record<string, string[]>): Promise<Task[]> {
   const path = `/tasks?filters=${encodeURIComponent(JSON.stringify(filters))}`;
-  return ((await ask(engine.socket, 'GET', path)) as Task[] | null) ?? [];
+  return ((await engineRequest(engine.socket, 'GET', path)) as Task[] | null) ?? [];
 }
 
 /** Running tasks of a service. */
-export async function running(engine: RunningEngine, service: string): Promise<number> {
+export async function countRunningTasks(engine: RunningEngine, service: string): Promise<number> {
   const tasks = await tasksOf(engine, { service: [service], 'desired-state': ['running'] });
   return tasks.filter(({ Status }) => Status.State === 'running').length;
 }
@@ -24,7 +24,7 @@ export async function untilRunning(
 ): Promise<void> {
   await waitFor(
     `${count} tasks of ${service}`,
-    async () => (await running(engine, service)) === count || undefined,
+    async () => (await countRunningTasks(engine, service)) === count || undefined,
     { timeoutMs: 180_000, everyMs: 50 },
   );
 }

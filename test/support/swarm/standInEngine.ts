@@ -4,26 +4,26 @@ import type { AddressInfo } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 
 /** A mock engine of a swarm with any number of services, each with its own volume. */
-export interface StandInEngine {
+export interface MockEngine {
   /** The value for `host` in a cluster's configuration. */
   host: string;
   /** The requested paths, without the API version. */
-  asked: string[];
+  requestedPaths: string[];
   /** Releases the response with the volume sizes. Until then it hangs, as on an engine with many files. */
-  tellSizes(): void;
+  releaseSizes(): void;
   close(): Promise<void>;
 }
 
 /** @param latencyMs the delay of each response */
-export async function standInEngine(services: number, takes = 0): Promise<StandInEngine> {
+export async function startMockEngine(services: number, latencyMs = 0): Promise<MockEngine> {
   const answers = answersOf(services);
-  const asked: string[] = [];
-  let tellSizes = (): void => undefined;
-  const counted = new Promise<void>((resolve) => (tellSizes = resolve));
+  const requestedPaths: string[] = [];
+  let releaseSizes = (): void => undefined;
+  const counted = new Promise<void>((resolve) => (releaseSizes = resolve));
   const server = createServer((request, response) => {
     const url = new URL(request.url ?? '', 'http://engine');
     const path = url.pathname.replace(/^\/v[\d.]+/, '');
-    asked.push(path);
+    requestedPaths.push(path);
     const one = /^\/services\/s(\d+)/.exec(path)?.[1];
     const volume = /"volume":\["data(\d+)"/.exec(url.searchParams.get('filters') ?? '')?.[1];
     const answer =
@@ -32,7 +32,7 @@ export async function standInEngine(services: number, takes = 0): Promise<StandI
         : volume !== undefined
           ? [containerOf(Number(volume))]
           : answers[path];
-    void (path === '/system/df' ? counted : delay(takes)).then(() => {
+    void (path === '/system/df' ? counted : delay(latencyMs)).then(() => {
       response.writeHead(answer === undefined ? 404 : 200, { 'api-version': '1.41' });
       response.end(JSON.stringify(answer ?? { message: `no ${path}` }));
     });
@@ -41,8 +41,8 @@ export async function standInEngine(services: number, takes = 0): Promise<StandI
   await once(server, 'listening');
   return {
     host: `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`,
-    asked,
-    tellSizes,
+    requestedPaths,
+    releaseSizes,
     async close() {
       server.close();
       server.closeAllConnections();

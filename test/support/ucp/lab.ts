@@ -8,7 +8,7 @@ import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { LabReply, LabRequest } from './labChild';
 
 /** The phases and log lines that a call reported. */
-export interface Told {
+export interface CallReport {
   phases: string[];
   log: string[];
 }
@@ -20,7 +20,7 @@ type Result<N extends Name> = Awaited<ReturnType<Operations[N]>>;
 /**
  * Runs operations inside the engines' network, because controllers are only reachable there, at their swarm addresses.
  */
-export class Lab {
+export class LabOperations {
   readonly #child: ChildProcess;
   #last = 0;
 
@@ -31,8 +31,8 @@ export class Lab {
   }
 
   /** @param at the engine in whose network namespace the operations run */
-  static start(at: RunningEngine, options: OperationsOptions): Lab {
-    return new Lab(
+  static start(at: RunningEngine, options: OperationsOptions): LabOperations {
+    return new LabOperations(
       fork(join(__dirname, 'labChild.js'), [JSON.stringify(options)], {
         execPath: 'nsenter',
         execArgv: ['-t', String(at.node.pid), '--net', process.execPath],
@@ -45,7 +45,7 @@ export class Lab {
   call<N extends Name>(
     name: N,
     params: Parameters_<N>,
-    { signal, told }: { signal?: AbortSignal; told?: Told } = {},
+    { signal, told }: { signal?: AbortSignal; told?: CallReport } = {},
   ): Promise<Result<N>> {
     const id = ++this.#last;
     const child = this.#child;
@@ -53,25 +53,25 @@ export class Lab {
     const cancel = (): void => post({ type: 'cancel', id });
     signal?.addEventListener('abort', cancel);
     return new Promise<Result<N>>((resolve, reject) => {
-      const over = (): void => {
+      const removeListeners = (): void => {
         signal?.removeEventListener('abort', cancel);
-        child.off('message', take).off('exit', ended);
+        child.off('message', onReply).off('exit', ended);
       };
       const ended = (): void => {
-        over();
+        removeListeners();
         reject(new Error(`The process of ${name} ended`));
       };
-      const take = (reply: LabReply): void => {
+      const onReply = (reply: LabReply): void => {
         if (reply.id !== id) return;
         if (reply.type === 'phase') told?.phases.push(reply.phase);
         else if (reply.type === 'log') told?.log.push(reply.line);
         else {
-          over();
+          removeListeners();
           if (reply.type === 'error') reject(fromErrorInfo(reply.error));
           else resolve(reply.result as Result<N>);
         }
       };
-      child.on('message', take).once('exit', ended);
+      child.on('message', onReply).once('exit', ended);
       post({ type: 'call', id, name, params });
     });
   }

@@ -11,37 +11,37 @@ import type { PlanLine, RestorePlan } from '../../../src/core/plan';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { run } from '../../../src/sandbox/parts/processes';
 import { UCP_VOLUMES } from '../../../src/systems/ucp/archive/layout';
-import type { Place } from '../../integration/operations/support';
+import type { TestFolders } from '../../integration/operations/support';
 import { containersOf } from '../../standins/ucp/image';
-import { Lab } from './lab';
-import type { Told } from './lab';
-import { readPlan, stored } from '../made';
+import { LabOperations } from './lab';
+import type { CallReport } from './lab';
+import { expectFilePlan, expectStored } from '../made';
 
 export const PASSPHRASE = 'correct horse battery';
 
 /** A backup of the vault, and its file. */
 export type StoredBackup = SourceRef & { kind: 'backup'; path: string };
 
-export interface Wish {
+export interface TestRestoreOptions {
   choices?: RestoreChoices;
   payloads?: Record<string, string>;
   safetyBackup?: boolean;
   fields?: Record<string, unknown>;
   signal?: AbortSignal;
-  told?: Told;
+  told?: CallReport;
 }
 
 /** Engines, a vault, and operations that run in the engines' network. */
 export class RestoreSite {
-  readonly lab: Lab;
+  readonly lab: LabOperations;
 
   constructor(
-    readonly place: Place,
+    readonly place: TestFolders,
     readonly engines: readonly RunningEngine[],
   ) {
     const [first] = engines;
     assert.ok(first);
-    this.lab = Lab.start(first, {
+    this.lab = LabOperations.start(first, {
       activities: place.activities,
       state: join(place.folder, 'state'),
       by: 'test',
@@ -75,14 +75,19 @@ export class RestoreSite {
   /** Creates a backup, and returns a reference to it. */
   async backUp(fields: Record<string, unknown> = {}): Promise<StoredBackup> {
     const cluster = await this.cluster(fields);
-    const backup = await stored(this.lab.call('backup', { cluster, origin: { kind: 'manual' } }));
+    const backup = await expectStored(
+      this.lab.call('backup', { cluster, origin: { kind: 'manual' } }),
+    );
     const { id } = backup.manifest;
     return { kind: 'backup', vault: this.place.vault, id, path: backup.path };
   }
 
-  async plan(source: SourceRef, { choices, payloads, safetyBackup, fields }: Wish = {}) {
+  async plan(
+    source: SourceRef,
+    { choices, payloads, safetyBackup, fields }: TestRestoreOptions = {},
+  ) {
     const cluster = await this.cluster(fields);
-    return readPlan(
+    return expectFilePlan(
       this.lab.call('planRestore', {
         source,
         cluster,
@@ -96,11 +101,11 @@ export class RestoreSite {
   /** Plans, and restores what was planned. */
   async restore(
     source: SourceRef,
-    wish: Wish = {},
+    options: TestRestoreOptions = {},
   ): Promise<{ plan: RestorePlan; result: RestoreResult }> {
-    const plan = await this.plan(source, wish);
+    const plan = await this.plan(source, options);
     assert.deepEqual(blockersOf(plan), []);
-    const { payloads, fields, signal, told } = wish;
+    const { payloads, fields, signal, told } = options;
     const cluster = await this.cluster(fields);
     const params = { source, cluster, plan, ...(payloads === undefined ? {} : { payloads }) };
     const result = await this.lab.call('restore', params, {
@@ -121,7 +126,7 @@ export function lineOf(plan: RestorePlan, code: string): PlanLine {
 }
 
 /** Returns checksums of all files in the volumes that backups of UCP 3.2 and newer contain. */
-export async function volumeSums(engine: RunningEngine): Promise<string> {
+export async function volumeChecksums(engine: RunningEngine): Promise<string> {
   const left = ['ucp-metrics-data', 'ucp-node-certs'];
   const folders = UCP_VOLUMES.filter((name) => !left.includes(name)).map((v) => `${v}/_data`);
   const script = 'find "$@" -type f | sort | xargs -d "\\n" sha256sum';
@@ -129,7 +134,7 @@ export async function volumeSums(engine: RunningEngine): Promise<string> {
 }
 
 /** Returns the IDs of containers that remain only after a failed run. */
-export async function runsLeft(engine: RunningEngine): Promise<string> {
+export async function leftoverContainers(engine: RunningEngine): Promise<string> {
   const left = (await containersOf(engine)).filter(({ name }) => name === 'ucp');
   return left.map(({ id }) => id).join('\n');
 }

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { SHOP } from '../../standins/upsun/sample';
-import { startUpsunStandIn } from '../../standins/upsun/standIn';
-import type { Backup, UpsunStandIn } from '../../standins/upsun/contract';
+import { startUpsunMock } from '../../standins/upsun/standIn';
+import type { Backup, UpsunMock } from '../../standins/upsun/contract';
 import { type Workbench, openWorkbench } from '../workbench';
 
 /** An editor window on an empty folder, with an Upsun mock. */
 export interface UpsunWindow {
-  upsun: UpsunStandIn;
+  upsun: UpsunMock;
   workbench: Workbench;
   /** The backups of an environment, newest first. */
   backups(environment: string): Backup[];
@@ -18,7 +18,7 @@ export interface UpsunWindow {
 
 /** Uses the sample shop. Production is limited to two manual backups, and `main` already has two. */
 export async function startUpsunWindow(): Promise<UpsunWindow> {
-  const upsun = await startUpsunStandIn({ step: 250 });
+  const upsun = await startUpsunMock({ step: 250 });
   upsun.project(SHOP).settings.data_retention = {
     production: {
       max_backups: 20,

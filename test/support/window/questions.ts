@@ -10,13 +10,13 @@ export class Questions {
   }
 
   /** An entry of a quick pick. */
-  offered(label: string | RegExp): Locator {
+  quickPickItem(label: string | RegExp): Locator {
     return this.quickInput().locator('.monaco-list-row').filter({ hasText: label }).first();
   }
 
   /** The labels of the quick pick on screen. */
   async quickPickItems(): Promise<string[]> {
-    await this.offered(/./).waitFor();
+    await this.quickPickItem(/./).waitFor();
     return this.quickInput()
       .locator('.quick-input-list-row:first-child .label-name')
       .allInnerTexts();
@@ -24,7 +24,7 @@ export class Questions {
 
   /** Picks an entry of a quick pick. */
   async pick(label: string | RegExp): Promise<void> {
-    const item = this.offered(label);
+    const item = this.quickPickItem(label);
     await item.waitFor();
     const shown = await item.elementHandle();
     const text = await item.innerText();
@@ -42,7 +42,7 @@ export class Questions {
     // Keys pressed before the list appears are lost.
     const several = this.page.locator('.quick-input-widget.show-checkboxes:visible');
     await several.locator('.monaco-list-row').first().waitFor();
-    for (const label of labels) await this.offered(label).click();
+    for (const label of labels) await this.quickPickItem(label).click();
     await this.page.keyboard.press('Enter');
   }
 
@@ -119,7 +119,7 @@ export class Questions {
   }
 
   /** A notification on screen. */
-  told(text: string | RegExp): Locator {
+  notificationToast(text: string | RegExp): Locator {
     return this.page
       .locator('.notifications-toasts .notification-toast')
       .filter({ hasText: text })
@@ -128,7 +128,7 @@ export class Questions {
 
   /** Waits for a notification. */
   async notification(text: string | RegExp, timeoutMs?: number): Promise<Locator> {
-    const found = this.told(text);
+    const found = this.notificationToast(text);
     await found.waitFor(timeoutMs === undefined ? {} : { timeout: timeoutMs });
     return found;
   }
@@ -142,7 +142,7 @@ export class Questions {
 
   /** Presses a button of a notification. */
   async answerNotification(text: string | RegExp, button: string): Promise<void> {
-    await this.told(text).getByRole('button', { name: button }).first().click();
+    await this.notificationToast(text).getByRole('button', { name: button }).first().click();
   }
 
   /** Hides the notifications by pressing Escape. */

@@ -33,8 +33,8 @@ export class Views extends Questions {
   async row(view: string, text: string | RegExp, timeoutMs?: number): Promise<Locator> {
     const row = this.#rows(view).filter({ hasText: text }).first();
     await row.waitFor(timeoutMs === undefined ? {} : { timeout: timeoutMs }).catch(async () => {
-      const there = await this.rows(view);
-      assert.fail(`No row ${String(text)} in ${view}; there are:\n${there.join('\n')}`);
+      const existingRows = await this.rows(view);
+      assert.fail(`No row ${String(text)} in ${view}; there are:\n${existingRows.join('\n')}`);
     });
     return row;
   }
@@ -90,7 +90,11 @@ export class Views extends Questions {
     entry: string,
     expected: Locator,
   ): Promise<void> {
-    await this.#onItsRow(entry, () => this.#pickFromMenu(view, text, entry), expected);
+    await this.#retryUntilCalledWithRow(
+      entry,
+      () => this.#pickFromMenu(view, text, entry),
+      expected,
+    );
   }
 
   /** Clicks a row's inline icon by its title. Retries like `contextMenu`. */
@@ -105,17 +109,21 @@ export class Views extends Questions {
       await row.hover();
       await row.locator(`.actions [aria-label^="${title}"]`).first().click();
     };
-    await this.#onItsRow(title, click, expected);
+    await this.#retryUntilCalledWithRow(title, click, expected);
   }
 
-  async #onItsRow(title: string, call: () => Promise<void>, expected: Locator): Promise<void> {
+  async #retryUntilCalledWithRow(
+    title: string,
+    call: () => Promise<void>,
+    expected: Locator,
+  ): Promise<void> {
     const question = this.page.getByPlaceholder(/^Select a cluster\b/);
-    for (let tries = 1; ; tries++) {
+    for (let attempt = 1; ; attempt++) {
       await call();
       // Only one of the two appears, and the expected one may be inside a webview's frame.
       await Promise.any([expected, question].map((one) => one.first().waitFor()));
       if (!(await question.isVisible())) return;
-      assert.ok(tries < 5, `${title} is called without its row again and again`);
+      assert.ok(attempt < 5, `${title} is called without its row again and again`);
       await this.page.keyboard.press('Escape');
       await question.waitFor({ state: 'hidden' });
     }

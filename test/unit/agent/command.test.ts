@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { runCommand, OUTPUT_BYTES } from '../../../src/app/agent/command';
+import { runHookCommand, MAX_OUTPUT_BYTES } from '../../../src/app/agent/command';
 import type { HookCommand } from '../../../src/app/agent/command';
 import { toErrorInfo } from '../../../src/core/errors';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { memoryLog } from './fixtures';
-import { needs } from '../../support/system';
+import { requireUnixFeature } from '../../support/system';
 
 const PATIENCE = { timeoutMs: 30_000 };
 const NODE = basename(process.execPath);
@@ -29,11 +29,11 @@ describe('a hook that is a command', function () {
       command: [process.execPath, '-e', script],
       env: { PATH: process.env.PATH },
       folder,
-      timeout: 30_000,
+      timeoutMs: 30_000,
       secrets: [],
       ...changes,
     };
-    const failure = await runCommand(hook, log, signal).then(
+    const failure = await runHookCommand(hook, log, signal).then(
       () => undefined,
       (error: unknown) => toErrorInfo(error),
     );
@@ -84,7 +84,7 @@ describe('a hook that is a command', function () {
     );
     assert.equal(failure, undefined);
     const bytes = lines.join('\n').length;
-    assert.ok(bytes > OUTPUT_BYTES && bytes < OUTPUT_BYTES * 1.5, String(bytes));
+    assert.ok(bytes > MAX_OUTPUT_BYTES && bytes < MAX_OUTPUT_BYTES * 1.5, String(bytes));
     assert.match(lines.at(-1) ?? '', /cut off/);
   });
 
@@ -92,13 +92,13 @@ describe('a hook that is a command', function () {
     const three = await run('process.exit(3)');
     assert.equal(three.failure?.code, 'agent.hookFailed');
     assert.ok(three.failure.message.includes(`"${NODE}" ended with exit code 3.`));
-    needs('signals');
+    requireUnixFeature('signals');
     const killed = await run('process.kill(process.pid, "SIGKILL")');
     assert.match(killed.failure?.message ?? '', /by SIGKILL/);
   });
 
   it('says which program is not there, and never its arguments', async () => {
-    needs('the exit code of cmd.exe');
+    requireUnixFeature('the exit code of cmd.exe');
     const { failure } = await run('', { command: ['./no-such-hook', 'token=geheim'] });
     assert.equal(failure?.code, 'agent.hookNotStarted');
     assert.match(failure.message, /"no-such-hook" .*ENOENT/);
@@ -114,18 +114,18 @@ describe('a hook that is a command', function () {
     setInterval(() => {}, 1000);`;
 
   it('is ended with all that it started when its time is over', async () => {
-    needs('taskkill /T');
+    requireUnixFeature('taskkill /T');
     // Leaves time for both programs to start on a busy machine, or there would be nothing to kill.
-    const { failure } = await run(stubborn, { timeout: 6_000, grace: 200 });
+    const { failure } = await run(stubborn, { timeoutMs: 6_000, graceMs: 200 });
     assert.equal(failure?.code, 'agent.hookTimeout');
     const pid = await pidIn('deaf');
     await waitFor('the grandchild to end', () => (isAlive(pid) ? undefined : true), PATIENCE);
   });
 
   it('is ended with all that it started when cancelled, and not begun after that', async () => {
-    needs('taskkill /T');
+    requireUnixFeature('taskkill /T');
     const controller = new AbortController();
-    const running = run(stubborn, { grace: 200 }, controller.signal);
+    const running = run(stubborn, { graceMs: 200 }, controller.signal);
     const pid = await pidIn('deaf');
     controller.abort();
     assert.equal((await running).failure?.code, 'core.cancelled');

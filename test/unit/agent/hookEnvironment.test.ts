@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { hookEnvironment, secretsOf } from '../../../src/app/agent/hooks';
+import { hookEnvironment, secretsInEnvironment } from '../../../src/app/agent/hooks';
 import { webhookBody } from '../../../src/app/agent/webhook';
-import { namedVariables } from '../../../src/core/config/secrets';
+import { referencedVariables } from '../../../src/core/config/secrets';
 import { webhookNeeds } from '../../../src/core/config/secretNeeds';
 import { event } from './fixtures';
 
@@ -44,7 +44,7 @@ describe('the environment of a hook', () => {
   });
 
   it('knows the values that must not show in what it prints', () => {
-    assert.deepEqual(secretsOf(env, named).sort(), [
+    assert.deepEqual(secretsInEnvironment(env, named).sort(), [
       '/run/secrets/prod',
       'a passphrase',
       'a token',
@@ -54,7 +54,7 @@ describe('the environment of a hook', () => {
   });
 
   it('goes by every variable that the configuration names, wherever it stands', () => {
-    const found = namedVariables([
+    const found = referencedVariables([
       { connection: { token: { env: 'A' }, managers: [{ password: { env: 'B' } }] } },
       {
         encryption: { passphrase: { env: 'C' } },

@@ -153,11 +153,11 @@ describe('hooks and notices', function () {
       env,
       log,
       signal: options.signal ?? never,
-      pauses: options.pauses ?? [1, 1, 1],
-      grace: options.grace ?? 200,
+      retryDelaysMs: options.pauses ?? [1, 1, 1],
+      graceMs: options.grace ?? 200,
     });
     const cluster: AgentCluster = { key: 'k', name: 'prod', policy };
-    return { tells, cluster, log };
+    return { hooks: tells, cluster, log };
   };
   const noting = (name: string, exit = 0): Hook => ({
     command: [
@@ -170,7 +170,7 @@ describe('hooks and notices', function () {
     (await readFile(join(folder, 'noted'), 'utf8').catch(() => '')).split('\n').filter(Boolean);
 
   it('go in their order before a backup, and the first that fails is the last', async () => {
-    const { tells, cluster } = hooks(
+    const { hooks: tells, cluster } = hooks(
       { before: [noting('one'), noting('two', 4), noting('three')] },
       { env: { TOKEN: 'geheim' } },
     );
@@ -183,7 +183,11 @@ describe('hooks and notices', function () {
   });
 
   it('all go after a backup, and one that fails is told and changes nothing', async () => {
-    const { tells, cluster, log } = hooks({
+    const {
+      hooks: tells,
+      cluster,
+      log,
+    } = hooks({
       after: [noting('one', 4), noting('two')],
     });
     const told: AgentEvent[] = [];
@@ -200,7 +204,11 @@ describe('hooks and notices', function () {
   it('notices are tried three times more, each by itself, and fail without a word of the secret', async () => {
     let asked = 0;
     answer = (_request, response) => response.writeHead(++asked < 4 ? 503 : 200).end();
-    const { tells, cluster, log } = hooks(
+    const {
+      hooks: tells,
+      cluster,
+      log,
+    } = hooks(
       {
         notices: [
           { webhook: { env: 'CHAT' } },
@@ -224,7 +232,7 @@ describe('hooks and notices', function () {
     answer = (request, response) => {
       if (request.url === '/T0') response.end();
     };
-    const { tells, cluster } = hooks(
+    const { hooks: tells, cluster } = hooks(
       { notices: [{ webhook: `${origin}/hangs` }, { webhook: `${origin}/T0` }] },
       { signal: controller.signal, grace: 10 },
     );
@@ -249,7 +257,11 @@ describe('hooks and notices', function () {
   it('so many notices wait for one target and no more, and all end soon when the agent stops', async () => {
     const controller = new AbortController();
     answer = () => undefined;
-    const { tells, cluster, log } = hooks(
+    const {
+      hooks: tells,
+      cluster,
+      log,
+    } = hooks(
       { notices: [{ webhook: `${origin}/hangs` }] },
       { signal: controller.signal, grace: 300 },
     );
@@ -272,7 +284,9 @@ describe('hooks and notices', function () {
     try {
       let asked = 0;
       answer = (_request, response) => response.writeHead(++asked === 2 ? 503 : 200).end();
-      const { tells, cluster } = hooks({ notices: [{ webhook: `${origin}/T0` }, noting('told')] });
+      const { hooks: tells, cluster } = hooks({
+        notices: [{ webhook: `${origin}/T0` }, noting('told')],
+      });
       for (let times = 0; times < 3; times++) await tells.notice(cluster, event());
       assert.deepEqual([asked, (await noted()).length], [4, 3]);
     } finally {
@@ -286,7 +300,11 @@ describe('hooks and notices', function () {
   it('notices are given up when the agent stops', async () => {
     answer = () => undefined;
     const controller = new AbortController();
-    const { tells, cluster, log } = hooks(
+    const {
+      hooks: tells,
+      cluster,
+      log,
+    } = hooks(
       { notices: [{ webhook: `${origin}/T0` }] },
       { signal: controller.signal, pauses: [60_000] },
     );

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { Listings } from '../../../src/app/agent/listings';
+import { ListingGuard } from '../../../src/app/agent/listings';
 import { createAgentWork } from '../../../src/app/agent/agentWork';
 import type { AgentWorkOptions } from '../../../src/app/agent/agentWork';
 import { memoryLog } from './fixtures';
@@ -10,10 +10,10 @@ const forgets = () => new Promise<never>(() => undefined);
 
 describe('a listing', () => {
   it('that hangs ends after its limit, and no other begins at its place until it is over', async () => {
-    const listings = new Listings(20);
+    const listings = new ListingGuard(20);
     let end: (() => void) | undefined;
     let isCancelled = false;
-    const hanging = listings.within('/dead', (signal) => {
+    const hanging = listings.listWithTimeout('/dead', (signal) => {
       signal.addEventListener('abort', () => (isCancelled = true));
       return new Promise<void>((resolve) => (end = resolve));
     });
@@ -21,20 +21,20 @@ describe('a listing', () => {
     assert.ok(isCancelled);
     let begun = 0;
     const list = () => Promise.resolve(++begun);
-    await assert.rejects(listings.within('/dead', list), silent);
-    assert.equal(await listings.within('/alive', list), 1);
+    await assert.rejects(listings.listWithTimeout('/dead', list), silent);
+    assert.equal(await listings.listWithTimeout('/alive', list), 1);
     end?.();
     await new Promise(setImmediate);
-    assert.equal(await listings.within('/dead', list), 2);
+    assert.equal(await listings.listWithTimeout('/dead', list), 2);
   });
 
   it('that fails is not one that hangs', async () => {
-    const listings = new Listings(1_000);
+    const listings = new ListingGuard(1_000);
     await assert.rejects(
-      listings.within('/vault', () => Promise.reject(new Error('Broken.'))),
+      listings.listWithTimeout('/vault', () => Promise.reject(new Error('Broken.'))),
       /Broken/,
     );
-    listings.refuseHanging('/vault');
+    listings.assertResponsive('/vault');
   });
 });
 
@@ -46,15 +46,15 @@ describe('a vault that may be dead', () => {
       asked.push(vault);
       return new Promise<void>((resolve) => (answer = resolve));
     };
-    const listings = new Listings(40, ask);
-    const hundred = Array.from({ length: 100 }, () => listings.answers('/dead'));
+    const listings = new ListingGuard(40, ask);
+    const hundred = Array.from({ length: 100 }, () => listings.probe('/dead'));
     const ends = await Promise.allSettled(hundred);
     assert.ok(ends.every(({ status }) => status === 'rejected'));
-    await assert.rejects(listings.answers('/dead'), silent);
+    await assert.rejects(listings.probe('/dead'), silent);
     assert.deepEqual(asked, ['/dead']);
     answer();
     await new Promise(setImmediate);
-    const again = listings.answers('/dead');
+    const again = listings.probe('/dead');
     answer();
     await again;
     assert.deepEqual(asked, ['/dead', '/dead']);
@@ -62,7 +62,7 @@ describe('a vault that may be dead', () => {
 
   it('is watched, and told of when it dies and when it is back', async () => {
     let answer = (): void => undefined;
-    const listings = new Listings(60, () => new Promise<void>((resolve) => (answer = resolve)));
+    const listings = new ListingGuard(60, () => new Promise<void>((resolve) => (answer = resolve)));
     const changes: (string | undefined)[] = [];
     let changed = (): void => undefined;
     const next = () => new Promise<void>((resolve) => (changed = resolve));
@@ -108,7 +108,7 @@ describe('a vault that does not answer', () => {
         prune: begin('prune'),
         scheduledCheck: begin('check'),
         resume: () => Promise.resolve([]),
-        tidyVault: ({ vault }: { vault: string }) => {
+        cleanUpVault: ({ vault }: { vault: string }) => {
           began.push(`tidy ${vault}`);
           return Promise.resolve({ adopted: [], removed: [] });
         },
@@ -116,11 +116,13 @@ describe('a vault that does not answer', () => {
       lookup: () => Promise.resolve(undefined),
       clock: { now: () => new Date() },
       log: memoryLog(),
-      listings: new Listings(200, (vault) => (vault === '/dead' ? forgets() : Promise.resolve())),
+      listings: new ListingGuard(200, (vault) =>
+        vault === '/dead' ? forgets() : Promise.resolve(),
+      ),
     };
     const work = createAgentWork(options as unknown as AgentWorkOptions);
     const dead = { key: '/dead', name: 'one', policy: {} };
-    await work.tidy(never);
+    await work.cleanUp(never);
     assert.deepEqual(began, ['tidy /alive']);
     assert.match(options.log.lines.join('\n'), /\/dead could not be cleaned up.*vaultSilent/);
     const run = { schedule: '1h', since: new Date(), before: () => Promise.resolve() };
@@ -129,7 +131,7 @@ describe('a vault that does not answer', () => {
     await assert.rejects(work.prune(dead, never), silent);
     await assert.rejects(work.check(dead, 'id', never), silent);
     assert.deepEqual(await work.backups({ ...dead, key: '/alive' }), []);
-    const told = (await work.clusters()).map(({ key, silent: why }) => [key, why?.code]);
+    const told = (await work.clusters()).map(({ key, unreachable: why }) => [key, why?.code]);
     assert.deepEqual(told, [
       ['/dead', silent.code],
       ['/alive', undefined],

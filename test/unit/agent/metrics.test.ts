@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { metricsText } from '../../../src/cli/agent/metrics';
+import { renderMetrics } from '../../../src/cli/agent/metrics';
 import { agentState, clusterState, NOW } from './fixtures';
 import { parseMetrics } from './exposition';
 
@@ -7,7 +7,7 @@ const PROBLEM = { code: 'vault.notMounted', message: 'x', next: 'y' };
 
 describe('the metrics of the agent', () => {
   it('say how each cluster stands, in seconds and bytes, by the conventions of Prometheus', async () => {
-    const { text } = await metricsText(
+    const { text } = await renderMetrics(
       agentState({
         clusters: [
           clusterState({
@@ -75,11 +75,11 @@ describe('the metrics of the agent', () => {
   });
 
   it('leave out what is not known yet, and clusters that are gone', async () => {
-    const first = parseMetrics((await metricsText(agentState())).text).samples;
+    const first = parseMetrics((await renderMetrics(agentState())).text).samples;
     assert.equal(first.get('cluster_backup_overdue{cluster="prod"}'), 0);
     assert.equal(first.get('cluster_backup_problem{cluster="prod"}'), 0);
     assert.ok(![...first.keys()].some((key) => /last_success|last_attempt|next_run/.test(key)));
-    const none = parseMetrics((await metricsText(agentState({ clusters: [] }))).text).samples;
+    const none = parseMetrics((await renderMetrics(agentState({ clusters: [] }))).text).samples;
     assert.ok(![...none.keys()].some((key) => key.includes('prod')));
     assert.ok(none.has('cluster_backup_agent_start_timestamp_seconds'));
   });

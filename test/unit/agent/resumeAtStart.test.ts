@@ -31,9 +31,9 @@ describe('the agent, when it starts', () => {
       lookup: () => Promise.resolve(undefined),
       clock: { now: () => new Date() },
       log,
-      listings: { answers: () => Promise.resolve() },
+      listings: { probe: () => Promise.resolve() },
     } as unknown as AgentWorkOptions);
-    await work.tidy(new AbortController().signal);
+    await work.cleanUp(new AbortController().signal);
     assert.deepEqual(resumed, ['one', 'two']);
     assert.match(
       log.lines.join('\n'),

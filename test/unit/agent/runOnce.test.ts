@@ -3,15 +3,15 @@ import type { Cli } from '../../../src/cli/cli';
 import { runOnce } from '../../../src/cli/agent/runOnce';
 import { configErrors } from '../../../src/core/config/configErrors';
 import { toErrorInfo } from '../../../src/core/errors';
-import { FakeWorld, failure } from '../core/agent/fakeAgent';
+import { MockAgentWorld, failure } from '../core/agent/fakeAgent';
 import { memoryLog } from './fixtures';
 
 describe('agent --once', () => {
-  let world: FakeWorld;
+  let world: MockAgentWorld;
   let cli: Pick<Cli, 'outcome' | 'context'>;
 
   beforeEach(() => {
-    world = new FakeWorld('2026-11-22T09:30:00Z');
+    world = new MockAgentWorld('2026-11-22T09:30:00Z');
     world.add('one');
     world.add('two');
     const { signal } = new AbortController();
@@ -25,12 +25,12 @@ describe('agent --once', () => {
       {
         parts: () => ({
           work: world.work,
-          tells: { before: told, after: told, notice: told },
+          hooks: { before: told, after: told, notice: told },
           clock: world.clock,
           log,
           random: () => 0,
         }),
-        tellMissingSecrets: told,
+        warnOfMissingSecrets: told,
       } as unknown as Parameters<typeof runOnce>[0],
       cli as Cli,
     ).catch((error: unknown) => toErrorInfo(error));

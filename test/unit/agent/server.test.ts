@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { connect } from 'node:net';
-import { health, startServer } from '../../../src/cli/agent/server';
+import { agentHealth, startMetricsServer } from '../../../src/cli/agent/server';
 import {
-  addressText,
-  DEFAULT_LISTEN,
+  listenAddressText,
+  DEFAULT_LISTEN_ADDRESS,
   isHostAllowed,
-  listenAddress,
+  parseListenAddress,
 } from '../../../src/cli/agent/listen';
 import type { RunningServer } from '../../../src/cli/agent/server';
 import type { AgentState } from '../../../src/core/agent/ports';
@@ -16,10 +16,10 @@ import { agentState, clusterState, memoryLog, NOW } from './fixtures';
 
 describe('the address of the agent', () => {
   it('is a host and a port', () => {
-    assert.equal(DEFAULT_LISTEN, '127.0.0.1:9745', 'loopback, unless told otherwise');
-    assert.deepEqual(listenAddress('127.0.0.1:9745'), { host: '127.0.0.1', port: 9745 });
-    assert.deepEqual(listenAddress('[::1]:0'), { host: '::1', port: 0 });
-    assert.equal(addressText(listenAddress('[::]:80')), '[::]:80');
+    assert.equal(DEFAULT_LISTEN_ADDRESS, '127.0.0.1:9745', 'loopback, unless told otherwise');
+    assert.deepEqual(parseListenAddress('127.0.0.1:9745'), { host: '127.0.0.1', port: 9745 });
+    assert.deepEqual(parseListenAddress('[::1]:0'), { host: '::1', port: 0 });
+    assert.equal(listenAddressText(parseListenAddress('[::]:80')), '[::]:80');
     for (const wrong of [
       '',
       '9745',
@@ -32,7 +32,7 @@ describe('the address of the agent', () => {
       'a b:1',
       'host:-1',
     ]) {
-      assert.throws(() => listenAddress(wrong), /HOST:PORT/, wrong);
+      assert.throws(() => parseListenAddress(wrong), /HOST:PORT/, wrong);
     }
   });
 
@@ -60,23 +60,23 @@ describe('the health of the agent', () => {
   const now = new Date(NOW);
   it('is good while its loop comes round, however the backups stand', () => {
     const bad = clusterState({ standing: { state: 'bad', lines: [] } });
-    assert.deepEqual(health(agentState({ clusters: [bad] }), now), {
+    assert.deepEqual(agentHealth(agentState({ clusters: [bad] }), now), {
       status: 200,
       body: { status: 'ok', clusters: { prod: 'bad' } },
     });
   });
   it('is bad when the loop stands still, also before its first turn', () => {
-    assert.equal(health(agentState({ lastTurn: NOW - 179_000 }), now).status, 200);
-    const stalled = health(agentState({ lastTurn: NOW - 181_000 }), now);
+    assert.equal(agentHealth(agentState({ lastTurn: NOW - 179_000 }), now).status, 200);
+    const stalled = agentHealth(agentState({ lastTurn: NOW - 181_000 }), now);
     assert.deepEqual([stalled.status, stalled.body.status], [503, 'stalled']);
     const { lastTurn: _, ...never } = agentState({ started: NOW - 181_000 });
-    assert.equal(health(never, now).status, 503);
+    assert.equal(agentHealth(never, now).status, 503);
   });
   it('is degraded where something keeps the agent from its work, which a restart would not mend', () => {
     const problem = { code: 'vault.notMounted', message: 'In /srv/secret-project.', next: 'y' };
     const programGone = { code: 'agent.programGone', message: 'x', next: 'y' };
     const clusters = [clusterState(), clusterState({ name: 'other', problem })];
-    assert.deepEqual(health(agentState({ clusters, programGone }), now), {
+    assert.deepEqual(agentHealth(agentState({ clusters, programGone }), now), {
       status: 200,
       body: {
         status: 'degraded',
@@ -88,7 +88,7 @@ describe('the health of the agent', () => {
   it('names the location that backups can’t be copied to, without its options', () => {
     const problem = { code: 'copies.unreachable', message: 'x', next: 'y' };
     const copies = [{ to: 's3://box?endpoint=https://in.example', problem }, { to: '/mnt/usb' }];
-    assert.deepEqual(health(agentState({ clusters: [clusterState({ copies })] }), now), {
+    assert.deepEqual(agentHealth(agentState({ clusters: [clusterState({ copies })] }), now), {
       status: 200,
       body: {
         status: 'degraded',
@@ -99,8 +99,11 @@ describe('the health of the agent', () => {
   });
   it('is bad while there is no configuration, and not when one that was read can be read no more', () => {
     const error = { code: 'config.invalid', message: 'x', next: 'y' };
-    assert.equal(health(agentState({ clusters: [], error }), now).body.status, 'notConfigured');
-    assert.equal(health(agentState({ error }), now).status, 200);
+    assert.equal(
+      agentHealth(agentState({ clusters: [], error }), now).body.status,
+      'notConfigured',
+    );
+    assert.equal(agentHealth(agentState({ error }), now).status, 200);
   });
 });
 
@@ -109,7 +112,7 @@ describe('what the agent tells over HTTP', function () {
   let server: RunningServer;
   let state: AgentState;
   const start = (host = '127.0.0.1', port = 0) =>
-    startServer({
+    startMetricsServer({
       listen: { host, port },
       state: () => state,
       clock: { now: () => new Date(NOW) },

@@ -6,12 +6,12 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createOperations } from '../../../src/app/operations';
 import type { Operations } from '../../../src/app/operations';
-import { MOST_BYTES } from '../../../src/core/contents/notes';
-import { FILE_BLOCK } from '../../../src/core/contents/searchFiles';
+import { MAX_FILE_BYTES } from '../../../src/core/contents/notes';
+import { FILE_BLOCK_BYTES } from '../../../src/core/contents/searchFiles';
 import type { DecryptionSecrets } from '../../../src/core/ports';
 import { createEncryptor } from '../../../src/openpgp/encryptor';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { FULL_EMPTY_PIECES, PIECE_BYTES } from '../../../src/systems/swarm/archive/layout';
+import { MAX_FULL_ZERO_PIECES, PIECE_BYTES } from '../../../src/systems/swarm/archive/layout';
 import { exportText } from '../../../src/systems/dcos/marathon/tree';
 import { snapOf } from '../../support/snapshots/archives';
 import { kv, stateBin } from '../../support/snapshots/records';
@@ -113,7 +113,7 @@ describe('The tree of a backup that is no snapshot', () => {
 
   it('gives files with holes', async () => {
     // More chunks of zeros than an archive stores in full.
-    const empty = Buffer.alloc((FULL_EMPTY_PIECES + 3) * PIECE_BYTES);
+    const empty = Buffer.alloc((MAX_FULL_ZERO_PIECES + 3) * PIECE_BYTES);
     empty.write('end', empty.length - 3);
     const tar = await tarWith([{ name: './mostly-empty', content: empty }]);
     const session = await open({ volumes: [{ node: 'n', name: 'v', tar }] });
@@ -121,7 +121,7 @@ describe('The tree of a backup that is no snapshot', () => {
   });
 
   it('writes a file that is too large to be shown', async () => {
-    const size = MOST_BYTES + 3;
+    const size = MAX_FILE_BYTES + 3;
     const content = Buffer.alloc(size);
     content.write('end', size - 3);
     const tar = await tarWith([{ name: './large', content }]);
@@ -265,7 +265,7 @@ describe('The tree of a backup that is no snapshot', () => {
     const session = await open({ volumes: [await volume('needle')] });
     const names = ['volume/n/v/a', 'volume/n/v/b/c'];
     for (const name of names) assert.equal(await text(session, name), 'needle');
-    assert.deepEqual((await holding(session, 'needle')).paths, names);
+    assert.deepEqual((await findByValue(session, 'needle')).paths, names);
     const below = { session, text: 'needle', by: 'value', secrets: false, limit: 9 } as const;
     const inside = await operations.contentsFindInFiles({ ...below, below: 'volume/n/v/b/' }, run);
     assert.deepEqual(
@@ -336,7 +336,7 @@ describe('The tree of a backup that is no snapshot', () => {
   });
 
   /** Searches by value: first in stored texts, then in files. */
-  const holding = async (session: number, text: string, secrets = false) => {
+  const findByValue = async (session: number, text: string, secrets = false) => {
     const query = { session, text, by: 'value', limit: 1000, secrets } as const;
     const kept = await operations.contentsFind(query, run);
     const inFiles = await operations.contentsFindInFiles(query, run);
@@ -348,7 +348,13 @@ describe('The tree of a backup that is no snapshot', () => {
     const config = Buffer.alloc(2_500_000, 'a line of a log\n');
     // The first chunk also contains the tar header.
     const piece = PIECE_BYTES - 512;
-    const ends = [FILE_BLOCK, 3 * FILE_BLOCK, piece, piece + PIECE_BYTES, config.length - 6];
+    const ends = [
+      FILE_BLOCK_BYTES,
+      3 * FILE_BLOCK_BYTES,
+      piece,
+      piece + PIECE_BYTES,
+      config.length - 6,
+    ];
     for (const [at, end] of ends.entries()) config.write(`needle-${at}.`, end - 4);
     const tar = await tarWith([
       { name: './etc/log', content: config },
@@ -362,15 +368,15 @@ describe('The tree of a backup that is no snapshot', () => {
     const log = 'volume/n/w/etc/log';
     for (const passphrase of [undefined, 'open sesame']) {
       const session = await open({ volumes }, passphrase);
-      assert.deepEqual(await holding(session, 'needle-0.'), {
+      assert.deepEqual(await findByValue(session, 'needle-0.'), {
         paths: [log, 'volume/n/w/etc/small'],
         left: { binary: 1, large: 0 },
       });
-      assert.deepEqual((await holding(session, 'needle-1.')).paths, ['volume/n/v/other', log]);
+      assert.deepEqual((await findByValue(session, 'needle-1.')).paths, ['volume/n/v/other', log]);
       for (const text of ['needle-2.', 'needle-3.', 'needle-4.']) {
-        assert.deepEqual((await holding(session, text)).paths, [log], text);
+        assert.deepEqual((await findByValue(session, text)).paths, [log], text);
       }
-      assert.deepEqual((await holding(session, 'NEEDLE-0.')).paths, []);
+      assert.deepEqual((await findByValue(session, 'NEEDLE-0.')).paths, []);
       await operations.contentsClose({ session }, run);
     }
   });
@@ -395,9 +401,9 @@ describe('The tree of a backup that is no snapshot', () => {
     assert.deepEqual(found, ['volume/n/v/a', 'volume/n/v/c']);
     const below = { ...query, below: 'volume/n/v/c', limit: 9 };
     assert.equal((await operations.contentsFindInFiles(below, run)).found.length, 1);
-    assert.deepEqual((await holding(session, 'MC4C')).paths, []);
-    assert.deepEqual((await holding(session, 'MC4C', true)).paths, ['volume/n/v/key']);
-    assert.deepEqual((await holding(session, 'BEGIN PRIVATE')).paths, ['volume/n/v/key']);
+    assert.deepEqual((await findByValue(session, 'MC4C')).paths, []);
+    assert.deepEqual((await findByValue(session, 'MC4C', true)).paths, ['volume/n/v/key']);
+    assert.deepEqual((await findByValue(session, 'BEGIN PRIVATE')).paths, ['volume/n/v/key']);
     const stopped = { ...run, signal: AbortSignal.abort() };
     const stopping = operations.contentsFindInFiles({ ...query, limit: 9 }, stopped);
     await assert.rejects(stopping, { code: 'core.cancelled' });
@@ -406,9 +412,9 @@ describe('The tree of a backup that is no snapshot', () => {
   it('is searched in the files of a backup of UCP', async () => {
     for (const passphrase of [undefined, 'a passphrase']) {
       const session = await open(await ucpArchive(), passphrase);
-      const { paths } = await holding(session, 'ucp-kv 2');
+      const { paths } = await findByValue(session, 'ucp-kv 2');
       assert.deepEqual(paths, ['ucp-kv/data/2']);
-      assert.deepEqual((await holding(session, 'bm8ga2V5')).paths, []);
+      assert.deepEqual((await findByValue(session, 'bm8ga2V5')).paths, []);
       await operations.contentsClose({ session }, run);
     }
   });

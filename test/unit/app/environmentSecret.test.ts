@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { environmentSecret, formerSecrets } from '../../../src/app/environmentSecret';
+import { readEnvironmentSecret, readPreviousSecrets } from '../../../src/app/environmentSecret';
 import { toErrorInfo } from '../../../src/core/errors';
 
 describe('a secret from the environment', () => {
@@ -28,26 +28,26 @@ describe('a secret from the environment', () => {
     it(`is the same ${what} in a file, and old backups open as it was read before`, async () => {
       await writeFile(file, bytes);
       const env = { PW_FILE: file };
-      assert.equal(await environmentSecret(env, 'PW'), secret);
+      assert.equal(await readEnvironmentSecret(env, 'PW'), secret);
       const before = bytes.toString('utf8').replace(/\r?\n$/, '');
-      assert.deepEqual(await formerSecrets(env, 'PW'), before === secret ? [] : [before]);
+      assert.deepEqual(await readPreviousSecrets(env, 'PW'), before === secret ? [] : [before]);
     });
   }
 
   it('is read from a variable without what $(cat file) leaves of a file of Windows', async () => {
     const env = { PW: `\ufeff ${secret} \r` };
-    assert.equal(await environmentSecret(env, 'PW'), ` ${secret} `);
-    assert.deepEqual(await formerSecrets(env, 'PW'), [env.PW]);
+    assert.equal(await readEnvironmentSecret(env, 'PW'), ` ${secret} `);
+    assert.deepEqual(await readPreviousSecrets(env, 'PW'), [env.PW]);
   });
 
   it('may have several lines, as keys have', async () => {
     const key = '-----BEGIN PRIVATE KEY-----\r\nabc\r\n-----END PRIVATE KEY-----';
-    assert.equal(await environmentSecret({ KEY: `${key}\r\n` }, 'KEY'), key);
+    assert.equal(await readEnvironmentSecret({ KEY: `${key}\r\n` }, 'KEY'), key);
   });
 
   it('is refused with its cause, and never shown', async () => {
     const refusal = async (env: Record<string, string>) => {
-      const error = await environmentSecret(env, 'PW').then(() => undefined, toErrorInfo);
+      const error = await readEnvironmentSecret(env, 'PW').then(() => undefined, toErrorInfo);
       assert.ok(!JSON.stringify(error).includes('Pf'));
       return `${error?.code} ${error?.message}`;
     };
@@ -60,8 +60,8 @@ describe('a secret from the environment', () => {
 
   it('has former ones, one a line', async () => {
     await writeFile(file, utf16('\ufeffone\r\ntwo\r\n'));
-    const found = await formerSecrets({ PW: 'three', PW_FORMER_FILE: file }, 'PW');
+    const found = await readPreviousSecrets({ PW: 'three', PW_FORMER_FILE: file }, 'PW');
     assert.deepEqual(found.slice(0, 2), ['one', 'two']);
-    assert.deepEqual(await formerSecrets({ PW: 'b', PW_FORMER: 'a\nb\n' }, 'PW'), ['a']);
+    assert.deepEqual(await readPreviousSecrets({ PW: 'b', PW_FORMER: 'a\nb\n' }, 'PW'), ['a']);
   });
 });

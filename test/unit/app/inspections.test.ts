@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { inspections } from '../../../src/app/inspections';
-import { listed } from '../../../src/core/sheet';
+import { inspectOperations } from '../../../src/app/inspections';
+import { applicableEntries } from '../../../src/core/sheet';
 import type { Cell, Table } from '../../../src/core/sheet';
 import { fileSheet } from '../../../src/sheets/backup';
 import { repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
@@ -20,7 +20,7 @@ const MIXED = 'consul-1.10-mixed.snap';
 async function inspect(path: string, editorFormat: string) {
   const source = { kind: 'file', path } as const;
   const request = { source, editorFormat, decryption: { passphrase } };
-  const file = await inspections.inspect(request, coreContext());
+  const file = await inspectOperations.inspect(request, coreContext());
   const { verdict, ...sheet } = fileSheet(file);
   assert.ok(verdict);
   return { ...file, sheet: { ...sheet, verdict } };
@@ -41,7 +41,7 @@ describe('The sheet of a backup', () => {
   };
   const verdict = ({ sheet }: OpenedBackup) => [sheet.verdict.tone, sheet.verdict.title];
   const table = ({ sheet }: OpenedBackup, id: string): Table => {
-    const found = listed(sheet.tables).find((one) => one.id === id);
+    const found = applicableEntries(sheet.tables).find((one) => one.id === id);
     assert.ok(found, `no table ${id}`);
     return found;
   };
@@ -56,9 +56,13 @@ describe('The sheet of a backup', () => {
       const { sheet } = opened;
       assert.match(sheet.verdict.text ?? '', /every checksum matches, and all \d+ records were/);
       assert.equal(opened.notRestorable, undefined);
-      assert.ok(opened.browsable && listed(sheet.figures).some(([, what]) => what === 'keys'));
+      assert.ok(
+        opened.browsable && applicableEntries(sheet.figures).some(([, what]) => what === 'keys'),
+      );
       assert.deepEqual(table(opened, 'types').rows[0]?.cells, ['Register', 33, 24_900]);
-      assert.ok(listed(sheet.facts).some(([, value]) => value === '2-3272-1795273087137'));
+      assert.ok(
+        applicableEntries(sheet.facts).some(([, value]) => value === '2-3272-1795273087137'),
+      );
       assert.equal(sheet.title, 'Consul snapshot');
     });
 
@@ -68,7 +72,9 @@ describe('The sheet of a backup', () => {
       const opened = await inspect(path, 'consul');
       assert.equal(opened.sheet.title, 'Consul snapshot of prod');
       assert.ok(
-        listed(opened.sheet.facts).some(([name, value]) => name === 'Cluster' && value === 'prod'),
+        applicableEntries(opened.sheet.facts).some(
+          ([name, value]) => name === 'Cluster' && value === 'prod',
+        ),
       );
     });
 
@@ -123,7 +129,7 @@ describe('The sheet of a backup', () => {
       assert.equal(opened.sheet.title, 'Docker Swarm backup of production');
       const [shop] = table(opened, 'stacks').rows;
       assert.deepEqual(shop?.cells, ['shop', 1, 1, 'Yes']);
-      assert.equal(listed(shop.actions)[0]?.id, 'compose');
+      assert.equal(applicableEntries(shop.actions)[0]?.id, 'compose');
       const [web] = table(opened, 'services').rows;
       assert.deepEqual(web?.cells.map(text), [
         'shop_web\nstack shop',
@@ -132,7 +138,7 @@ describe('The sheet of a backup', () => {
         '\nvolume data → /data\nport 8080 → 80/tcp\nnetworks: net1\nsecrets: key\nconfigs: site',
       ]);
       const [data] = table(opened, 'volumes').rows;
-      assert.deepEqual(listed(data?.actions)[0]?.on, 'volume/node1/data/');
+      assert.deepEqual(applicableEntries(data?.actions)[0]?.on, 'volume/node1/data/');
     });
 
     it('stores and shows no password of a share', async () => {
@@ -165,7 +171,7 @@ describe('The sheet of a backup', () => {
     it('holds the vendor’s rule, volumes, and certificates with their end', async () => {
       // Encrypted, with a name that does not reveal the format.
       const opened = await open('backup.tar', await encryptBytes(await ucpArchive()), 'ucp');
-      const names = listed(opened.sheet.facts).map(([name]) => name);
+      const names = applicableEntries(opened.sheet.facts).map(([name]) => name);
       assert.ok(names.includes('Restore rehearsed'));
       assert.deepEqual(verdict(opened), ['good', 'Verified']);
       assert.equal(opened.encryption.kind, 'passphrase');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { cp, mkdir, mkdtemp, readFile, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { leaveSnap } from '../../../src/app/leaveSnap';
+import { migrateFromSnap } from '../../../src/app/leaveSnap';
 import { userFolders } from '../../../src/app/userFolders';
 import type { UserFolders } from '../../../src/app/userFolders';
 import { openFolderVault } from '../../../src/vault/folderVault';
@@ -60,14 +60,17 @@ describe('backups in the folders of a snap', function () {
     const vault = openFolderVault({ folder: home.to.vault, clock });
     await writeBackup(vault, Buffer.from('of a terminal'), { created: at(4) });
 
-    await Promise.all([leaveSnap(home.env, log, home.path), leaveSnap(home.env, log, home.path)]);
+    await Promise.all([
+      migrateFromSnap(home.env, log, home.path),
+      migrateFromSnap(home.env, log, home.path),
+    ]);
     const all = ['of a terminal', 'third', 'second', 'first'];
     assert.deepEqual(await home.contents(), all);
     assert.equal((await vault.list()).at(-1)?.manifest.label, 'keep-me');
     for (const old of ['227', '228']) assert.deepEqual(await home.old(old).list(), []);
 
     await vault.remove((await vault.list())[0]?.manifest.id ?? '');
-    await leaveSnap(home.env, log, home.path);
+    await migrateFromSnap(home.env, log, home.path);
     assert.deepEqual(await home.contents(), all.slice(1), 'what was deleted does not come back');
   });
 
@@ -79,12 +82,12 @@ describe('backups in the folders of a snap', function () {
       const path = join(vault.location, 'prod', 'latest.snap');
       await mkdir(join(vault.location, 'prod'), { recursive: true });
       await writeFile(path, text);
-      await vault.adopt(path, {
+      await vault.importFile(path, {
         ...manifestFor(Buffer.from(text)),
         finished: '2099-01-01T00:00:00Z',
       });
     }
-    await leaveSnap(home.env, log, home.path);
+    await migrateFromSnap(home.env, log, home.path);
     assert.deepEqual((await home.contents()).sort(), ['new', 'old']);
   });
 
@@ -95,7 +98,7 @@ describe('backups in the folders of a snap', function () {
       await writeFile(join(folder, `${revision}.json`), revision);
     }
     await symlink('227', join(home.path, 'snap', 'code', 'current'));
-    await leaveSnap(home.env, log, home.path);
+    await migrateFromSnap(home.env, log, home.path);
     const folder = join(home.to.state, 'swarm', 'prod-1');
     assert.deepEqual(await readdir(folder), ['227.json']);
     assert.equal(await readFile(join(folder, '227.json'), 'utf8'), '227');

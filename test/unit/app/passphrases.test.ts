@@ -7,7 +7,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { ulid } from 'ulid';
 import { createPassphraseOperations } from '../../../src/app/passphraseOperations';
-import { encryptor } from '../../../src/app/parts';
+import { loadEncryptor } from '../../../src/app/parts';
 import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
 import { toErrorInfo } from '../../../src/core/errors';
 import type { Backup } from '../../../src/core/model';
@@ -69,7 +69,7 @@ describe('the passphrases of a cluster', function () {
     connected: { name: 'prod', system: 'consul', connection: {}, secrets: {} },
     vault: folder,
     encryption: { kind: 'passphrase', passphrase },
-    decryption: { passphrase, formerPassphrases },
+    decryption: { passphrase, previousPassphrases: formerPassphrases },
   });
   const tried = async (decryption: ResolvedCluster['decryption'], newest = false) =>
     (
@@ -79,16 +79,16 @@ describe('the passphrases of a cluster', function () {
       )
     ).map(({ opens }) => opens);
   const opened = async (path: string, passphrase: string, ...formerPassphrases: string[]) => {
-    const secrets = { passphrase, formerPassphrases };
+    const secrets = { passphrase, previousPassphrases: formerPassphrases };
     const bytes = Readable.from([await readFile(path)]);
-    return buffer(await (await encryptor()).decrypt(bytes, secrets));
+    return buffer(await (await loadEncryptor()).decrypt(bytes, secrets));
   };
 
   it('are told apart by the first bytes of its backups', async () => {
     await store('the first one', '2026-01-01T00:00:00Z');
     await store('the second one', '2026-02-01T00:00:00Z');
     assert.deepEqual(
-      await tried({ passphrase: 'the second one', formerPassphrases: ['the first one'] }),
+      await tried({ passphrase: 'the second one', previousPassphrases: ['the first one'] }),
       ['present', 'former'],
     );
     assert.deepEqual(await tried({ passphrase: 'the second one' }), ['present', 'neither']);

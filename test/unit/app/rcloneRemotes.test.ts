@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { withoutSecrets } from '../../../src/app/copyRemotes';
+import { blankSecrets } from '../../../src/app/copyRemotes';
 
 describe('Remotes of rclone on the recovery sheet', () => {
   it('leave out every secret, and keep what leads to the storage', () => {
@@ -25,7 +25,7 @@ describe('Remotes of rclone on the recovery sheet', () => {
       token_url: 'https://login.example.com/token',
       endpoint: 'https://s3.example.com',
     };
-    assert.deepEqual(withoutSecrets({ ...secrets, ...others }), {
+    assert.deepEqual(blankSecrets({ ...secrets, ...others }), {
       ...Object.fromEntries(Object.keys(secrets).map((key) => [key, ''])),
       ...others,
     });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { normalize } from 'node:path';
-import { linuxData, userFolders } from '../../../src/app/userFolders';
+import { linuxDataFolder, userFolders } from '../../../src/app/userFolders';
 
 const HOME = '/home/ada';
 const OWN = normalize('/home/ada/.local/share/cluster-backup');
@@ -22,19 +22,19 @@ describe('the folders of a user', () => {
     ];
     for (const [given, original] of snaps) {
       const env = { XDG_DATA_HOME: given, XDG_DATA_HOME_VSCODE_SNAP_ORIG: original };
-      assert.equal(linuxData(env, HOME), OWN);
+      assert.equal(linuxDataFolder(env, HOME), OWN);
     }
     const env = { XDG_DATA_HOME: snaps[0]?.[0], XDG_DATA_HOME_VSCODE_SNAP_ORIG: '/mnt/data' };
-    assert.equal(linuxData(env, HOME), normalize('/mnt/data/cluster-backup'));
+    assert.equal(linuxDataFolder(env, HOME), normalize('/mnt/data/cluster-backup'));
   });
 
   it('follow XDG_DATA_HOME where it is absolute', () => {
     assert.equal(
-      linuxData({ XDG_DATA_HOME: '/mnt/snap/data' }, HOME),
+      linuxDataFolder({ XDG_DATA_HOME: '/mnt/snap/data' }, HOME),
       normalize('/mnt/snap/data/cluster-backup'),
     );
     for (const none of [undefined, '', 'here']) {
-      assert.equal(linuxData({ XDG_DATA_HOME: none }, HOME), OWN);
+      assert.equal(linuxDataFolder({ XDG_DATA_HOME: none }, HOME), OWN);
     }
   });
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { BackupPlan } from '../../../src/core/ports';
-import { asked, backup, cluster, run } from './fakes';
-import type { World } from './fakes';
+import { paramsOfCall, backup, cluster, run } from './fakes';
+import type { CliScenario } from './fakes';
 
 const plan: BackupPlan = {
   on: 'two',
@@ -21,7 +21,7 @@ const blocked: BackupPlan = {
     { severity: 'blocker', code: 'sys.busy', title: 'Another one runs', detail: 'Wait for it' },
   ],
 };
-const world = (planned: BackupPlan): World => ({
+const world = (planned: BackupPlan): CliScenario => ({
   config: { clusters: [cluster({ name: 'prod', system: 'announcing' })] },
   operations: {
     planBackup: () => Promise.resolve(planned),
@@ -38,8 +38,8 @@ describe('create on the command line, announced', () => {
       /WARNING: It stops \[sys\.stops\]\n {2}For a while\.\nnote: Not in it/,
     );
     assert.doesNotMatch(outcome.out, /It stops/);
-    assert.equal((asked(outcome, 'backup') as { on?: string }).on, 'two');
-    assert.equal((asked(outcome, 'planBackup') as { on?: string }).on, 'two');
+    assert.equal((paramsOfCall(outcome, 'backup') as { on?: string }).on, 'two');
+    assert.equal((paramsOfCall(outcome, 'planBackup') as { on?: string }).on, 'two');
   });
 
   it('keeps quiet with --quiet, and on stdout with --json', async () => {

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { configErrors } from '../../../src/core/config/configErrors';
 import { coreErrors } from '../../../src/core/errors';
 import { vaultErrors } from '../../../src/vault/errors';
-import { asked, backup, cluster, ID, run } from './fakes';
+import { paramsOfCall, backup, cluster, ID, run } from './fakes';
 
 const done = { backup: () => Promise.resolve({ backup: backup() }) };
 
@@ -15,7 +15,7 @@ describe('Arguments of the command line', () => {
       operations: done,
     });
     assert.equal(outcome.code, 0);
-    const { mode, label, origin } = asked(outcome, 'backup') as Record<string, unknown>;
+    const { mode, label, origin } = paramsOfCall(outcome, 'backup') as Record<string, unknown>;
     assert.deepEqual(
       { mode, label, origin },
       {
@@ -101,7 +101,7 @@ describe('The configuration of the command line', () => {
 
   it('is --config, else CLUSTER_BACKUP_CONFIG, else the own file of the user', async () => {
     const file = async (argv: string[], env: Record<string, string>) =>
-      asked(await run(['list', ...argv], { env, cwd: folder }), 'readConfig');
+      paramsOfCall(await run(['list', ...argv], { env, cwd: folder }), 'readConfig');
     const env = { CLUSTER_BACKUP_CONFIG: '/etc/b.jsonc' };
     assert.equal(await file(['--config', 'a.jsonc'], env), join(folder, 'a.jsonc'));
     assert.equal(await file([], env), resolve(folder, '/etc/b.jsonc'));
@@ -111,7 +111,7 @@ describe('The configuration of the command line', () => {
   it('is never the one in the current folder, which is only spoken of', async () => {
     await writeFile(join(folder, 'cluster-backup.jsonc'), '{}');
     const outcome = await run(['create', 'other'], { cwd: folder });
-    assert.equal(asked(outcome, 'readConfig'), '/home/me/cluster-backup.jsonc');
+    assert.equal(paramsOfCall(outcome, 'readConfig'), '/home/me/cluster-backup.jsonc');
     assert.equal(outcome.code, 2);
     assert.match(
       outcome.err,
@@ -132,7 +132,7 @@ describe('The configuration of the command line', () => {
       outcome.err,
       /cluster-backup\.jsonc:3: "encryption": Invalid input\. \[config\.inv/,
     );
-    assert.equal(asked(outcome, 'backup'), undefined);
+    assert.equal(paramsOfCall(outcome, 'backup'), undefined);
   });
 
   it('lets a wrong cluster not hide the others, but says so', async () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { asked, run } from './fakes';
+import { paramsOfCall, run } from './fakes';
 
 describe('completion', () => {
   // The words as shells pass them. Bash splits "--config=FILE".
@@ -13,7 +13,7 @@ describe('completion', () => {
       const outcome = await run(['complete', '--', ...words, 'create', 'p'], { env });
       assert.equal(outcome.out, 'prod\n');
       assert.match(
-        String(asked(outcome, 'readConfig')),
+        String(paramsOfCall(outcome, 'readConfig')),
         /^(C:)?[\\/]home[\\/]me[\\/]my clusters\.jsonc$/,
       );
     });
@@ -22,6 +22,6 @@ describe('completion', () => {
   it('offers the clusters of the usual file otherwise', async () => {
     const outcome = await run(['complete', '--', 'create', '']);
     assert.equal(outcome.out, 'prod\n');
-    assert.equal(asked(outcome, 'readConfig'), '/home/me/cluster-backup.jsonc');
+    assert.equal(paramsOfCall(outcome, 'readConfig'), '/home/me/cluster-backup.jsonc');
   });
 });

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { addressOf } from '../../../src/cli/commands/copy';
+import { parseLocationOption } from '../../../src/cli/commands/copy';
 import { isClusterBackupError } from '../../../src/core/errors';
 
 describe('the address that --to and --at take', () => {
   const cwd = resolve('/work');
-  const read = (text: string) => addressOf({ terminal: { cwd } }, text);
+  const read = (text: string) => parseLocationOption({ terminal: { cwd } }, text);
 
   it('is a folder of this machine in full, and anything else as it was typed', () => {
     assert.equal(read('usb/100%'), join(cwd, 'usb', '100%'));

@@ -16,7 +16,7 @@ import type { RestorePlan } from '../../../src/core/plan';
 import { runCli } from '../../../src/cli/run';
 import type { EncryptionKind, Services } from '../../../src/cli/services';
 import type { Terminal } from '../../../src/cli/terminal';
-import { consulFiles } from '../../../src/systems/consul/snapshot/format';
+import { consulFormatInfo } from '../../../src/systems/consul/snapshot/format';
 import { z } from 'zod';
 
 const CONTENT = Buffer.alloc(36_434);
@@ -102,14 +102,14 @@ const consul: SystemDefinition = {
   secretFields: ['token'],
   pathFields: [],
   capabilities: { storage: 'vault', modes: [] },
-  format: consulFiles,
+  format: consulFormatInfo,
   secretBinding: (connection) => (connection as { address?: string }).address ?? '127.0.0.1:8500',
   warnings: () => [],
   load: () => Promise.reject(new Error('not in a unit test')),
 };
 
 /** A system that is backed up in parts and restored object by object. */
-const parted: SystemDefinition = {
+const itemisedSystem: SystemDefinition = {
   ...consul,
   id: 'parted',
   title: 'A system in parts',
@@ -127,7 +127,7 @@ const parted: SystemDefinition = {
 };
 
 /** A system that stores backups on its platform. */
-const keeping: SystemDefinition = {
+const hostingSystem: SystemDefinition = {
   ...consul,
   id: 'keeping',
   title: 'A system that keeps',
@@ -144,7 +144,7 @@ const keeping: SystemDefinition = {
 };
 
 /** A system that shows a plan before a backup, and lets the user choose the node. */
-const announcing: SystemDefinition = {
+const planningSystem: SystemDefinition = {
   ...consul,
   id: 'announcing',
   title: 'A system that announces',
@@ -184,7 +184,7 @@ export const platform: SystemDefinition = {
 };
 
 /** A platform that stores its own backups, and also has exports for the vault. */
-const exporting: SystemDefinition = {
+const exportingPlatform: SystemDefinition = {
   ...platform,
   id: 'exporting',
   title: 'An exporting platform',
@@ -200,7 +200,7 @@ const exporting: SystemDefinition = {
   },
 };
 
-export interface World {
+export interface CliScenario {
   /** The configuration, unless `noConfig` says that its file is missing. */
   config?: Partial<ParsedConfig>;
   noConfig?: boolean;
@@ -218,7 +218,7 @@ export interface World {
   signal?: AbortSignal;
 }
 
-export interface Outcome {
+export interface CliOutcome {
   code: number;
   out: string;
   err: string;
@@ -227,7 +227,7 @@ export interface Outcome {
 }
 
 /** Runs the command line with mock services. */
-export async function run(argv: string[], world: World = {}): Promise<Outcome> {
+export async function run(argv: string[], world: CliScenario = {}): Promise<CliOutcome> {
   const text = { out: '', err: '' };
   const collect = (key: 'out' | 'err') => {
     const stream = new PassThrough();
@@ -259,14 +259,14 @@ export async function run(argv: string[], world: World = {}): Promise<Outcome> {
     env: world.env ?? {},
     cwd: world.cwd ?? tmpdir(),
   };
-  const calls: Outcome['calls'] = [];
-  const services = fakeServices(world, calls);
+  const calls: CliOutcome['calls'] = [];
+  const services = mockServices(world, calls);
   const code = await runCli(argv, terminal, services, world.signal ?? new AbortController().signal);
   await new Promise((resolve) => setImmediate(resolve));
   return { code, calls, ...text };
 }
 
-function fakeServices(world: World, calls: Outcome['calls']): Services {
+function mockServices(world: CliScenario, calls: CliOutcome['calls']): Services {
   const backups = world.backups ?? [];
   const folders: UserFolders = {
     configFile: '/home/me/cluster-backup.jsonc',
@@ -306,7 +306,15 @@ function fakeServices(world: World, calls: Outcome['calls']): Services {
   return {
     clock: { now: () => NOW },
     folders: () => Promise.resolve(folders),
-    systems: () => Promise.resolve([consul, parted, keeping, announcing, platform, exporting]),
+    systems: () =>
+      Promise.resolve([
+        consul,
+        itemisedSystem,
+        hostingSystem,
+        planningSystem,
+        platform,
+        exportingPlatform,
+      ]),
     readConfig: (file) => {
       calls.push({ name: 'readConfig', p: file });
       return Promise.resolve(
@@ -337,6 +345,6 @@ function fakeServices(world: World, calls: Outcome['calls']): Services {
 }
 
 /** Returns the parameters of the first call of that name. */
-export function asked(outcome: Outcome, name: string): unknown {
+export function paramsOfCall(outcome: CliOutcome, name: string): unknown {
   return outcome.calls.find((c) => c.name === name)?.p;
 }

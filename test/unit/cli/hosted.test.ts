@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { HostedBackup } from '../../../src/core/model';
-import { asked, backup, cluster, run } from './fakes';
-import type { World } from './fakes';
+import { paramsOfCall, backup, cluster, run } from './fakes';
+import type { CliScenario } from './fakes';
 
 const ready: HostedBackup = {
   id: '11111111-aaaa',
@@ -25,8 +25,11 @@ const failed: HostedBackup = {
   facts: [],
 };
 
-function world(more: Partial<World> = {}, hosted: HostedBackup[] = [ready, failed]): World {
-  const operations: NonNullable<World['operations']> = {
+function world(
+  more: Partial<CliScenario> = {},
+  hosted: HostedBackup[] = [ready, failed],
+): CliScenario {
+  const operations: NonNullable<CliScenario['operations']> = {
     listHosted: () => Promise.resolve({ backups: hosted, warnings: [] }),
     backup: () => Promise.resolve({ hosted: ready }),
     fetchHosted: () => Promise.resolve(backup({ encryption: { kind: 'passphrase' } })),
@@ -70,7 +73,10 @@ describe('hosted on the command line', () => {
       const argv = ['hosted', 'fetch', 'prod', text, '--label', 'kept-1', '--passphrase-env', 'P'];
       const outcome = await run(argv, world({ env: { P: 'theirs alone' } }));
       assert.equal(outcome.code, 0, outcome.err);
-      const { id, label, decryption } = asked(outcome, 'fetchHosted') as Record<string, unknown>;
+      const { id, label, decryption } = paramsOfCall(outcome, 'fetchHosted') as Record<
+        string,
+        unknown
+      >;
       assert.deepEqual(
         { id, label, decryption },
         { id: ready.id, label: 'kept-1', decryption: { passphrase: 'theirs alone' } },
@@ -83,12 +89,12 @@ describe('hosted on the command line', () => {
   it('asks for a passphrase that nobody configured, and refuses where nobody can be asked', async () => {
     const typed = await run(['hosted', 'fetch', 'prod', ready.id], world({ typed: 'typed in' }));
     assert.equal(typed.code, 0, typed.err);
-    const { decryption } = asked(typed, 'fetchHosted') as { decryption: unknown };
+    const { decryption } = paramsOfCall(typed, 'fetchHosted') as { decryption: unknown };
     assert.deepEqual(decryption, { passphrase: 'typed in' });
     const mute = await run(['hosted', 'fetch', 'prod', ready.id], world());
     assert.equal(mute.code, 3);
     assert.match(mute.err, /core\.needsPassphrase/);
-    assert.equal(asked(mute, 'fetchHosted'), undefined);
+    assert.equal(paramsOfCall(mute, 'fetchHosted'), undefined);
   });
 
   it('refuses an id that names none or several, and a label that is none, before anything is copied', async () => {
@@ -106,7 +112,7 @@ describe('hosted on the command line', () => {
     const argv = ['create', 'prod', '--mode', 'kept', '--label', 'abc'];
     const outcome = await run(argv, world());
     assert.equal(outcome.code, 0, outcome.err);
-    const { mode, label } = asked(outcome, 'backup') as Record<string, unknown>;
+    const { mode, label } = paramsOfCall(outcome, 'backup') as Record<string, unknown>;
     assert.deepEqual({ mode, label }, { mode: 'kept', label: 'abc' });
     assert.match(
       outcome.out,

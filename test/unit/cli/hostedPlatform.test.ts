@@ -4,10 +4,10 @@ import type { HostedBackup } from '../../../src/core/model';
 import type { HostedRestorePlan, PlanLine, RemovePlan } from '../../../src/core/plan';
 import type { BackupPlan } from '../../../src/core/ports';
 import type { Cli } from '../../../src/cli/cli';
-import { listHosted } from '../../../src/cli/hosted';
-import { progressLine } from '../../../src/cli/terminalProgress';
-import { asked, backup as stored, cluster, ID, platform, run } from './fakes';
-import type { World } from './fakes';
+import { listAllHostedBackups } from '../../../src/cli/hosted';
+import { formatProgressLine } from '../../../src/cli/terminalProgress';
+import { paramsOfCall, backup as stored, cluster, ID, platform, run } from './fakes';
+import type { CliScenario } from './fakes';
 
 const ready: HostedBackup = {
   id: 'aaaaaa1111',
@@ -52,7 +52,7 @@ const question: PlanLine = {
   questions: [{ answer: 'target', title: 'Another environment', value: 'stage' }],
 };
 
-function planned(more: Partial<HostedRestorePlan> = {}): HostedRestorePlan {
+function restorePlan(more: Partial<HostedRestorePlan> = {}): HostedRestorePlan {
   return {
     cluster: 'prod',
     system: 'platform',
@@ -67,7 +67,7 @@ function planned(more: Partial<HostedRestorePlan> = {}): HostedRestorePlan {
   };
 }
 
-interface Told {
+interface MockResponses {
   listing?: { backups: HostedBackup[]; warnings: string[] };
   plan?: HostedRestorePlan;
   removal?: RemovePlan<HostedBackup>;
@@ -75,9 +75,9 @@ interface Told {
 }
 
 function world(
-  { listing, plan = planned(), removal, backupPlan = { items: [] } }: Told = {},
-  more: Partial<World> = {},
-): World {
+  { listing, plan = restorePlan(), removal, backupPlan = { items: [] } }: MockResponses = {},
+  more: Partial<CliScenario> = {},
+): CliScenario {
   return {
     config: { clusters: [cluster({ system: 'platform' })] },
     operations: {
@@ -234,17 +234,17 @@ Possible, with 1 warning
   it('restores what was planned, once the name of the cluster was typed', async () => {
     const outcome = await run(argv, world({}, { typed: 'prod' }));
     assert.equal(outcome.code, 0, outcome.err);
-    const { plan } = asked(outcome, 'restore') as { plan: unknown };
-    assert.deepEqual(plan, planned());
+    const { plan } = paramsOfCall(outcome, 'restore') as { plan: unknown };
+    assert.deepEqual(plan, restorePlan());
     assert.match(outcome.out, /Restored "prod" from nightly\.\n.* backup S1/);
     const wrong = await run(argv, world({}, { typed: 'nightly' }));
     assert.equal(wrong.code, 130);
-    assert.equal(asked(wrong, 'restore'), undefined);
+    assert.equal(paramsOfCall(wrong, 'restore'), undefined);
   });
 
   it('names what is lost in the last question', async () => {
     const lost: PlanLine = { ...warning, title: 'Newer tasks are killed', destructive: true };
-    const plan = planned({ items: [lost, warning] });
+    const plan = restorePlan({ items: [lost, warning] });
     const outcome = await run(argv, world({ plan }, { typed: 'prod' }));
     assert.match(
       outcome.err,
@@ -260,7 +260,7 @@ Possible, with 1 warning
     const json = await run([...argv, '--yes', '--json'], world());
     assert.equal(json.code, 0, json.err);
     assert.deepEqual(JSON.parse(json.out), {
-      plan: planned(),
+      plan: restorePlan(),
       restored: true,
       checks: [],
       hosted: { ...ready, parts: [] },
@@ -270,10 +270,10 @@ Possible, with 1 warning
 
   it('hands answers, accepted codes and the wish for no safety backup to the plan', async () => {
     const flags = ['--answer', 'target=stage', '--no-safety-backup', '--yes'];
-    const plan = planned({ safetyBackup: false });
+    const plan = restorePlan({ safetyBackup: false });
     const outcome = await run([...argv, ...flags], world({ plan }));
     assert.equal(outcome.code, 0, outcome.err);
-    const sent = asked(outcome, 'planRestore') as Record<string, unknown>;
+    const sent = paramsOfCall(outcome, 'planRestore') as Record<string, unknown>;
     assert.deepEqual(sent.source, { kind: 'hosted', id: ready.id, group: 'main' });
     assert.deepEqual(sent.choices, { answers: { target: 'stage' } });
     assert.equal(sent.safetyBackup, false);
@@ -288,7 +288,7 @@ Possible, with 1 warning
       const outcome = await run([...argv, ...flags, '--yes'], world());
       assert.equal(outcome.code, 2);
       assert.match(outcome.err, /does not ask for --(answer traget|accept p\.old)/);
-      assert.equal(asked(outcome, 'restore'), undefined);
+      assert.equal(paramsOfCall(outcome, 'restore'), undefined);
     }
   });
 
@@ -310,14 +310,14 @@ Possible, with 1 warning
       planRestore: ({ choices }) =>
         Promise.resolve(
           choices?.answers?.['target'] === 'stage'
-            ? planned({ choices })
-            : planned({ items: [open], possible: false }),
+            ? restorePlan({ choices })
+            : restorePlan({ items: [open], possible: false }),
         ),
     };
     const outcome = await run(argv, told);
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(outcome.err, /main is gone.*Where to \(e\.g\. stage\).*: /s);
-    const { plan } = asked(outcome, 'restore') as { plan: HostedRestorePlan };
+    const { plan } = paramsOfCall(outcome, 'restore') as { plan: HostedRestorePlan };
     assert.deepEqual(plan.choices.answers, { target: 'stage' });
     const left = await run(argv, { ...told, typed: '' });
     assert.equal(left.code, 3, left.err);
@@ -325,15 +325,15 @@ Possible, with 1 warning
 
   it('refuses a blocked plan with 3, whatever was said', async () => {
     const blocker: PlanLine = { severity: 'blocker', code: 'p.no', title: 'No', detail: 'Wait.' };
-    const plan = planned({ items: [blocker], possible: false, noSafetyBackup: 'It is off.' });
+    const plan = restorePlan({ items: [blocker], possible: false, noSafetyBackup: 'It is off.' });
     for (const flag of ['--dry-run', '--yes']) {
       const outcome = await run([...argv, flag, '--json'], world({ plan }));
       assert.equal(outcome.code, 3);
       assert.match(outcome.err, /core\.notRestorable.*Wait\./);
       assert.deepEqual(JSON.parse(outcome.out), { plan, restored: false });
-      assert.equal(asked(outcome, 'restore'), undefined);
+      assert.equal(paramsOfCall(outcome, 'restore'), undefined);
     }
-    const possible = planned({ safetyBackup: false, noSafetyBackup: 'It is off.' });
+    const possible = restorePlan({ safetyBackup: false, noSafetyBackup: 'It is off.' });
     const outcome = await run([...argv, '--dry-run'], world({ plan: possible }));
     assert.match(outcome.out, /No safety backup: It is off\./);
   });
@@ -356,18 +356,18 @@ describe('hosted delete on the command line', () => {
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(outcome.out, /^Plan: delete a backup .*"prod"/);
     assert.match(outcome.out, /ID +aaaaaa1111[\s\S]*WARNING: It is old \[p\.old\]/);
-    assert.equal(asked(outcome, 'remove'), undefined);
+    assert.equal(paramsOfCall(outcome, 'remove'), undefined);
   });
 
   it('deletes it once the end of its id was typed', async () => {
     const outcome = await run(argv, world({}, { typed: 'aa1111' }));
     assert.equal(outcome.code, 0, outcome.err);
-    const { plans } = asked(outcome, 'remove') as { plans: RemovePlan[] };
+    const { plans } = paramsOfCall(outcome, 'remove') as { plans: RemovePlan[] };
     assert.deepEqual(plans, [{ backup: ready, items: [warning] }]);
     assert.match(outcome.out, /Deleted aaaaaa1111 \(nightly\)\./);
     const wrong = await run(argv, world({}, { typed: 'prod' }));
     assert.equal(wrong.code, 130);
-    assert.equal(asked(wrong, 'remove'), undefined);
+    assert.equal(paramsOfCall(wrong, 'remove'), undefined);
     const mute = await run(argv, world());
     assert.equal(mute.code, 2);
     assert.deepEqual(outline(mute), []);
@@ -380,7 +380,7 @@ describe('hosted delete on the command line', () => {
     assert.equal(outcome.code, 3);
     assert.match(outcome.err, /core\.notRemovable.*It is being made/);
     assert.deepEqual(JSON.parse(outcome.out), { plan: removal, deleted: false });
-    assert.equal(asked(outcome, 'remove'), undefined);
+    assert.equal(paramsOfCall(outcome, 'remove'), undefined);
   });
 });
 
@@ -390,9 +390,9 @@ describe('create on a platform that keeps its backups', () => {
     const argv = ['create', 'prod', '--on', 'stage', '--answer', 'target=stage'];
     const outcome = await run(argv, world({ backupPlan }));
     assert.equal(outcome.code, 0, outcome.err);
-    const { on, answers } = asked(outcome, 'backup') as Record<string, unknown>;
+    const { on, answers } = paramsOfCall(outcome, 'backup') as Record<string, unknown>;
     assert.deepEqual({ on, answers }, { on: 'stage', answers: { target: 'stage' } });
-    const plan = asked(outcome, 'planBackup') as Record<string, unknown>;
+    const plan = paramsOfCall(outcome, 'planBackup') as Record<string, unknown>;
     assert.deepEqual(plan.answers, { target: 'stage' });
     assert.match(outcome.err, /--answer target=stage/);
     assert.match(outcome.err, /Covers: One environment\.\n.* on the platform, not in the vault\./);
@@ -407,7 +407,7 @@ describe('create on a platform that keeps its backups', () => {
       });
       assert.equal(outcome.code, 2);
       assert.match(outcome.err, /backup does not ask for --answer a/);
-      assert.equal(asked(outcome, 'backup'), undefined);
+      assert.equal(paramsOfCall(outcome, 'backup'), undefined);
     }
   });
 
@@ -417,10 +417,10 @@ describe('create on a platform that keeps its backups', () => {
     const mute = await run(['create', 'prod'], world(told));
     assert.equal(mute.code, 2);
     assert.match(mute.err, /nightly of 20 November goes.*cli\.confirmationNeeded/s);
-    assert.equal(asked(mute, 'backup'), undefined);
+    assert.equal(paramsOfCall(mute, 'backup'), undefined);
     const no = await run(['create', 'prod'], world(told, { typed: 'no' }));
     assert.equal(no.code, 130);
-    assert.equal(asked(no, 'backup'), undefined);
+    assert.equal(paramsOfCall(no, 'backup'), undefined);
     const yes = await run(['create', 'prod'], world(told, { typed: 'prod' }));
     assert.equal(yes.code, 0, yes.err);
     assert.equal((await run(['create', 'prod', '--yes'], world(told))).code, 0);
@@ -447,7 +447,7 @@ describe('create on a platform that keeps its backups', () => {
 });
 
 describe('backups that a platform keeps, beside those of the vault', () => {
-  const both = (told?: Told) => ({
+  const both = (told?: MockResponses) => ({
     ...world(told, { backups: [stored()] }),
     config: { clusters: [cluster({ system: 'exporting' })] },
   });
@@ -462,7 +462,7 @@ describe('backups that a platform keeps, beside those of the vault', () => {
     assert.deepEqual(hosted, [{ cluster: 'prod', backups: [ready, twin], warnings: [] }]);
     const quiet = await run(['list', '-q'], both());
     assert.equal(quiet.out, `${ID}\n`);
-    assert.equal(asked(quiet, 'listHosted'), undefined);
+    assert.equal(paramsOfCall(quiet, 'listHosted'), undefined);
   });
 
   it('cost the list nothing where they can’t be had', async () => {
@@ -486,7 +486,7 @@ describe('backups that a platform keeps, beside those of the vault', () => {
       context: { signal: new AbortController().signal },
       terminal: { env: {} },
     } as unknown as Cli;
-    const [list] = await listHosted(cli, undefined, 5);
+    const [list] = await listAllHostedBackups(cli, undefined, 5);
     assert.match(list?.error?.message ?? '', /platform of "prod"/);
   });
 
@@ -532,7 +532,7 @@ describe('a share of a whole on a terminal', () => {
   it('is told in percent alone', () => {
     const update = { phase: 'Restoring', done: 35, unit: 'percent' as const };
     const line = 'Restoring  [#######.............]   35%';
-    assert.equal(progressLine(update, 2), line);
-    assert.equal(progressLine({ ...update, total: 100 }, 2), line);
+    assert.equal(formatProgressLine(update, 2), line);
+    assert.equal(formatProgressLine({ ...update, total: 100 }, 2), line);
   });
 });

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { coreErrors } from '../../../src/core/errors';
 import type { PlannedChange, RestorePlan } from '../../../src/core/plan';
 import type { ChangeResult } from '../../../src/core/model';
-import { asked, backup, ID, plan, run } from './fakes';
-import type { World } from './fakes';
+import { paramsOfCall, backup, ID, plan, run } from './fakes';
+import type { CliScenario } from './fakes';
 
 const change = (id: string, changes: Partial<PlannedChange> = {}): PlannedChange => {
   const [kind = '', ...name] = id.split('/');
@@ -41,7 +41,7 @@ const results: ChangeResult[] = [
   { id: 'network/web_default', result: 'left' },
 ];
 
-function world(changes: World = {}, planned = itemised()): World {
+function world(changes: CliScenario = {}, planned = itemised()): CliScenario {
   return {
     backups: [backup()],
     ...changes,
@@ -106,7 +106,7 @@ describe('restore, object by object, on the command line', () => {
       world(),
     );
     assert.equal(outcome.code, 3, outcome.err);
-    assert.deepEqual((asked(outcome, 'planRestore') as { choices: unknown }).choices, {
+    assert.deepEqual((paramsOfCall(outcome, 'planRestore') as { choices: unknown }).choices, {
       only: [
         { kind: 'stack', name: 'web' },
         { kind: 'volume', name: 'node1/data' },
@@ -136,7 +136,7 @@ describe('restore, object by object, on the command line', () => {
     it(`refuses ${name} with 2, before anything is changed`, async () => {
       const outcome = await run([...to, '--yes', ...flags], world({ env: { KEY: 'k' } }));
       assert.equal(outcome.code, 2, outcome.err);
-      assert.equal(asked(outcome, 'restore'), undefined);
+      assert.equal(paramsOfCall(outcome, 'restore'), undefined);
     });
   }
 
@@ -166,8 +166,14 @@ describe('restore, object by object, on the command line', () => {
         world({ cwd: folder, operations: { restore: () => Promise.reject(told) } }),
       );
       const payloads = { 'secret/web_key': bytes.toString('base64') };
-      assert.deepEqual((asked(outcome, 'planRestore') as { payloads: unknown }).payloads, payloads);
-      assert.deepEqual((asked(outcome, 'restore') as { payloads: unknown }).payloads, payloads);
+      assert.deepEqual(
+        (paramsOfCall(outcome, 'planRestore') as { payloads: unknown }).payloads,
+        payloads,
+      );
+      assert.deepEqual(
+        (paramsOfCall(outcome, 'restore') as { payloads: unknown }).payloads,
+        payloads,
+      );
       assert.match(outcome.err, /The engine said •••\./);
       assert.ok(!(outcome.out + outcome.err).includes('very-secret'));
     });
@@ -177,7 +183,9 @@ describe('restore, object by object, on the command line', () => {
         [...to, '--dry-run', '--secret-env', 'web_key=KEY'],
         world({ env: { KEY: 'from-the-environment' } }),
       );
-      const { payloads } = asked(named, 'planRestore') as { payloads: Record<string, string> };
+      const { payloads } = paramsOfCall(named, 'planRestore') as {
+        payloads: Record<string, string>;
+      };
       assert.equal(
         Buffer.from(payloads['secret/web_key'] ?? '', 'base64').toString(),
         'from-the-environment',
@@ -188,7 +196,7 @@ describe('restore, object by object, on the command line', () => {
         const flags = ['--dry-run', '--secret', `web_key=${file}`];
         const outcome = await run([...to, ...flags], world({ cwd: folder }));
         assert.equal(outcome.code, 2, file);
-        assert.equal(asked(outcome, 'planRestore'), undefined);
+        assert.equal(paramsOfCall(outcome, 'planRestore'), undefined);
       }
     });
   });
@@ -206,7 +214,7 @@ describe('restore, object by object, on the command line', () => {
   it('sends the plan that was shown, tells each result, and warns of what was left', async () => {
     const outcome = await run([...to, '--yes'], world());
     assert.equal(outcome.code, 0);
-    assert.deepEqual((asked(outcome, 'restore') as { plan: unknown }).plan, itemised());
+    assert.deepEqual((paramsOfCall(outcome, 'restore') as { plan: unknown }).plan, itemised());
     assert.match(outcome.out, /Results \(1 done, 1 unchanged\):\n/);
     assert.match(outcome.out, /done: service\/web_db\n {2}created\n/);
     assert.match(outcome.err, /Warning: .* conflict: 1 object/);
@@ -247,7 +255,10 @@ describe('restore, object by object, on the command line', () => {
     const blocked = { ...only('leave'), items: [blocker] };
     assert.equal((await run([...to, '--yes'], world({}, blocked))).code, 3);
     for (const planned of [only('leave'), only('cannot')]) {
-      assert.equal(asked(await run([...to, '--yes'], world({}, planned)), 'restore'), undefined);
+      assert.equal(
+        paramsOfCall(await run([...to, '--yes'], world({}, planned)), 'restore'),
+        undefined,
+      );
     }
   });
 

@@ -4,7 +4,7 @@ import { coreErrors, toErrorInfo } from '../../../src/core/errors';
 import type { Activity } from '../../../src/core/operations/activity';
 import { copyErrors } from '../../../src/vault/copies/errors';
 import { backup, cluster, ID, NOW, run } from './fakes';
-import type { World } from './fakes';
+import type { CliScenario } from './fakes';
 
 const DISK = '/mnt/usb';
 const BUCKET = 's3://box?region=eu-1';
@@ -13,7 +13,7 @@ const copies = [{ to: BUCKET }, { to: DISK }];
 type Copy = Operations['copyBackups'];
 
 /** Clusters with two copy locations. `toBucket` performs the copy to the bucket. */
-function world(toBucket: Copy, names = ['prod'], changes: World = {}): World {
+function world(toBucket: Copy, names = ['prod'], changes: CliScenario = {}): CliScenario {
   const made = (name: string) => backup({ cluster: name, copies: [{ at: DISK, made: '' }] });
   return {
     config: { clusters: names.map((name) => cluster({ name, policy: { copies } })) },

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { vaultErrors } from '../../../src/vault/errors';
 import type { RunContext } from '../../../src/core/ports';
-import { asked, backup, cluster, ID, OTHER_ID, run } from './fakes';
-import type { World } from './fakes';
+import { paramsOfCall, backup, cluster, ID, OTHER_ID, run } from './fakes';
+import type { CliScenario } from './fakes';
 
 describe('Output of the command line', () => {
-  const operations: World['operations'] & object = {
+  const operations: CliScenario['operations'] & object = {
     backup: (_, context: RunContext) => {
       context.progress({ phase: 'Backing up', done: 5, unit: 'bytes' });
       context.log.info('Told.');
@@ -44,7 +44,7 @@ describe('Output of the command line', () => {
   });
 
   it('draws progress and colours on a terminal only, and where they are wanted', async () => {
-    const err = async (argv: string[], world: World = {}) =>
+    const err = async (argv: string[], world: CliScenario = {}) =>
       (await run(['create', 'prod', ...argv], { operations, ...world })).err;
     const terminal = { stderrIsTerminal: true };
     const bar = '\r\x1b[KBacking up  5 B\r\x1b[K';
@@ -129,9 +129,9 @@ slow  consul  cli.noAnswer           -        -                    0  never
   it('changes a label, and takes it away', async () => {
     const backups = [backup({ label: 'old' })];
     const named = await run(['label', ID, 'new-one'], { backups });
-    assert.equal((asked(named, 'update') as { label?: string }).label, 'new-one');
+    assert.equal((paramsOfCall(named, 'update') as { label?: string }).label, 'new-one');
     const none = await run(['label', ID, ''], { backups });
-    assert.ok(!('label' in (asked(none, 'update') as object)));
+    assert.ok(!('label' in (paramsOfCall(none, 'update') as object)));
     assert.equal((await run(['label', ID, 'x'], { backups })).code, 2);
   });
 });

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import type { TriedBackup } from '../../../src/app/passphraseOperations';
+import type { PassphraseTestResult } from '../../../src/app/passphraseOperations';
 import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
-import { asked, backup, cluster, ID, run } from './fakes';
-import type { World } from './fakes';
+import { paramsOfCall, backup, cluster, ID, run } from './fakes';
+import type { CliScenario } from './fakes';
 
-const tried = (opens: TriedBackup['opens']): TriedBackup => ({
+const tried = (opens: PassphraseTestResult['opens']): PassphraseTestResult => ({
   id: ID,
   file: 'prod.snap.gpg',
   created: '2026-11-20T12:00:00.000Z',
@@ -12,7 +12,7 @@ const tried = (opens: TriedBackup['opens']): TriedBackup => ({
 });
 
 /** A cluster whose backups open with "right". With `none`, it has no backup yet. */
-function world(typed: string, none = false): World {
+function world(typed: string, none = false): CliScenario {
   return {
     config: { clusters: [cluster({ encryption: { passphrase: { secret: 'pw' } } })] },
     typed,
@@ -28,7 +28,8 @@ function world(typed: string, none = false): World {
 
 describe('A passphrase that is typed', () => {
   const used = (outcome: Awaited<ReturnType<typeof run>>) =>
-    (asked(outcome, 'backup') as { cluster: ResolvedCluster } | undefined)?.cluster.encryption;
+    (paramsOfCall(outcome, 'backup') as { cluster: ResolvedCluster } | undefined)?.cluster
+      .encryption;
 
   it('is asked for once where it opens the newest backup', async () => {
     const outcome = await run(['create', 'prod'], world('right'));
@@ -53,7 +54,7 @@ describe('A passphrase that is typed', () => {
 
 describe('cluster-backup passphrase', () => {
   const env = { CLUSTER_BACKUP_SECRET_PW: 'new', CLUSTER_BACKUP_SECRET_PW_FORMER: 'old\nolder' };
-  const of = (...opens: TriedBackup['opens'][]): World => ({
+  const of = (...opens: PassphraseTestResult['opens'][]): CliScenario => ({
     config: { clusters: [cluster({ encryption: { passphrase: { secret: 'pw' } } })] },
     env,
     operations: {
@@ -66,10 +67,13 @@ describe('cluster-backup passphrase', () => {
     const outcome = await run(['passphrase', 'prod'], of('present', 'former'));
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(outcome.out, /current passphrase\n.*previous passphrase\n/);
-    assert.deepEqual((asked(outcome, 'tryPassphrases') as { decryption: unknown }).decryption, {
-      passphrase: 'new',
-      formerPassphrases: ['old', 'older'],
-    });
+    assert.deepEqual(
+      (paramsOfCall(outcome, 'tryPassphrases') as { decryption: unknown }).decryption,
+      {
+        passphrase: 'new',
+        previousPassphrases: ['old', 'older'],
+      },
+    );
   });
 
   it('ends with 3 where a backup opens with nothing that is known', async () => {
@@ -81,7 +85,7 @@ describe('cluster-backup passphrase', () => {
   it('encrypts again only when that is confirmed', async () => {
     const unasked = await run(['passphrase', 'prod', '--encrypt-again'], of('former'));
     assert.match(unasked.err, /cli\.confirmationNeeded/);
-    assert.equal(asked(unasked, 'encryptAgain'), undefined);
+    assert.equal(paramsOfCall(unasked, 'encryptAgain'), undefined);
     const done = await run(['passphrase', 'prod', '--encrypt-again', '--yes'], of('former'));
     assert.equal(done.code, 0, done.err);
     assert.match(done.out, /Re-encrypted: 1 backup\./);

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { Operations } from '../../../src/app/operations';
 import type { PrunePlan } from '../../../src/core/operations/prune';
-import { policyBackup } from '../../../src/core/policy/policyBackup';
-import { asked, backup, cluster, ID, OTHER_ID, run } from './fakes';
-import type { World } from './fakes';
+import { toPolicyBackup } from '../../../src/core/policy/policyBackup';
+import { paramsOfCall, backup, cluster, ID, OTHER_ID, run } from './fakes';
+import type { CliScenario } from './fakes';
 
 const POLICY = { schedules: [{ interval: '1d', count: 7 }] };
 const item = (id: string, keep: boolean, why: string, holds: string[] = keep ? ['1d'] : []) => ({
@@ -37,7 +37,7 @@ const STOPPED = plan({
   stopped: { code: 'newestUnverified', text: 'The newest is unverified.', next: 'Verify it.' },
 });
 
-function world(planned = plan(), more: World = {}): World {
+function world(planned = plan(), more: CliScenario = {}): CliScenario {
   const operations: Partial<Operations> = {
     planPrune: () => Promise.resolve(planned),
     prune: () => Promise.resolve({ removed: planned.items.slice(1), frees: planned.frees }),
@@ -55,8 +55,8 @@ describe('cluster-backup prune', () => {
       outcome.out,
       /Pruning "prod" deletes 1 of 2 backups \(2\.00 MB\): .* It keeps 1 backup\./,
     );
-    assert.equal(asked(outcome, 'prune'), undefined);
-    assert.deepEqual(asked(outcome, 'planPrune'), {
+    assert.equal(paramsOfCall(outcome, 'prune'), undefined);
+    assert.deepEqual(paramsOfCall(outcome, 'planPrune'), {
       vault: '/vault',
       cluster: 'prod',
       policy: POLICY,
@@ -66,7 +66,7 @@ describe('cluster-backup prune', () => {
   it('says what will lie where copies go', async () => {
     const policy = { ...POLICY, copies: [{ to: 's3://box/a?region=eu' }] };
     const { operations, ...rest } = world();
-    const policyBackups = () => Promise.resolve([policyBackup(backup())]);
+    const policyBackups = () => Promise.resolve([toPolicyBackup(backup())]);
     const outcome = await run(['prune', 'prod', '--dry-run'], {
       ...rest,
       config: { clusters: [cluster({ policy })] },
@@ -87,7 +87,7 @@ describe('cluster-backup prune', () => {
   it('deletes only what was shown, once the number is typed', async () => {
     const outcome = await run(['prune', 'prod'], world(plan(), { typed: '1' }));
     assert.equal(outcome.code, 0, outcome.err);
-    assert.deepEqual((asked(outcome, 'prune') as { plan: unknown }).plan, plan());
+    assert.deepEqual((paramsOfCall(outcome, 'prune') as { plan: unknown }).plan, plan());
     assert.match(outcome.out, /Deleted 1 backup of cluster "prod" \(2\.00 MB\)\./);
   });
 
@@ -97,7 +97,7 @@ describe('cluster-backup prune', () => {
     const nobody = await run(['prune', 'prod'], world());
     assert.equal(nobody.code, 2);
     assert.match(nobody.err, /cli\.confirmationNeeded/);
-    for (const one of [other, nobody]) assert.equal(asked(one, 'prune'), undefined);
+    for (const one of [other, nobody]) assert.equal(paramsOfCall(one, 'prune'), undefined);
   });
 
   it('asks nothing where nothing goes', async () => {
@@ -105,7 +105,7 @@ describe('cluster-backup prune', () => {
     const outcome = await run(['prune', 'prod', '--yes'], world(nothing));
     assert.equal(outcome.code, 0);
     assert.match(outcome.out, /Nothing to prune: cluster "prod" keeps its 1 backup\./);
-    assert.equal(asked(outcome, 'prune'), undefined);
+    assert.equal(paramsOfCall(outcome, 'prune'), undefined);
   });
 
   it('ends with 3 where a guard keeps what would go, and says what to do', async () => {
@@ -117,7 +117,7 @@ describe('cluster-backup prune', () => {
         outcome.err,
         /The newest is unverified\. \[core\.pruneStopped\]\nNext: Verify it\./,
       );
-      assert.equal(asked(outcome, 'prune'), undefined);
+      assert.equal(paramsOfCall(outcome, 'prune'), undefined);
     }
   });
 
@@ -133,7 +133,7 @@ describe('cluster-backup prune', () => {
     const tried = ['--schedule', '30s=5', '--manual-count', '2', '--max-backups', '9'];
     const outcome = await run(['prune', 'prod', '--dry-run', ...tried], world());
     assert.equal(outcome.code, 0, outcome.err);
-    assert.deepEqual((asked(outcome, 'planPrune') as { policy: unknown }).policy, {
+    assert.deepEqual((paramsOfCall(outcome, 'planPrune') as { policy: unknown }).policy, {
       schedules: [{ interval: '30s', count: 5 }],
       manualCount: 2,
       maxBackups: 9,
@@ -141,7 +141,7 @@ describe('cluster-backup prune', () => {
     const real = await run(['prune', 'prod', '--yes', ...tried], world());
     assert.equal(real.code, 2);
     assert.match(real.err, /can only be used for a dry run/);
-    assert.equal(asked(real, 'planPrune'), undefined);
+    assert.equal(paramsOfCall(real, 'planPrune'), undefined);
   });
 
   it('takes every cluster with a policy for --all, and no other', async () => {
@@ -167,7 +167,7 @@ describe('cluster-backup prune', () => {
   });
 
   it('says what is missing: a name, a policy, a good policy', async () => {
-    const of = (args: string[], config: World['config']) =>
+    const of = (args: string[], config: CliScenario['config']) =>
       run(['prune', '--dry-run', ...args], { ...world(), config: config ?? {} });
     assert.match((await of([], {})).err, /No cluster was named/);
     assert.match((await of(['prod', '--all'], {})).err, /not both/);
@@ -182,7 +182,7 @@ describe('cluster-backup prune', () => {
     const config = { clusters: [cluster({ system: 'keeping', policy })] };
     const outcome = await run(['prune', 'prod', '--dry-run'], { ...world(), config });
     assert.equal(outcome.code, 0, outcome.err);
-    const p = asked(outcome, 'planPrune') as { mode: string; cluster: { vault: string } };
+    const p = paramsOfCall(outcome, 'planPrune') as { mode: string; cluster: { vault: string } };
     assert.deepEqual([p.mode, p.cluster.vault], ['kept', '/vault']);
   });
 });
@@ -203,7 +203,7 @@ describe('cluster-backup pin', () => {
       { vault: '/vault', cluster: 'prod', id: OTHER_ID, pin: true },
     ]);
     const freed = await run(['unpin', ID], { backups: two, operations });
-    assert.equal((asked(freed, 'pin') as { pin: boolean }).pin, false);
+    assert.equal((paramsOfCall(freed, 'pin') as { pin: boolean }).pin, false);
   });
 
   it('changes none where one of them is not there', async () => {
@@ -212,7 +212,7 @@ describe('cluster-backup pin', () => {
       operations,
     });
     assert.equal(outcome.code, 2);
-    assert.equal(asked(outcome, 'pin'), undefined);
+    assert.equal(paramsOfCall(outcome, 'pin'), undefined);
   });
 });
 
@@ -227,7 +227,7 @@ describe('what the policy says of a backup', () => {
       created: '2026-11-18T12:00:00.000Z',
     }),
   ];
-  const held: World = { backups, config: { clusters: [cluster({ policy })] } };
+  const held: CliScenario = { backups, config: { clusters: [cluster({ policy })] } };
 
   it('stands in the list', async () => {
     const { out } = await run(['list'], held);
@@ -268,7 +268,7 @@ describe('cluster-backup verify --due', () => {
       verification: { ...old, at: '2026-11-21T11:00:00.000Z' },
     }),
   ];
-  const world = (results: Record<string, 'ok' | 'damaged' | undefined>): World => ({
+  const world = (results: Record<string, 'ok' | 'damaged' | undefined>): CliScenario => ({
     backups,
     config: { clusters: [cluster({ policy })] },
     operations: {
@@ -301,7 +301,7 @@ describe('cluster-backup verify --due', () => {
       id: OTHER_ID,
       decryption: {},
       rate: 3_000_000,
-      rhythm: policy.verify,
+      schedule: policy.verify,
     });
   });
 

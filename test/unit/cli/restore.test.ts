@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
-import { asked, backup, ID, plan, run } from './fakes';
-import type { World } from './fakes';
+import { paramsOfCall, backup, ID, plan, run } from './fakes';
+import type { CliScenario } from './fakes';
 
 const checks = [
   { name: 'KVS', expected: 40, found: 40 },
   { name: 'Node', expected: 1, found: undefined },
 ];
 
-function world(changes: World = {}, planned = plan()): World {
+function world(changes: CliScenario = {}, planned = plan()): CliScenario {
   return {
     backups: [backup()],
     ...changes,
@@ -51,7 +51,7 @@ Ready to restore
   The backup is intact. There are no blockers.
 `,
     );
-    assert.equal(asked(outcome, 'restore'), undefined);
+    assert.equal(paramsOfCall(outcome, 'restore'), undefined);
   });
 
   const blocked = plan({
@@ -72,7 +72,7 @@ Ready to restore
         /BLOCKED: The backup is damaged \[snapshot\.truncated\]\nWARNING: Look \[a\.c\]\n {2}Closely\.\n {2}Please\.\nnote: Fine/,
       );
       assert.match(outcome.err, /\[core\.notRestorable\]/);
-      assert.equal(asked(outcome, 'restore'), undefined);
+      assert.equal(paramsOfCall(outcome, 'restore'), undefined);
     }
   });
 
@@ -83,7 +83,7 @@ Ready to restore
       outcome.err,
       /\[cli\.confirmationNeeded\]\nNext: To continue without a prompt, add --yes/,
     );
-    assert.equal(asked(outcome, 'planRestore'), undefined);
+    assert.equal(paramsOfCall(outcome, 'planRestore'), undefined);
     // With --json there is no prompt, even on a terminal.
     assert.equal((await run([...to, '--json'], world({ typed: 'prod' }))).code, 2);
   });
@@ -96,14 +96,14 @@ Ready to restore
       const wrong = await run(to, world({ typed }));
       assert.equal(wrong.code, 130);
       assert.match(wrong.err, /\[cli\.notConfirmed\]/);
-      assert.equal(asked(wrong, 'restore'), undefined);
+      assert.equal(paramsOfCall(wrong, 'restore'), undefined);
     }
   });
 
   it('restores the plan that was shown, and says what was checked', async () => {
     const outcome = await run([...to, '--yes'], world());
     assert.equal(outcome.code, 0);
-    assert.deepEqual((asked(outcome, 'restore') as { plan: unknown }).plan, plan());
+    assert.deepEqual((paramsOfCall(outcome, 'restore') as { plan: unknown }).plan, plan());
     assert.match(outcome.out, /\nRestored "prod" from prod\.snap\.\n.* backup SAFETY\.\n/);
     assert.match(outcome.out, /\nKVS {12}40 {11}40\nNode {12}1 {2}not counted\n/);
   });
@@ -111,7 +111,7 @@ Ready to restore
   it('makes a safety backup unless told not to', async () => {
     const asks = async (flags: string[]) =>
       (
-        asked(await run([...to, '--yes', ...flags], world()), 'planRestore') as {
+        paramsOfCall(await run([...to, '--yes', ...flags], world()), 'planRestore') as {
           safetyBackup: boolean;
         }
       ).safetyBackup;
@@ -121,7 +121,7 @@ Ready to restore
 
   const tokens = plan({ asksForSecret: { field: 'token', reason: 'Other tokens come back' } });
   const checkSecrets = (outcome: Awaited<ReturnType<typeof run>>) =>
-    (asked(outcome, 'restore') as { checkSecrets?: unknown }).checkSecrets;
+    (paramsOfCall(outcome, 'restore') as { checkSecrets?: unknown }).checkSecrets;
 
   it('takes the token to check with from the variable named, or asks', async () => {
     const named = await run(
@@ -164,7 +164,7 @@ describe('delete on the command line', () => {
   const noneLeft = { severity: 'warning', code: 'vault.noneLeft', title };
 
   it('wants --yes or the end of the id typed, and says what has to be known', async () => {
-    const world = (more: World = {}): World => ({
+    const world = (more: CliScenario = {}): CliScenario => ({
       backups: [backup()],
       operations: { remove: () => Promise.resolve() },
       ...more,
@@ -174,13 +174,13 @@ describe('delete on the command line', () => {
     const outcome = await run(['delete', 'eaya38', '--yes'], world());
     assert.equal(outcome.code, 0);
     const deleted = { vault: '/vault', plans: [{ backup: backup(), items: [noneLeft] }] };
-    assert.deepEqual(asked(outcome, 'remove'), deleted);
+    assert.deepEqual(paramsOfCall(outcome, 'remove'), deleted);
     const typed = await run(['delete', ID], world({ typed: 'EAYA38' }));
-    assert.deepEqual(asked(typed, 'remove'), deleted);
+    assert.deepEqual(paramsOfCall(typed, 'remove'), deleted);
     assert.match(typed.err, /WARNING: This is the last backup of cluster "prod" in the vault/);
     const wrong = await run(['delete', ID], world({ typed: 'y' }));
     assert.equal(wrong.code, 130);
-    assert.equal(asked(wrong, 'remove'), undefined);
+    assert.equal(paramsOfCall(wrong, 'remove'), undefined);
   });
 
   describe('of a plan that asks', () => {
@@ -220,10 +220,13 @@ describe('delete on the command line', () => {
       const outcome = await run([...to, '--yes', ...given], world({ env }, asking));
       assert.equal(outcome.code, 0, outcome.err);
       const payloads = { 'secret/unlockKey': Buffer.from(env.K).toString('base64') };
-      const planned = asked(outcome, 'planRestore') as Record<string, unknown>;
+      const planned = paramsOfCall(outcome, 'planRestore') as Record<string, unknown>;
       assert.deepEqual(planned['choices'], { accept: ['x.other'], answers: { uninstall: '1' } });
       assert.deepEqual(planned['payloads'], payloads);
-      assert.deepEqual((asked(outcome, 'restore') as { payloads: unknown }).payloads, payloads);
+      assert.deepEqual(
+        (paramsOfCall(outcome, 'restore') as { payloads: unknown }).payloads,
+        payloads,
+      );
     });
 
     it('names in the question what is taken away first', async () => {
@@ -244,7 +247,7 @@ describe('delete on the command line', () => {
         const outcome = await run([...to, '--yes', option, value], world({ env }, asking));
         assert.equal(outcome.code, 2, option);
         assert.match(outcome.err, /\[cli\.usage\]/);
-        assert.equal(asked(outcome, 'restore'), undefined);
+        assert.equal(paramsOfCall(outcome, 'restore'), undefined);
       }
     });
   });

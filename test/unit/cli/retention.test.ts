@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { RetentionPlan, RetentionSettings } from '../../../src/core/retention/settings';
-import { asked, cluster, run } from './fakes';
-import type { World } from './fakes';
+import { paramsOfCall, cluster, run } from './fakes';
+import type { CliScenario } from './fakes';
 
 const settings: RetentionSettings = {
   kinds: [
@@ -42,7 +42,10 @@ const plan: RetentionPlan = {
   fingerprint: 'f',
 };
 
-function world(more: Partial<World> = {}, operations: World['operations'] = {}): World {
+function world(
+  more: Partial<CliScenario> = {},
+  operations: CliScenario['operations'] = {},
+): CliScenario {
   return {
     config: { clusters: [cluster({ system: 'platform' })] },
     operations: {
@@ -163,7 +166,7 @@ describe('retention on the command line', () => {
       const outcome = await run(['retention', ...argv], world());
       assert.equal(outcome.code, 2, argv.join(' '));
       assert.match(outcome.err, text);
-      assert.equal(asked(outcome, 'planRetention'), undefined);
+      assert.equal(paramsOfCall(outcome, 'planRetention'), undefined);
     }
     const other = await run(['retention', 'show', 'prod'], {});
     assert.equal(other.code, 2);
@@ -173,7 +176,7 @@ describe('retention on the command line', () => {
   it('sets after the diff and the very request were shown and the name was typed', async () => {
     const outcome = await run([...DAILY, '--manual-count', '3'], world({ typed: 'prod' }));
     assert.equal(outcome.code, 0, outcome.err);
-    const { change } = asked(outcome, 'planRetention') as { change: unknown };
+    const { change } = paramsOfCall(outcome, 'planRetention') as { change: unknown };
     assert.deepEqual(change, {
       kind: 'production',
       policy: { schedules: [{ interval: '1d', count: 7 }], manualCount: 3 },
@@ -186,7 +189,7 @@ describe('retention on the command line', () => {
     assert.match(outcome.out, /^\+ +"data_retention": \{\}$/m);
     assert.match(outcome.out, /^Will be sent:\n {2}PATCH \/projects\/p\/settings\n {2}\{$/m);
     assert.match(outcome.err, /bk1 at once\. The settings of "prod"/);
-    const written = asked(outcome, 'writeRetention') as { plan: RetentionPlan };
+    const written = paramsOfCall(outcome, 'writeRetention') as { plan: RetentionPlan };
     assert.deepEqual(written.plan, { ...plan, change });
     assert.match(outcome.out, /settings were changed.*\nKIND/);
   });
@@ -194,13 +197,14 @@ describe('retention on the command line', () => {
   it('sends nothing with --dry-run, without a confirmation, or with another word', async () => {
     const dry = await run([...DAILY, '--dry-run'], world());
     assert.equal(dry.code, 0, dry.err);
-    assert.equal(asked(dry, 'writeRetention'), undefined);
+    assert.equal(paramsOfCall(dry, 'writeRetention'), undefined);
     const mute = await run(DAILY, world());
     assert.equal(mute.code, 2);
     assert.match(mute.err, /cli\.confirmationNeeded/);
     const wrong = await run(DAILY, world({ typed: 'production' }));
     assert.equal(wrong.code, 130);
-    for (const outcome of [mute, wrong]) assert.equal(asked(outcome, 'writeRetention'), undefined);
+    for (const outcome of [mute, wrong])
+      assert.equal(paramsOfCall(outcome, 'writeRetention'), undefined);
   });
 
   it('shows what blocks it and ends with 3, also with --yes', async () => {
@@ -209,7 +213,7 @@ describe('retention on the command line', () => {
       assert.equal(outcome.code, 3);
       assert.match(outcome.out, /^BLOCKED: It is locked/m);
       assert.match(outcome.err, /core\.badRetention/);
-      assert.equal(asked(outcome, 'writeRetention'), undefined);
+      assert.equal(paramsOfCall(outcome, 'writeRetention'), undefined);
     }
   });
 

@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ClusterConfig } from '../../../src/core/config/parse';
 import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
-import { asked, backup, cluster, ID, plan, run } from './fakes';
-import type { World } from './fakes';
+import { paramsOfCall, backup, cluster, ID, plan, run } from './fakes';
+import type { CliScenario } from './fakes';
 
 const TOKEN = 'a-token-nobody-may-see';
 
-function withToken(token: unknown, rest: Partial<ClusterConfig> = {}): World {
+function withToken(token: unknown, rest: Partial<ClusterConfig> = {}): CliScenario {
   return {
     config: { clusters: [cluster({ connection: { address: 'http://c:8500', token }, ...rest })] },
     operations: { backup: () => Promise.resolve({ backup: backup() }) },
@@ -18,7 +18,7 @@ function withToken(token: unknown, rest: Partial<ClusterConfig> = {}): World {
 
 describe('Secrets on the command line', () => {
   const tokenOf = (outcome: Awaited<ReturnType<typeof run>>) =>
-    (asked(outcome, 'backup') as { cluster: ResolvedCluster } | undefined)?.cluster.connected
+    (paramsOfCall(outcome, 'backup') as { cluster: ResolvedCluster } | undefined)?.cluster.connected
       .secrets.token;
 
   it('come from the environment, a stored one by its own variable', async () => {
@@ -134,7 +134,7 @@ describe('Secrets on the command line', () => {
           log.warn(`Sent ${TOKEN}`);
           return Promise.reject(new Error(`Refused ${TOKEN}`));
         },
-      } as World['operations'] & object,
+      } as CliScenario['operations'] & object,
     };
     for (const flags of [[], ['--verbose'], ['--json'], ['--json', '--verbose']]) {
       const { out, err } = await run(['create', 'prod', ...flags], world);
@@ -161,7 +161,7 @@ describe('What opens a backup', () => {
     verification: { at: '2026-01-01T00:00:00Z', by: '1', result: 'ok' },
     vendor: { json: '{}' },
   } as const;
-  const world = (changes: World = {}): World => ({
+  const world = (changes: CliScenario = {}): CliScenario => ({
     config: {
       clusters: [
         cluster({
@@ -176,7 +176,7 @@ describe('What opens a backup', () => {
     ...changes,
   });
   const decryption = (outcome: Awaited<ReturnType<typeof run>>) =>
-    (asked(outcome, 'inspect') as { decryption: unknown } | undefined)?.decryption;
+    (paramsOfCall(outcome, 'inspect') as { decryption: unknown } | undefined)?.decryption;
 
   it('is the passphrase of its cluster, without asking for the token', async () => {
     const outcome = await run(['inspect', ID, '--json'], world({ env: { PASS: 'open sesame' } }));

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { matchBackups } from '../../../src/cli/backups';
 import type { Backup } from '../../../src/core/model';
-import { asked, backup, cluster, ID, manifest, OTHER_ID, report, run } from './fakes';
-import type { World } from './fakes';
-import { needs } from '../../support/system';
+import { paramsOfCall, backup, cluster, ID, manifest, OTHER_ID, report, run } from './fakes';
+import type { CliScenario } from './fakes';
+import { requireUnixFeature } from '../../support/system';
 
 const verified = {
   verify: () =>
@@ -17,7 +17,7 @@ const verified = {
       storedSha256: 'a'.repeat(64),
       storedBytes: 36_434,
     }),
-  tidyVault: () => Promise.resolve({ adopted: [], removed: [] }),
+  cleanUpVault: () => Promise.resolve({ adopted: [], removed: [] }),
 };
 
 describe('BACKUP on the command line', () => {
@@ -67,7 +67,7 @@ describe('FILE|BACKUP on the command line', () => {
   });
   afterEach(() => rm(folder, { recursive: true }));
 
-  const sourceOf = async (text: string, world: World = {}) => {
+  const sourceOf = async (text: string, world: CliScenario = {}) => {
     const outcome = await run(['verify', text], {
       config: { clusters: [cluster({ vault: join(folder, 'vault') })] },
       backups: [kept],
@@ -75,12 +75,12 @@ describe('FILE|BACKUP on the command line', () => {
       cwd: folder,
       ...world,
     });
-    const question = asked(outcome, 'verify') as { source: unknown } | undefined;
+    const question = paramsOfCall(outcome, 'verify') as { source: unknown } | undefined;
     return { source: question?.source, err: outcome.err };
   };
-  const means = async (text: string, expected: unknown, world: World = {}) =>
+  const means = async (text: string, expected: unknown, world: CliScenario = {}) =>
     assert.deepEqual((await sourceOf(text, world)).source, expected);
-  const isRefused = async (text: string, code: string, world: World = {}) => {
+  const isRefused = async (text: string, code: string, world: CliScenario = {}) => {
     const { source, err } = await sourceOf(text, world);
     assert.equal(source, undefined);
     assert.ok(err.includes(`[${code}]`), err);
@@ -99,7 +99,7 @@ describe('FILE|BACKUP on the command line', () => {
 
   it('is the backup where the path leads to one, also by a link', async () => {
     await means(kept.path, asBackup());
-    needs('symbolic links');
+    requireUnixFeature('symbolic links');
     await symlink(kept.path, join(folder, kept.manifest.file));
     await means(`./${kept.manifest.file}`, asBackup());
     await means(kept.manifest.file, asBackup());

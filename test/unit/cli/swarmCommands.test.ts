@@ -1,20 +1,20 @@
 import assert from 'node:assert/strict';
 import type { ContentsGroup } from '../../../src/core/model';
 import type { Recovery, RecoveryStep } from '../../../src/core/recovery';
-import { asked, backup, cluster, ID, run } from './fakes';
-import type { World } from './fakes';
+import { paramsOfCall, backup, cluster, ID, run } from './fakes';
+import type { CliScenario } from './fakes';
 
 const swarm = { config: { clusters: [cluster({ name: 'prod', system: 'parted' })] } };
 
 describe('create on the command line, in parts', () => {
-  const world: World = {
+  const world: CliScenario = {
     ...swarm,
     operations: { backup: () => Promise.resolve({ backup: backup() }) },
   };
   const scope = async (flags: string[]) => {
     const outcome = await run(['create', 'prod', ...flags], world);
     assert.equal(outcome.code, 0, outcome.err);
-    return (asked(outcome, 'backup') as { scope?: unknown }).scope;
+    return (paramsOfCall(outcome, 'backup') as { scope?: unknown }).scope;
   };
 
   it('adds to the default parts and takes from them', async () => {
@@ -84,7 +84,7 @@ describe('contents on the command line', () => {
     },
     { id: 'volumes', title: 'Volumes', items: [], warning: 'node2 was not reached.' },
   ];
-  const world: World = { ...swarm, operations: { contents: () => Promise.resolve(groups) } };
+  const world: CliScenario = { ...swarm, operations: { contents: () => Promise.resolve(groups) } };
 
   it('lists what there is as a tree, and says what is not whole', async () => {
     const { out, err, code } = await run(['contents', 'prod'], world);
@@ -149,7 +149,7 @@ describe('recover on the command line', () => {
       step('start', { automatic: false, state: 'next' }),
     ],
   };
-  const world = (typed?: string): World => ({
+  const world = (typed?: string): CliScenario => ({
     ...swarm,
     ...(typed === undefined ? {} : { typed }),
     operations: {
@@ -166,7 +166,7 @@ describe('recover on the command line', () => {
     assert.match(outcome.out, /Destructive:\n {2}- The other managers are forgotten\.\n/);
     assert.match(outcome.out, /--answer address=10\.0\.0\.1\n/);
     assert.match(outcome.out, /\n {4}docker force\n/);
-    assert.equal(asked(outcome, 'recover'), undefined);
+    assert.equal(paramsOfCall(outcome, 'recover'), undefined);
   });
 
   it('takes a step that was confirmed, with what was answered and proposed', async () => {
@@ -174,19 +174,19 @@ describe('recover on the command line', () => {
     const outcome = await run(argv, world('prod'));
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(outcome.err, /The other managers are forgotten/);
-    const { answers, step: taken } = asked(outcome, 'recover') as Record<string, unknown>;
+    const { answers, step: taken } = paramsOfCall(outcome, 'recover') as Record<string, unknown>;
     assert.deepEqual([taken, answers], ['force', { engine: 'a', address: '10.0.0.1' }]);
     assert.match(outcome.out, /^healthy: Well\./);
     assert.equal((await run(argv, world())).code, 2);
     const wrong = await run(argv, world('yes'));
-    assert.deepEqual([wrong.code, asked(wrong, 'recover')], [130, undefined]);
+    assert.deepEqual([wrong.code, paramsOfCall(wrong, 'recover')], [130, undefined]);
   });
 
   it('takes a secret from a variable or typed unseen, never from the command line', async () => {
     const secret = { field: 'unlockKey', title: 'Unlock key', secret: true };
     const address = { field: 'address', title: 'Address', value: '', optional: true };
     const unlock = step('unlock', { state: 'next', questions: [secret, address] });
-    const locked = (typed?: string): World => ({
+    const locked = (typed?: string): CliScenario => ({
       ...world(typed),
       env: { KEY: 'SWMKEY-1-abc' },
       operations: {
@@ -199,12 +199,12 @@ describe('recover on the command line', () => {
     const typed = await run(argv, locked('SWMKEY-1-abc\nprod'));
     for (const outcome of [named, typed]) {
       assert.equal(outcome.code, 0, outcome.err);
-      const { answers } = asked(outcome, 'recover') as { answers: unknown };
+      const { answers } = paramsOfCall(outcome, 'recover') as { answers: unknown };
       assert.deepEqual(answers, { unlockKey: 'SWMKEY-1-abc' });
       assert.ok(!(outcome.out + outcome.err).includes('SWMKEY'));
     }
     const shown = await run([...argv, '--yes', '--answer', 'unlockKey=x'], locked());
-    assert.deepEqual([shown.code, asked(shown, 'recover')], [2, undefined]);
+    assert.deepEqual([shown.code, paramsOfCall(shown, 'recover')], [2, undefined]);
     const told = await run(['recover', 'prod'], locked());
     assert.match(told.out, /Unlock key: --answer-env unlockKey=VARIABLE\n/);
   });
@@ -221,13 +221,13 @@ describe('recover on the command line', () => {
     it(`refuses ${name}`, async () => {
       const outcome = await run(['recover', 'prod', '--yes', ...flags], world());
       assert.equal(outcome.code, code, outcome.err);
-      assert.equal(asked(outcome, 'recover'), undefined);
+      assert.equal(paramsOfCall(outcome, 'recover'), undefined);
     });
   }
 });
 
 describe('compare on the command line', () => {
-  const world = (live: string | undefined): World => ({
+  const world = (live: string | undefined): CliScenario => ({
     ...swarm,
     backups: [backup()],
     operations: {
@@ -244,7 +244,7 @@ describe('compare on the command line', () => {
     const outcome = await run(argv, world('image: nginx:1\nreplicas: 2\n'));
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(outcome.out, /^service\/web is the same/);
-    assert.equal((asked(outcome, 'backupText') as { id: string }).id, 'service/web');
+    assert.equal((paramsOfCall(outcome, 'backupText') as { id: string }).id, 'service/web');
   });
 
   it('prints what differs as a unified diff, and ends with 1', async () => {
@@ -265,7 +265,7 @@ describe('compare on the command line', () => {
     for (const id of ['service/nope', 'raft/x']) {
       const outcome = await run(['compare', ID, id, '--to', 'prod'], world(''));
       assert.equal(outcome.code, 2, outcome.err);
-      assert.equal(asked(outcome, 'liveText'), undefined);
+      assert.equal(paramsOfCall(outcome, 'liveText'), undefined);
     }
     assert.equal((await run(argv, { backups: [backup()] })).code, 2);
   });

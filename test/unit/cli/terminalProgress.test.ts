@@ -1,26 +1,29 @@
 import assert from 'node:assert/strict';
-import { progressLine, TerminalProgress } from '../../../src/cli/terminalProgress';
+import { formatProgressLine, TerminalProgress } from '../../../src/cli/terminalProgress';
 
 describe('Progress on a terminal', () => {
   it('shows phase, bar, share, bytes and rate', () => {
     const update = { phase: 'Backing up', done: 50e6, total: 200e6, unit: 'bytes' as const };
     assert.equal(
-      progressLine(update, 12.5e6),
+      formatProgressLine(update, 12.5e6),
       'Backing up  [#####...............]   25%  50.0 MB of 200 MB  12.5 MB/s',
     );
   });
 
   it('shows no bar where the end is not known, and never more than all', () => {
-    assert.equal(progressLine({ phase: 'Reading', done: 1500, unit: 'bytes' }), 'Reading  1.50 kB');
-    assert.equal(progressLine({ phase: 'Checking the plan' }), 'Checking the plan…');
-    assert.match(progressLine({ phase: 'Reading', done: 3, total: 2 }), /100%/);
+    assert.equal(
+      formatProgressLine({ phase: 'Reading', done: 1500, unit: 'bytes' }),
+      'Reading  1.50 kB',
+    );
+    assert.equal(formatProgressLine({ phase: 'Checking the plan' }), 'Checking the plan…');
+    assert.match(formatProgressLine({ phase: 'Reading', done: 3, total: 2 }), /100%/);
   });
 
   it('tells a percentage once, whether its end is said or not', () => {
     const update = { phase: 'Restoring', done: 42.6, unit: 'percent' } as const;
     const line = 'Restoring  [########............]   42%';
-    assert.equal(progressLine(update), line);
-    assert.equal(progressLine({ ...update, total: 100 }, 5), line);
+    assert.equal(formatProgressLine(update), line);
+    assert.equal(formatProgressLine({ ...update, total: 100 }, 5), line);
   });
 
   it('redraws ten times a second, at once for a new phase, and clears what it drew', () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { widenThreadPool } from '../../../src/cli/agent/threadPool';
+import { enlargeThreadPool } from '../../../src/cli/agent/threadPool';
 
 describe('the threads for files', () => {
   const before = process.env.UV_THREADPOOL_SIZE;
@@ -10,13 +10,13 @@ describe('the threads for files', () => {
 
   it('leave no variable to the hooks', () => {
     delete process.env.UV_THREADPOOL_SIZE;
-    widenThreadPool();
+    enlargeThreadPool();
     assert.equal(process.env.UV_THREADPOOL_SIZE, undefined);
   });
 
   it('are as many as the person has said', () => {
     process.env.UV_THREADPOOL_SIZE = '7';
-    widenThreadPool();
+    enlargeThreadPool();
     assert.equal(process.env.UV_THREADPOOL_SIZE, '7');
   });
 });

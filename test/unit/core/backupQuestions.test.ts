@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict';
-import { backupQuestions, openQuestion, withBackupAnswer } from '../../../src/core/backupQuestions';
+import {
+  backupQuestions,
+  firstOpenQuestion,
+  withBackupAnswer,
+} from '../../../src/core/backupQuestions';
 import type { Capabilities } from '../../../src/core/ports';
 
 const mode = (id: string, more = {}) => ({ id, title: id, description: `in ${id}`, ...more });
@@ -62,8 +66,8 @@ describe('What can be chosen of a backup', () => {
       { ...line, severity: 'blocker' as const, questions: [{ ...known, answer: 'blocking' }] },
       { ...line, severity: 'info' as const, questions: [{ answer: 'unknown', title: '' }] },
     ];
-    assert.equal(openQuestion(items, {})?.question.answer, 'blocking');
-    assert.equal(openQuestion(items, { blocking: '1' })?.question.answer, 'unknown');
-    assert.equal(openQuestion(items, { blocking: '1', unknown: '' }), undefined);
+    assert.equal(firstOpenQuestion(items, {})?.question.answer, 'blocking');
+    assert.equal(firstOpenQuestion(items, { blocking: '1' })?.question.answer, 'unknown');
+    assert.equal(firstOpenQuestion(items, { blocking: '1', unknown: '' }), undefined);
   });
 });

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { systems } from '../../../src/systems/registry';
 import { folderProblem } from '../../../src/core/config/folderProblem';
 import { parseConfig } from '../../../src/core/config/parse';
-import { isCaseBlind } from '../../support/system';
+import { isCaseInsensitive } from '../../support/system';
 
 const parse = (text: string) =>
   parseConfig(text, '/etc/backup/cluster-backup.jsonc', { systems, defaultVault: '/data/vault' });
@@ -207,8 +207,9 @@ describe('mistakes in a configuration', () => {
       const text =
         '{ "clusters": { "prod": { "system": "consul" },\n"Prod": { "system": "consul" } } }';
       const found = warnings(text);
-      assert.equal(found.length, isCaseBlind ? 1 : 0);
-      if (isCaseBlind) assert.match(found[0] ?? '', /^2 "Prod" and "prod" use the same folder/);
+      assert.equal(found.length, isCaseInsensitive ? 1 : 0);
+      if (isCaseInsensitive)
+        assert.match(found[0] ?? '', /^2 "Prod" and "prod" use the same folder/);
     });
 
     it('takes folders as they were taken', () => {

@@ -4,29 +4,29 @@ import fc from 'fast-check';
 import {
   isRemote,
   joinAddress,
-  placeText,
-  readCopyAddress,
+  locationText,
+  parseCopyAddress,
   splitAddress,
 } from '../../../src/core/copyAddress';
 
 describe('the address of copies', () => {
   it('is a bucket, what rclone reaches, or a folder', () => {
-    assert.deepEqual(readCopyAddress('s3://box/a/b/'), {
+    assert.deepEqual(parseCopyAddress('s3://box/a/b/'), {
       kind: 's3',
       bucket: 'box',
       prefix: 'a/b',
       options: {},
     });
-    const full = readCopyAddress('s3://box?endpoint=https://x:9000&region=eu&path-style=false');
+    const full = parseCopyAddress('s3://box?endpoint=https://x:9000&region=eu&path-style=false');
     assert.ok(typeof full === 'object' && full.kind === 's3');
     assert.deepEqual(full.options, {
       endpoint: 'https://x:9000',
       region: 'eu',
       'path-style': 'false',
     });
-    assert.deepEqual(readCopyAddress('rclone:nas:a/b'), { kind: 'rclone', remote: 'nas:a/b' });
-    assert.deepEqual(readCopyAddress('/mnt/nas'), { kind: 'folder', path: '/mnt/nas' });
-    assert.deepEqual(readCopyAddress('C:\\backups'), { kind: 'folder', path: 'C:\\backups' });
+    assert.deepEqual(parseCopyAddress('rclone:nas:a/b'), { kind: 'rclone', remote: 'nas:a/b' });
+    assert.deepEqual(parseCopyAddress('/mnt/nas'), { kind: 'folder', path: '/mnt/nas' });
+    assert.deepEqual(parseCopyAddress('C:\\backups'), { kind: 'folder', path: 'C:\\backups' });
   });
 
   it('says why it is none, and takes no secret', () => {
@@ -47,7 +47,7 @@ describe('the address of copies', () => {
       ['sftp:id:key@nas:/a', /"rclone:nas:\/a"/],
       ['', /Use s3:/],
     ] as const) {
-      const read = readCopyAddress(text);
+      const read = parseCopyAddress(text);
       assert.ok(typeof read === 'string', text);
       assert.match(read, told);
       assert.doesNotMatch(read, /id:key/);
@@ -69,7 +69,7 @@ describe('the address of copies', () => {
       ['a/b:c', '"./…"'],
       ['x:y', '"./x:y"'],
     ] as const) {
-      const read = readCopyAddress(text);
+      const read = parseCopyAddress(text);
       assert.ok(
         typeof read === 'string' && read.includes(told),
         `${text}: ${JSON.stringify(read)}`,
@@ -89,7 +89,7 @@ describe('the address of copies', () => {
       ],
       ...['a', 'a b/100% #c?d=e', ' a', '/'],
     ]) {
-      assert.deepEqual(readCopyAddress(path), { kind: 'folder', path });
+      assert.deepEqual(parseCopyAddress(path), { kind: 'folder', path });
     }
   });
 
@@ -103,12 +103,12 @@ describe('the address of copies', () => {
       ['s3://tenant:box/a', 'tenant:box', 'a'],
       ['s3://my_Box%/a', 'my_Box%', 'a'],
     ] as const) {
-      assert.deepEqual(readCopyAddress(text), { kind: 's3', bucket, prefix, options: {} });
+      assert.deepEqual(parseCopyAddress(text), { kind: 's3', bucket, prefix, options: {} });
       const options = { endpoint: 'http://x:1', profile: 'a b+c' };
       const more = `${text.replace(/\?$/, '')}?endpoint=http://x:1&profile=a%20b%2Bc`;
-      assert.deepEqual(readCopyAddress(more), { kind: 's3', bucket, prefix, options });
+      assert.deepEqual(parseCopyAddress(more), { kind: 's3', bucket, prefix, options });
     }
-    assert.deepEqual(readCopyAddress('rclone:nas:100%/#?a=b'), {
+    assert.deepEqual(parseCopyAddress('rclone:nas:100%/#?a=b'), {
       kind: 'rclone',
       remote: 'nas:100%/#?a=b',
     });
@@ -134,7 +134,7 @@ describe('the address of copies', () => {
         const again = split?.address ?? '';
         assert.equal(joinAddress(again, `prod/${file}`), joined);
         assert.equal(isRemote(again), isRemote(to));
-        const [one, other] = [readCopyAddress(to), readCopyAddress(again)];
+        const [one, other] = [parseCopyAddress(to), parseCopyAddress(again)];
         if (isRemote(to)) assert.deepEqual(other, one);
         else assert.equal(resolve(again), resolve(to));
       }),
@@ -159,7 +159,7 @@ describe('the address of copies', () => {
     }
     assert.equal(splitAddress('s3://box'), undefined);
     assert.ok(isRemote('S3://box') && isRemote('rclone:a:') && !isRemote('./s3'));
-    assert.equal(placeText('s3://box/a?endpoint=x'), 's3://box/a');
-    assert.equal(placeText('/mnt/what?'), '/mnt/what?');
+    assert.equal(locationText('s3://box/a?endpoint=x'), 's3://box/a');
+    assert.equal(locationText('/mnt/what?'), '/mnt/what?');
   });
 });

@@ -29,7 +29,7 @@ export function coreContext(signal = new AbortController().signal): RunContext &
 }
 
 /** A mock format: a text is an intact snapshot if it ends in "end". */
-export const letters: SnapshotFormat = {
+export const lettersFormat: SnapshotFormat = {
   id: 'letters',
   title: 'Letters',
   checker() {
@@ -78,7 +78,7 @@ export function lettersSystem(capabilities: Partial<Capabilities> = {}): SystemD
       ending: '.letters',
       packing: 'text',
       identify: () => undefined,
-      load: () => Promise.resolve(letters),
+      load: () => Promise.resolve(lettersFormat),
     },
     secretBinding: () => 'here',
     warnings: () => [],
@@ -87,7 +87,7 @@ export function lettersSystem(capabilities: Partial<Capabilities> = {}): SystemD
 }
 
 /** Asserts that the promise rejects with this code and message, and returns the error. */
-export async function fails(
+export async function assertFails(
   promise: Promise<unknown>,
   code: string,
   words = /./,

@@ -5,14 +5,14 @@ import { join } from 'node:path';
 import { openActivityFolder } from '../../../src/app/state/activityFolder';
 import { coreErrors } from '../../../src/core/errors';
 import type { HostedBackup } from '../../../src/core/model';
-import { recorded } from '../../../src/core/operations/activity';
-import { backUp, planBackup, fetchHosted } from '../../../src/core/operations/backup';
+import { recordActivity } from '../../../src/core/operations/activity';
+import { backUp, planBackup, downloadHosted } from '../../../src/core/operations/backup';
 import type { ClusterParts } from '../../../src/core/operations/context';
-import { hostedOf, sideOf } from '../../../src/core/operations/context';
+import { hostedBackupsOf, backupStorageOf } from '../../../src/core/operations/context';
 import { planRestore } from '../../../src/core/operations/planRestore';
-import { remove } from '../../../src/core/operations/remove';
+import { deleteBackup } from '../../../src/core/operations/remove';
 import { restore } from '../../../src/core/operations/restore';
-import { writeRetention, retentionOf } from '../../../src/core/operations/retention';
+import { writeRetention, hostedRetentionOf } from '../../../src/core/operations/retention';
 import type { HostedRestorePlan, PlanLine, RemovePlan, RestorePlan } from '../../../src/core/plan';
 import type {
   HostedAdapter,
@@ -23,7 +23,7 @@ import type {
 import type { RetentionPlan, RetentionSettings } from '../../../src/core/retention/settings';
 import { createEncryptor } from '../../../src/openpgp/encryptor';
 import { openFolderVault } from '../../../src/vault/folderVault';
-import { coreContext, fails, letters, lettersSystem } from './fakes';
+import { coreContext, assertFails, lettersFormat, lettersSystem } from './fakes';
 
 const kept: HostedBackup = {
   id: 'one',
@@ -55,7 +55,7 @@ const retentionPlan: RetentionPlan = {
 };
 
 /** A mock platform that stores its own backups. */
-class Platform implements HostedAdapter {
+class MockPlatform implements HostedAdapter {
   held: HostedBackup = kept;
   lines: Partial<HostedRestoreLines> = { items: [told] };
   removal: PlanLine[] = [];
@@ -128,14 +128,14 @@ class Platform implements HostedAdapter {
 
 describe('backups that a platform keeps', () => {
   let folder: string;
-  let platform: Platform;
+  let platform: MockPlatform;
   let parts: ClusterParts;
   let context: ReturnType<typeof coreContext>;
   const ref = { id: 'one', group: 'main' };
 
   beforeEach(async () => {
     folder = await mkdtemp(join(tmpdir(), 'cluster-backup-hosted-'));
-    platform = new Platform();
+    platform = new MockPlatform();
     context = coreContext();
     parts = {
       name: 'prod',
@@ -150,7 +150,7 @@ describe('backups that a platform keeps', () => {
       }),
       adapter: platform,
       vault: openFolderVault({ folder, clock: context.clock, log: context.log }),
-      format: letters,
+      format: lettersFormat,
       encryptor: createEncryptor(),
       encryption: { kind: 'none' },
       decryption: {},
@@ -161,14 +161,15 @@ describe('backups that a platform keeps', () => {
   const plan = (safetyBackup = true) =>
     planRestore(ref, parts, { choices: { answers: { a: 'b' } }, safetyBackup }, context);
   const run = (made: HostedRestorePlan) => restore(ref, parts, { plan: made }, context);
-  const planDeletion = async () => hostedOf(parts, 'planRemove').planRemove(ref, context);
-  const deleteAs = (made: RemovePlan) => remove(sideOf(parts, undefined), made, context);
+  const planDeletion = async () => hostedBackupsOf(parts, 'planRemove').planRemove(ref, context);
+  const deleteAs = (made: RemovePlan) =>
+    deleteBackup(backupStorageOf(parts, undefined), made, context);
   const isFree = async () => (await parts.vault.lock('prod', 'test')).release();
   /** Asserts that a change is refused while another run has the cluster's lock. */
   const refusedWhileLocked = async (attempt: () => Promise<unknown>) => {
     const before = [...platform.calls];
     const held = await parts.vault.lock('prod', 'backup');
-    await fails(attempt(), 'vault.locked', /prod/);
+    await assertFails(attempt(), 'vault.locked', /prod/);
     assert.deepEqual(platform.calls, before);
     await held.release();
   };
@@ -192,8 +193,12 @@ describe('backups that a platform keeps', () => {
     });
 
     it('not in an unknown mode, nor with a label that is none', async () => {
-      await fails(backUp(parts, { mode: 'other' }, context), 'core.unsupported', /no backup mode/);
-      await fails(backUp(parts, { label: 'a b' }, context), 'core.badLabel');
+      await assertFails(
+        backUp(parts, { mode: 'other' }, context),
+        'core.unsupported',
+        /no backup mode/,
+      );
+      await assertFails(backUp(parts, { label: 'a b' }, context), 'core.badLabel');
       assert.deepEqual(platform.calls, []);
     });
 
@@ -218,7 +223,7 @@ describe('backups that a platform keeps', () => {
   });
 
   it('are listed with what may be missing', async () => {
-    const { backups, warnings } = await hostedOf(parts).list(context);
+    const { backups, warnings } = await hostedBackupsOf(parts).list(context);
     assert.deepEqual(backups, [kept]);
     assert.deepEqual(warnings, ['One was not reached.']);
   });
@@ -277,7 +282,7 @@ describe('backups that a platform keeps', () => {
     it('not where the plan promised a safety backup and none can be made any more', async () => {
       const made = await plan();
       platform.lines.noSafetyBackup = 'It would take the place of the one to be restored.';
-      await fails(run(made), 'core.planChanged', /would take the place/);
+      await assertFails(run(made), 'core.planChanged', /would take the place/);
       assert.ok(!platform.calls.includes('restore'));
     });
 
@@ -288,7 +293,7 @@ describe('backups that a platform keeps', () => {
         ...hosted(),
         create: () => Promise.reject(coreErrors.unsupported({ message: 'No room.' })),
       });
-      await fails(run(made), 'core.unsupported', /No room/);
+      await assertFails(run(made), 'core.unsupported', /No room/);
       assert.ok(!platform.calls.includes('restore'));
       await isFree();
     });
@@ -301,14 +306,14 @@ describe('backups that a platform keeps', () => {
     it('while nobody else can work on the cluster', async () => {
       let locked = false;
       platform.during = async () => {
-        await fails(parts.vault.lock('prod', 'another'), 'vault.locked');
+        await assertFails(parts.vault.lock('prod', 'another'), 'vault.locked');
         locked = true;
       };
       await run(await plan());
       assert.ok(locked);
     });
 
-    const changes: [what: string, change: (platform: Platform) => void][] = [
+    const changes: [what: string, change: (platform: MockPlatform) => void][] = [
       ['it is another backup', (p) => (p.held = { ...kept, created: '2026-11-21T12:00:00Z' })],
       ['it has another size', (p) => (p.held = { ...kept, bytes: 12 })],
       ['there is a new warning', (p) => (p.lines.items = [told, { ...warned, code: 'p.new' }])],
@@ -319,7 +324,7 @@ describe('backups that a platform keeps', () => {
       it(`not where ${what} since the plan was made`, async () => {
         const made = await plan();
         change(platform);
-        await fails(run(made), 'core.planChanged', /[Nn]othing was changed/);
+        await assertFails(run(made), 'core.planChanged', /[Nn]othing was changed/);
         assert.deepEqual(platform.calls, ['planRestore', 'planRestore']);
         await isFree();
       });
@@ -338,9 +343,9 @@ describe('backups that a platform keeps', () => {
       platform.lines.items = [blocker];
       const made = await plan();
       assert.equal(made.possible, false);
-      const error = await fails(run(made), 'core.notRestorable', /nightly: It is busy/);
+      const error = await assertFails(run(made), 'core.notRestorable', /nightly: It is busy/);
       assert.equal(error.next, 'Wait for it.');
-      await fails(run({ ...made, cluster: 'stage' }), 'core.planChanged', /"stage"/);
+      await assertFails(run({ ...made, cluster: 'stage' }), 'core.planChanged', /"stage"/);
       assert.deepEqual(platform.calls, ['planRestore']);
     });
 
@@ -349,13 +354,13 @@ describe('backups that a platform keeps', () => {
       platform.during = () => {
         throw coreErrors.unexpected({ message: 'It broke.', next: 'Look there.' });
       };
-      const error = await fails(run(made), 'core.unexpected', /It broke/);
+      const error = await assertFails(run(made), 'core.unexpected', /It broke/);
       assert.equal(
         error.next,
         'Look there. The previous state is in safety backup made on the platform.',
       );
       await isFree();
-      const bare = await fails(run(await plan(false)), 'core.unexpected');
+      const bare = await assertFails(run(await plan(false)), 'core.unexpected');
       assert.equal(bare.next, 'Look there.');
     });
 
@@ -367,7 +372,7 @@ describe('backups that a platform keeps', () => {
         throw coreErrors.cancelled({ message: 'Cancelled.', next: 'It goes on by itself.' });
       };
       const attempt = restore(ref, parts, { plan: made }, { ...context, signal: stop.signal });
-      const error = await fails(attempt, 'core.cancelled');
+      const error = await assertFails(attempt, 'core.cancelled');
       assert.match(
         error.next,
         /^It goes on by itself\. The previous state is in safety backup made/,
@@ -387,7 +392,7 @@ describe('backups that a platform keeps', () => {
         },
       });
       const attempt = restore(ref, parts, { plan: made }, { ...context, signal: stop.signal });
-      await fails(attempt, 'core.cancelled');
+      await assertFails(attempt, 'core.cancelled');
       assert.ok(!platform.calls.includes('restore'));
     });
 
@@ -400,13 +405,13 @@ describe('backups that a platform keeps', () => {
         subject: kept.name,
       } as const;
       const told = (made: HostedRestorePlan) =>
-        recorded(journal, activity, ['hush'], context, (c) =>
+        recordActivity(journal, activity, ['hush'], context, (c) =>
           restore(ref, parts, { plan: made }, c),
         );
       await told(await plan());
       const made = await plan();
       platform.lines.items = [warned];
-      await fails(told(made), 'core.planChanged');
+      await assertFails(told(made), 'core.planChanged');
       const [second, first] = await journal.list();
       assert.equal(first?.state, 'done');
       assert.equal(first.subject, 'nightly');
@@ -429,7 +434,7 @@ describe('backups that a platform keeps', () => {
       platform.removal = [told];
       const made = await planDeletion();
       platform.removal = [warned];
-      await fails(deleteAs(made), 'core.planChanged');
+      await assertFails(deleteAs(made), 'core.planChanged');
       assert.ok(!platform.calls.includes('remove'));
       await isFree();
     });
@@ -437,7 +442,7 @@ describe('backups that a platform keeps', () => {
     it('not where something blocks', async () => {
       platform.removal = [blocker];
       const made = await planDeletion();
-      const error = await fails(
+      const error = await assertFails(
         deleteAs(made),
         'core.notRemovable',
         /nightly can't be deleted: It is busy/,
@@ -455,9 +460,9 @@ describe('backups that a platform keeps', () => {
   describe('kept as long as the platform says', () => {
     it('is read and planned while others work, and written while nobody does', async () => {
       const held = await parts.vault.lock('prod', 'backup');
-      assert.deepEqual(await retentionOf(parts).read(context), settings);
+      assert.deepEqual(await hostedRetentionOf(parts).read(context), settings);
       const change = { kind: 'staging', policy: { schedules: [] } };
-      const made = await retentionOf(parts).plan(change, context);
+      const made = await hostedRetentionOf(parts).plan(change, context);
       assert.deepEqual(made.change, change);
       await held.release();
       await refusedWhileLocked(() => writeRetention(parts, made, context));
@@ -474,9 +479,9 @@ describe('backups that a platform keeps', () => {
     for (const [what, now] of changes) {
       it(`is not written where ${what} since the plan was made`, async () => {
         platform.policy = { items: [told] };
-        const made = await retentionOf(parts).plan(retentionPlan.change, context);
+        const made = await hostedRetentionOf(parts).plan(retentionPlan.change, context);
         platform.policy = { items: [told], ...now };
-        await fails(writeRetention(parts, made, context), 'core.planChanged');
+        await assertFails(writeRetention(parts, made, context), 'core.planChanged');
         assert.deepEqual(platform.calls, []);
         await isFree();
       });
@@ -484,8 +489,8 @@ describe('backups that a platform keeps', () => {
 
     it('is not written where the plan is blocked', async () => {
       platform.policy = { items: [blocker] };
-      const made = await retentionOf(parts).plan(retentionPlan.change, context);
-      await fails(writeRetention(parts, made, context), 'core.badRetention', /It is busy/);
+      const made = await hostedRetentionOf(parts).plan(retentionPlan.change, context);
+      await assertFails(writeRetention(parts, made, context), 'core.badRetention', /It is busy/);
       assert.deepEqual(platform.calls, []);
       await isFree();
     });
@@ -497,14 +502,14 @@ describe('backups that a platform keeps', () => {
       const removal = await planDeletion();
       platform.calls.length = 0;
       platform.missing = ['restore', 'remove'];
-      await fails(run(made), 'core.unsupported');
-      await fails(deleteAs(removal), 'core.unsupported');
+      await assertFails(run(made), 'core.unsupported');
+      await assertFails(deleteAs(removal), 'core.unsupported');
       assert.deepEqual(platform.calls, ['planRestore', 'planRemove']);
       platform.missing = ['planRestore', 'planRemove'];
-      await fails(plan(), 'core.unsupported', /Letters/);
-      await fails(planDeletion(), 'core.unsupported');
-      await fails(
-        fetchHosted(parts, { id: 'one', origin: { kind: 'manual' } }, context),
+      await assertFails(plan(), 'core.unsupported', /Letters/);
+      await assertFails(planDeletion(), 'core.unsupported');
+      await assertFails(
+        downloadHosted(parts, { id: 'one', origin: { kind: 'manual' } }, context),
         'core.unsupported',
       );
       await isFree();
@@ -513,12 +518,12 @@ describe('backups that a platform keeps', () => {
     it('are refused where the system keeps none, and has no retention', async () => {
       const { status, inventory, close } = platform;
       parts = { ...parts, adapter: { status, inventory, close } as unknown as HostedAdapter };
-      await fails(
-        Promise.resolve().then(() => hostedOf(parts).list(context)),
+      await assertFails(
+        Promise.resolve().then(() => hostedBackupsOf(parts).list(context)),
         'core.unsupported',
       );
-      await fails(backUp(parts, {}, context), 'core.unsupported');
-      await fails(
+      await assertFails(backUp(parts, {}, context), 'core.unsupported');
+      await assertFails(
         writeRetention(parts, retentionPlan, context),
         'core.unsupported',
         /no retention settings/,
@@ -534,9 +539,9 @@ describe('backups that a platform keeps', () => {
       open: () => Promise.reject(new Error('Not read.')),
     };
     const attempt = planRestore(source, parts, { safetyBackup: false }, context);
-    await fails(attempt, 'core.unsupported', /^Exports of Letters .*not restored/);
+    await assertFails(attempt, 'core.unsupported', /^Exports of Letters .*not restored/);
     const made = { cluster: 'prod', possible: true, items: [] } as unknown as RestorePlan;
-    await fails(restore(source, parts, { plan: made }, context), 'core.unsupported');
+    await assertFails(restore(source, parts, { plan: made }, context), 'core.unsupported');
     await isFree();
   });
 });

@@ -2,18 +2,21 @@ import assert from 'node:assert/strict';
 import { dcos } from '../../../src/systems/dcos/definition';
 import { labelProblem } from '../../../src/core/model';
 import type { HostedBackup, HostedState } from '../../../src/core/model';
-import { sideOf } from '../../../src/core/operations/context';
+import { backupStorageOf } from '../../../src/core/operations/context';
 import type { ClusterParts } from '../../../src/core/operations/context';
 import { planPrune, prune } from '../../../src/core/operations/prune';
 import { scheduledBackup } from '../../../src/core/operations/scheduled';
-import { scheduledBy, scheduledLabel } from '../../../src/core/policy/hosted';
+import { parseScheduledLabel, scheduledLabel } from '../../../src/core/policy/hosted';
 import { temporaryVault } from '../vault/fixtures';
-import { coreContext, fails, lettersSystem } from './fakes';
+import { coreContext, assertFails, lettersSystem } from './fakes';
 
 const NOW = new Date('2026-11-22T12:00:00.000Z');
 const POLICY = { schedules: [{ interval: '1d', count: 2 }], manualCount: 0 };
 
-const onPlatform = (parts: ClusterParts) => ({ ...sideOf(parts, undefined), policy: POLICY });
+const onPlatform = (parts: ClusterParts) => ({
+  ...backupStorageOf(parts, undefined),
+  policy: POLICY,
+});
 
 describe('backups that a schedule has made on a platform', () => {
   const listed: HostedBackup[] = [];
@@ -62,7 +65,7 @@ describe('backups that a schedule has made on a platform', () => {
     assert.equal(label, 'auto-9999M-261122120000');
     assert.equal(labelProblem(label, dcos), undefined);
     for (const name of [label, `prod-20261122T120000Z-${label}.tar`]) {
-      const told = scheduledBy({ name } as HostedBackup);
+      const told = parseScheduledLabel({ name } as HostedBackup);
       assert.deepEqual(told, { schedule: '9999M', at: NOW.getTime() + 999 });
     }
     for (const name of [
@@ -71,7 +74,7 @@ describe('backups that a schedule has made on a platform', () => {
       'xauto-1d-261122120000',
       'auto-1d-269922120000',
     ]) {
-      assert.equal(scheduledBy({ name } as HostedBackup), undefined, name);
+      assert.equal(parseScheduledLabel({ name } as HostedBackup), undefined, name);
     }
   });
 
@@ -127,7 +130,7 @@ describe('backups that a schedule has made on a platform', () => {
       planRemove: () => Promise.resolve({ backup: listed[0], items }),
     };
     const refusing = { ...parts, adapter: { hosted: () => hosted } as never };
-    await fails(prune(onPlatform(refusing), context), 'core.notRemovable', /in use/);
+    await assertFails(prune(onPlatform(refusing), context), 'core.notRemovable', /in use/);
     // The policy does not apply if the platform can't delete backups, or has its own retention.
     for (const more of [{ hosted: { title: 'There', fetch: false } }, { retention: true }]) {
       const capabilities = { ...definition.capabilities, ...more };

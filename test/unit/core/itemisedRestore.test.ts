@@ -15,8 +15,8 @@ import type { PlannedChange, RestorePlanItem } from '../../../src/core/plan';
 import type { ItemisedAdapter } from '../../../src/core/ports';
 import { createEncryptor } from '../../../src/openpgp/encryptor';
 import { openFolderVault } from '../../../src/vault/folderVault';
-import { stored } from '../../support/made';
-import { coreContext, fails, letters, lettersSystem } from './fakes';
+import { expectStored } from '../../support/made';
+import { coreContext, assertFails, lettersFormat, lettersSystem } from './fakes';
 
 const context = coreContext();
 
@@ -86,7 +86,7 @@ describe('a restore object by object', () => {
       definition,
       adapter: cluster,
       vault: openFolderVault({ folder, clock: context.clock, log: context.log }),
-      format: letters,
+      format: lettersFormat,
       encryptor: createEncryptor(),
       encryption: { kind: 'none' },
       decryption: {},
@@ -192,7 +192,7 @@ describe('a restore object by object', () => {
     const made = await plan();
     cluster.lacks = ['letter/a'];
     const run = restore(source('then end'), parts, { plan: made }, context);
-    await fails(run, 'core.notRestorable', /nothing was changed\. Missing: letter\/a/);
+    await assertFails(run, 'core.notRestorable', /nothing was changed\. Missing: letter\/a/);
     assert.ok(!cluster.calls.some((call) => call.startsWith('apply')));
   });
 
@@ -200,7 +200,7 @@ describe('a restore object by object', () => {
     const made = await plan();
     cluster.changes = [change('letter/a', 'update'), change('letter/b', 'leave')];
     const run = restore(source('then end'), parts, { plan: made }, context);
-    await fails(run, 'core.planChanged', /letter\/a/);
+    await assertFails(run, 'core.planChanged', /letter\/a/);
     assert.ok(!cluster.calls.some((call) => call.startsWith('apply')));
     assert.deepEqual(await parts.vault.list('prod'), []);
   });
@@ -215,13 +215,13 @@ describe('a restore object by object', () => {
     const made = await plan();
     cluster.items = [{ severity: 'blocker', code: 'letters.gone', title: 'It is gone' }];
     const run = restore(source('then end'), parts, { plan: made }, context);
-    await fails(run, 'core.notRestorable', /It is gone/);
+    await assertFails(run, 'core.notRestorable', /It is gone/);
   });
 
   it('never ends the stream of another backup than the planned one', async () => {
     const made = await plan();
     const run = restore(source('else end'), parts, { plan: made }, context);
-    await fails(run, 'core.planChanged', /has changed since/);
+    await assertFails(run, 'core.planChanged', /has changed since/);
     assert.equal(cluster.applied, '');
   });
 
@@ -259,7 +259,7 @@ describe('a restore object by object', () => {
     assert.deepEqual(await resumeInterrupted(parts, context), []);
     cluster.left = ['service x'];
     const held = await parts.vault.lock('prod', 'backup');
-    await fails(resumeInterrupted(parts, context), 'vault.locked', /prod/);
+    await assertFails(resumeInterrupted(parts, context), 'vault.locked', /prod/);
     assert.deepEqual(cluster.calls, []);
     await held.release();
     assert.deepEqual(await resumeInterrupted(parts, context), ['Brought back.']);
@@ -268,10 +268,14 @@ describe('a restore object by object', () => {
 
   it('refuses parts and objects that a backup does not have, and a backup of nothing', async () => {
     const ask = (scope: BackupScope) =>
-      stored(backUp(parts, { scope, origin: { kind: 'manual' } }, context));
-    await fails(ask({ parts: ['consonants'] }), 'core.unsupported', /part "consonants"/);
-    await fails(ask({ only: [{ kind: 'word', name: 'a' }] }), 'core.unsupported', /type "word"/);
-    await fails(ask({ parts: [] }), 'core.unsupported', /Nothing was selected/);
+      expectStored(backUp(parts, { scope, origin: { kind: 'manual' } }, context));
+    await assertFails(ask({ parts: ['consonants'] }), 'core.unsupported', /part "consonants"/);
+    await assertFails(
+      ask({ only: [{ kind: 'word', name: 'a' }] }),
+      'core.unsupported',
+      /type "word"/,
+    );
+    await assertFails(ask({ parts: [] }), 'core.unsupported', /Nothing was selected/);
     assert.deepEqual(cluster.calls, []);
     const scope = { parts: ['vowels'], only: [{ kind: 'letter', name: 'a' }] };
     const { manifest } = await ask(scope);

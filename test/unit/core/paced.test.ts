@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
-import { paced } from '../../../src/core/operations/streams';
+import { throttleSource } from '../../../src/core/operations/streams';
 import type { Pacer } from '../../../src/core/operations/streams';
 import type { StoredSource } from '../../../src/core/operations/source';
-import { fails } from './fakes';
+import { assertFails } from './fakes';
 
 /** A clock that advances only during sleeps. */
-class FakePacer implements Pacer {
+class MockPacer implements Pacer {
   time = 0;
   slept: number[] = [];
   now = () => this.time;
@@ -40,11 +40,11 @@ describe('a paced source', () => {
   it('gives the same bytes, and never more by a time than the rate allows', async () => {
     const bytes = Buffer.from(Array.from({ length: 1_000_000 }, (_, i) => (i * 7) % 251));
     const source = sourceOf([bytes.subarray(0, 700_000), bytes.subarray(700_000)]);
-    const pacer = new FakePacer();
+    const pacer = new MockPacer();
     const rate = 100_000;
     const got: Uint8Array[] = [];
     let arrived = 0;
-    const stream = await paced(source, rate, none, pacer).open();
+    const stream = await throttleSource(source, rate, none, pacer).open();
     for await (const piece of stream as AsyncIterable<Uint8Array>) {
       got.push(piece);
       arrived += piece.length;
@@ -63,8 +63,8 @@ describe('a paced source', () => {
 
   it('lets a reader that was slow for a while not catch up', async () => {
     const source = sourceOf(Array.from({ length: 40 }, () => Buffer.alloc(25_000)));
-    const pacer = new FakePacer();
-    const stream = await paced(source, 100_000, none, pacer).open();
+    const pacer = new MockPacer();
+    const stream = await throttleSource(source, 100_000, none, pacer).open();
     let count = 0;
     let slept = 0;
     for await (const _ of stream as AsyncIterable<Uint8Array>) {
@@ -81,7 +81,7 @@ describe('a paced source', () => {
 
   it('reads no further than it is asked', async () => {
     const source = sourceOf(Array.from({ length: 100 }, () => Buffer.alloc(10_000)));
-    const stream = await paced(source, 40_000, none, new FakePacer()).open();
+    const stream = await throttleSource(source, 40_000, none, new MockPacer()).open();
     const pieces = (stream as AsyncIterable<Uint8Array>)[Symbol.asyncIterator]();
     await pieces.next();
     assert.ok(source.taken() <= 60_000, String(source.taken()));
@@ -92,7 +92,7 @@ describe('a paced source', () => {
     const source = sourceOf([Buffer.alloc(1_000_000)]);
     const stop = new AbortController();
     // A real wait: at this rate it would take three months.
-    const stream = await paced(source, 0.1, stop.signal).open();
+    const stream = await throttleSource(source, 0.1, stop.signal).open();
     let arrived = 0;
     const reading = (async () => {
       for await (const piece of stream as AsyncIterable<Uint8Array>) {
@@ -100,7 +100,7 @@ describe('a paced source', () => {
         stop.abort();
       }
     })();
-    await fails(reading, 'core.cancelled');
+    await assertFails(reading, 'core.cancelled');
     assert.ok(arrived < 20_000);
   });
 });

@@ -1,5 +1,11 @@
 import assert from 'node:assert/strict';
-import { clusterOfFolder, isInside, oneSpelling, pathKey, samePath } from '../../../src/core/paths';
+import {
+  clusterOfFolder,
+  isInside,
+  canonicalPath,
+  pathKey,
+  samePath,
+} from '../../../src/core/paths';
 
 describe('one notion of the same path', () => {
   const same: [NodeJS.Platform, string, string][] = [
@@ -53,7 +59,7 @@ describe('one notion of the same path', () => {
   });
 
   it('names a folder as it was named first', () => {
-    assert.equal(oneSpelling('Q:\\Vault', 'win32'), 'Q:\\Vault');
-    assert.equal(oneSpelling('q:\\vault\\', 'win32'), 'Q:\\Vault');
+    assert.equal(canonicalPath('Q:\\Vault', 'win32'), 'Q:\\Vault');
+    assert.equal(canonicalPath('q:\\vault\\', 'win32'), 'Q:\\Vault');
   });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { editConfig } from '../../../src/core/config/edit';
-import { editPolicy, offsetOf, readPolicy } from '../../../src/core/config/policyText';
+import { editPolicy, fieldOffset, readPolicy } from '../../../src/core/config/policyText';
 
 const TEXT = `{
   // For all.
@@ -36,7 +36,7 @@ const SCHEDULES = [
 const OWN = { schedules: SCHEDULES, verify: { every: '30d', rate: 20 }, manualCount: 3 };
 
 /** Lines that are not in the other text. */
-const linesBut = (text: string, other: string) =>
+const linesNotIn = (text: string, other: string) =>
   text.split('\n').filter((line) => !other.split('\n').includes(line));
 
 describe('A policy in the text of a configuration', () => {
@@ -70,7 +70,7 @@ describe('A policy in the text of a configuration', () => {
   it('changes nothing but the figure that was changed', () => {
     const schedules = SCHEDULES.map((row) => (row.interval === '1d' ? { ...row, count: 14 } : row));
     const text = editPolicy(TEXT, 'prod', { ...OWN, schedules });
-    assert.deepEqual(linesBut(text, TEXT), [
+    assert.deepEqual(linesNotIn(text, TEXT), [
       '          { "interval": "1d", "count": 14 }, // a week',
     ]);
     assert.equal(text.split('\n').length, TEXT.split('\n').length);
@@ -82,8 +82,8 @@ describe('A policy in the text of a configuration', () => {
       schedules: SCHEDULES.filter((row) => row.interval !== '1d'),
     });
     assert.deepEqual(readPolicy(text, 'prod').own?.schedules, [SCHEDULES[0], SCHEDULES[2]]);
-    assert.deepEqual(linesBut(text, TEXT), []);
-    assert.deepEqual(linesBut(TEXT, text), [
+    assert.deepEqual(linesNotIn(text, TEXT), []);
+    assert.deepEqual(linesNotIn(TEXT, text), [
       '          { "interval": "1d", "count": 7 }, // a week',
     ]);
     const shorter = editPolicy(TEXT, 'prod', {
@@ -133,11 +133,11 @@ describe('A policy in the text of a configuration', () => {
 
   it('is found in the text, or what comes closest', () => {
     const at = (field: string, cluster = 'prod') =>
-      TEXT.slice(offsetOf(TEXT, cluster, field)).split('\n')[0];
+      TEXT.slice(fieldOffset(TEXT, cluster, field)).split('\n')[0];
     assert.match(at('policy') ?? '', /^"policy": \{/);
     assert.match(at('encryption') ?? '', /^"encryption"/);
     assert.equal(at('vault'), '"vault": "./vault",');
     assert.match(at('policy.after', 'test') ?? '', /^"test": /);
-    assert.equal(offsetOf('', 'x', 'policy'), 0);
+    assert.equal(fieldOffset('', 'x', 'policy'), 0);
   });
 });

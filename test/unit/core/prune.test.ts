@@ -3,12 +3,17 @@ import { readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ulid } from 'ulid';
 import type { Manifest } from '../../../src/core/model';
-import { goingOf, isHeldUp, planPrune, prune } from '../../../src/core/operations/prune';
+import {
+  itemsToDelete,
+  isStoppedByGuard,
+  planPrune,
+  prune,
+} from '../../../src/core/operations/prune';
 import type { Vault } from '../../../src/core/ports';
 import type { FolderVault } from '../../../src/vault/folderVault';
 import { vaultErrors } from '../../../src/vault/errors';
 import { someManifest, temporaryVault } from '../vault/fixtures';
-import { coreContext, fails } from './fakes';
+import { coreContext, assertFails } from './fakes';
 
 const NOW = new Date('2026-11-22T12:00:00.000Z');
 const POLICY = { schedules: [{ interval: '1d', count: 2 }], manualCount: 1 };
@@ -91,7 +96,7 @@ describe('a prune', () => {
     await make(2);
     const plan = await planPrune(parts(), contextAt());
     assert.deepEqual(
-      goingOf(plan, undefined).map(({ id }) => id),
+      itemsToDelete(plan, undefined).map(({ id }) => id),
       [first],
     );
     // Now one more backup could be deleted, and the one in the plan is pinned.
@@ -113,7 +118,7 @@ describe('a prune', () => {
     const newest = await make(0.1, { verification: undefined });
     const plan = await planPrune(parts(), contextAt());
     assert.equal(plan.stopped?.code, 'newestUnverified');
-    assert.ok(isHeldUp(plan));
+    assert.ok(isStoppedByGuard(plan));
     assert.equal(plan.frees, 0);
     const result = await prune(parts(), contextAt());
     assert.deepEqual([result.removed, result.stopped?.code], [[], 'newestUnverified']);
@@ -131,7 +136,7 @@ describe('a prune', () => {
       id === ids[1]
         ? Promise.reject(vaultErrors.notRemoved({ message: 'It sticks.' }))
         : vault.remove(id);
-    const error = await fails(
+    const error = await assertFails(
       prune(parts(POLICY, { remove: failing }), contextAt()),
       'vault.notRemoved',
       /It sticks\. 1 of 3 backups was deleted. The others were kept\./,
@@ -167,7 +172,7 @@ describe('a prune', () => {
     };
     const cut = prune(parts(POLICY, { remove: removing }), contextAt(NOW, stop.signal));
     const told = /^Cancelled\. 2 of 4 backups were deleted. The others were kept\.$/;
-    const error = await fails(cut, 'core.cancelled', told);
+    const error = await assertFails(cut, 'core.cancelled', told);
     assert.doesNotMatch(error.next, /Nothing was kept/);
     assert.equal((await there()).length, 4);
     await (await vault.lock('prod', 'test')).release();
@@ -250,7 +255,7 @@ describe('a prune', () => {
     await writeFile(await pathOf(good), bytes);
     const policy = { schedules: [{ interval: '1d', count: 1 }], manualCount: 1 };
     const plan = await planPrune(parts(policy), contextAt());
-    const going = (one: typeof plan) => goingOf(one, undefined).map(({ id }) => id);
+    const going = (one: typeof plan) => itemsToDelete(one, undefined).map(({ id }) => id);
     assert.ok(going(plan).includes(before), 'by what the checks say');
     const { removed } = await prune({ ...parts(policy), plan }, contextAt());
     assert.equal(removed.length, 2);
@@ -275,7 +280,7 @@ describe('a prune', () => {
   it('waits for nobody who works on the cluster', async () => {
     await make(9);
     const held = await vault.lock('prod', 'backup');
-    await fails(prune(parts(), contextAt()), 'vault.locked');
+    await assertFails(prune(parts(), contextAt()), 'vault.locked');
     await held.release();
   });
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import markdownIt from 'markdown-it';
 import type { Backup } from '../../../src/core/model';
-import { fetchSteps } from '../../../src/core/recoveryFetch';
-import { recoverySheet, sheetCluster } from '../../../src/core/recoverySheet';
+import { downloadSteps } from '../../../src/core/recoveryFetch';
+import { recoverySheet, recoverySheetCluster } from '../../../src/core/recoverySheet';
 import { parseConfig } from '../../../src/core/config/parse';
 import { systemById, systems } from '../../../src/systems/registry';
 
@@ -22,7 +22,7 @@ describe('The recovery sheet', () => {
     const commands = (newest: Backup, ...others: Backup[]) => {
       const backups = [...others, newest];
       const known = { newest, backups, remotes: new Map(), ending: '.snap' };
-      return fetchSteps({ ...place, copies }, known).map((step) => step.commands);
+      return downloadSteps({ ...place, copies }, known).map((step) => step.commands);
     };
     const usual = commands(
       backup('prod-20261220T090000Z-abc123.snap'),
@@ -60,7 +60,7 @@ cp "$from/$name" backup.plain`,
       copies: ['rclone:safe:'],
     };
     const known = { newest: undefined, backups: [], remotes, ending: '.snap' };
-    assert.deepEqual(fetchSteps(place, known)[2]?.commands.split('\n').slice(0, 4), [
+    assert.deepEqual(downloadSteps(place, known)[2]?.commands.split('\n').slice(0, 4), [
       'rclone config create nas sftp host nas.example.com >/dev/null',
       "read -rsp 'password of safe: ' password",
       'rclone config create safe crypt remote nas:safe password "$password" >/dev/null',
@@ -92,7 +92,7 @@ cp "$from/$name" backup.plain`,
     assert.ok(config);
     const sheet = (backups: Backup[] | string) => {
       const facts = { backups, remotes: new Map(), env: {} };
-      return recoverySheet([sheetCluster(config, systemById('consul'), facts)], new Date());
+      return recoverySheet([recoverySheetCluster(config, systemById('consul'), facts)], new Date());
     };
     const system = { kind: 'consul' };
     const rehearsed = (day: number, result: 'ok' | 'damaged') =>

@@ -6,17 +6,17 @@ import {
   destructiveChanges,
   isChosen,
   nameProblem,
-  policyOf,
+  conflictPolicyOf,
   selectorOf,
-  selects,
+  selectorMatches,
   withAccepted,
   withAnswer,
   withChosen,
   withName,
-  withPolicy,
+  withConflictPolicy,
 } from '../../../src/core/restoreChoices';
 import { change } from '../../support/plans';
-import { countsText } from '../../../src/sheets/changes';
+import { statusCountsText } from '../../../src/sheets/changes';
 
 const NAMES = ['a', 'b', 'web_api', 'data'];
 const changes = fc.uniqueArray(
@@ -77,7 +77,7 @@ describe('Choosing objects of a backup', () => {
       fc.property(changes, (all) => {
         for (const one of all) {
           assert.deepEqual(
-            all.filter((other) => selects(selectorOf(one), other)),
+            all.filter((other) => selectorMatches(selectorOf(one), other)),
             [one],
           );
         }
@@ -87,10 +87,10 @@ describe('Choosing objects of a backup', () => {
 
   it('knows a stack, a name on any node, and the swarm itself', () => {
     const volume = change('volume/n1/data', { group: 'web' });
-    assert.ok(selects({ kind: 'stack', name: 'web' }, volume));
-    assert.ok(selects({ kind: 'volume', name: 'data' }, volume));
-    assert.ok(!selects({ kind: 'volume', name: 'n2/data' }, volume));
-    assert.ok(!selects({ kind: 'service', name: 'data' }, volume));
+    assert.ok(selectorMatches({ kind: 'stack', name: 'web' }, volume));
+    assert.ok(selectorMatches({ kind: 'volume', name: 'data' }, volume));
+    assert.ok(!selectorMatches({ kind: 'volume', name: 'n2/data' }, volume));
+    assert.ok(!selectorMatches({ kind: 'service', name: 'data' }, volume));
     assert.deepEqual(selectorOf(change('swarm')), { kind: 'swarm', name: 'swarm' });
   });
 });
@@ -98,11 +98,14 @@ describe('Choosing objects of a backup', () => {
 describe('What a person says to a restore', () => {
   it('has one policy for all and others for single objects', () => {
     const all: RestoreChoices = { conflict: 'replace' };
-    assert.equal(policyOf({}, 'a'), 'skip');
-    assert.equal(policyOf(all, 'a'), 'replace');
-    const own = withPolicy(all, 'a', 'rename');
-    assert.deepEqual([policyOf(own, 'a'), policyOf(own, 'b')], ['rename', 'replace']);
-    assert.equal(policyOf(withPolicy(own, 'a', undefined), 'a'), 'replace');
+    assert.equal(conflictPolicyOf({}, 'a'), 'skip');
+    assert.equal(conflictPolicyOf(all, 'a'), 'replace');
+    const own = withConflictPolicy(all, 'a', 'rename');
+    assert.deepEqual(
+      [conflictPolicyOf(own, 'a'), conflictPolicyOf(own, 'b')],
+      ['rename', 'replace'],
+    );
+    assert.equal(conflictPolicyOf(withConflictPolicy(own, 'a', undefined), 'a'), 'replace');
   });
 
   it('takes names, answers and what is accepted, and takes them back', () => {
@@ -151,9 +154,9 @@ describe('A plan in figures', () => {
 
   it('counts what is chosen, and tells what is not', () => {
     assert.deepEqual(countActions(all), { create: 1, update: 1, leave: 0, conflict: 1, cannot: 0 });
-    assert.equal(countsText(all), '1 create, 1 update, 1 conflict, 1 not chosen');
-    assert.equal(countsText([change('a', { chosen: false })]), '1 not chosen');
-    assert.equal(countsText([]), 'nothing chosen');
+    assert.equal(statusCountsText(all), '1 create, 1 update, 1 conflict, 1 not chosen');
+    assert.equal(statusCountsText([change('a', { chosen: false })]), '1 not chosen');
+    assert.equal(statusCountsText([]), 'nothing chosen');
   });
 
   it('calls destructive only what will be done', () => {
@@ -166,7 +169,7 @@ describe('A plan in figures', () => {
   it('tells results', () => {
     const result = (id: string, kind: 'done' | 'failed' | 'notReached') => ({ id, result: kind });
     assert.equal(
-      countsText([result('a', 'failed'), result('b', 'done'), result('c', 'notReached')]),
+      statusCountsText([result('a', 'failed'), result('b', 'done'), result('c', 'notReached')]),
       '1 done, 1 failed, 1 not started',
     );
   });

@@ -10,7 +10,7 @@ import type { Vault } from '../../../src/core/ports';
 import type { FolderVault } from '../../../src/vault/folderVault';
 import { createEncryptor } from '../../../src/openpgp/encryptor';
 import { temporaryVault, writeBackup } from '../vault/fixtures';
-import { coreContext, fails, letters, lettersSystem } from './fakes';
+import { coreContext, assertFails, lettersFormat, lettersSystem } from './fakes';
 
 const NOW = new Date('2026-11-22T12:00:00.000Z');
 const SINCE = '2026-11-22T11:00:00.000Z';
@@ -44,7 +44,7 @@ describe('a scheduled backup', () => {
       },
     } as never,
     vault: { ...vault, ...over },
-    format: letters,
+    format: lettersFormat,
     encryptor: createEncryptor(),
     encryption: { kind: 'none' },
     decryption: {},
@@ -59,7 +59,7 @@ describe('a scheduled backup', () => {
       clock: { now: () => now },
     });
   const made = async () => (await vault.list('prod')).map(({ manifest }) => manifest.id);
-  async function there(created: string, kind: 'schedule' | 'manual' = 'schedule') {
+  async function addBackup(created: string, kind: 'schedule' | 'manual' = 'schedule') {
     const { manifest } = await writeBackup(vault, Buffer.from('x'), { created: new Date(created) });
     const origin = kind === 'schedule' ? { kind, schedule: '1h' } : { kind };
     await vault.update(manifest.id, (before) => ({ ...before, origin }));
@@ -92,21 +92,21 @@ describe('a scheduled backup', () => {
   });
 
   it('is none where one was begun since the planned moment, at its very beginning, too', async () => {
-    await there(SINCE);
+    await addBackup(SINCE);
     assert.equal(await run(), undefined);
     assert.deepEqual(story, []);
   });
 
   it('is made where those there are do not count: before, by hand, or dated after now', async () => {
-    await there('2026-11-22T10:59:59.999Z');
-    await there('2026-11-22T11:30:00.000Z', 'manual');
-    await there('2026-11-22T12:00:00.001Z');
+    await addBackup('2026-11-22T10:59:59.999Z');
+    await addBackup('2026-11-22T11:30:00.000Z', 'manual');
+    await addBackup('2026-11-22T12:00:00.001Z');
     assert.ok((await run()) !== undefined);
     assert.equal((await made()).length, 4);
   });
 
   it('is none where the moment has had its own, wherever that is now, also for one who was started since', async () => {
-    await there('2026-11-22T09:00:00.000Z');
+    await addBackup('2026-11-22T09:00:00.000Z');
     const { id } = (await run()) ?? {};
     await vault.remove(id ?? '');
     assert.equal(await run(), undefined);
@@ -120,7 +120,7 @@ describe('a scheduled backup', () => {
   });
 
   it('is made where the one of its moment is gone and no good one is left', async () => {
-    await there('2026-11-22T09:00:00.000Z');
+    await addBackup('2026-11-22T09:00:00.000Z');
     const { id } = (await run()) ?? {};
     await vault.remove(id ?? '');
     const [other] = await vault.list('prod');
@@ -137,17 +137,17 @@ describe('a scheduled backup', () => {
 
   it('is made also where that can be noted nowhere', async () => {
     const full = () => Promise.reject(new Error('There is no room.'));
-    assert.ok((await run(parts({ noteServed: full }))) !== undefined);
+    assert.ok((await run(parts({ writeLastScheduled: full }))) !== undefined);
     assert.equal((await made()).length, 1);
   });
 
   it('is noted only once it is made', async () => {
     const before = () => Promise.reject(new Error('No.'));
     await assert.rejects(run(parts(), { before }));
-    assert.equal(await vault.lastServed('prod'), undefined);
+    assert.equal(await vault.readLastScheduled('prod'), undefined);
     await run();
     const served = { moment: Date.parse(SINCE), at: NOW.getTime() };
-    assert.deepEqual(await vault.lastServed('prod'), served);
+    assert.deepEqual(await vault.readLastScheduled('prod'), served);
   });
 
   it('is found by whoever asked while it was made: the look comes after the lock', async () => {
@@ -167,7 +167,7 @@ describe('a scheduled backup', () => {
 
   it('waits for nobody who works on the cluster', async () => {
     const held = await vault.lock('prod', 'restore');
-    await fails(run(), 'vault.locked');
+    await assertFails(run(), 'vault.locked');
     await held.release();
     assert.deepEqual([story, await made()], [[], []]);
   });
@@ -175,10 +175,14 @@ describe('a scheduled backup', () => {
   it('asks nobody: what stops it, or takes something away, ends it', async () => {
     const announcing = lettersSystem({ announces: true });
     items = [{ severity: 'blocker', code: 'x.stop', title: 'It is broken', detail: 'Mend it' }];
-    const blocked = await fails(run(parts({}, announcing)), 'core.backupBlocked', /It is broken/);
+    const blocked = await assertFails(
+      run(parts({}, announcing)),
+      'core.backupBlocked',
+      /It is broken/,
+    );
     assert.equal(blocked.next, 'Mend it.');
     items = [{ severity: 'warning', code: 'x.off', title: 'Services stop', destructive: true }];
-    await fails(
+    await assertFails(
       run(parts({}, announcing)),
       'core.backupBlocked',
       /can't run automatically.*Services stop/,
@@ -190,7 +194,7 @@ describe('a scheduled backup', () => {
 
   it('is none of ours where the platform has schedules of its own', async () => {
     const own = lettersSystem({ retention: true });
-    await fails(run(parts({}, own)), 'core.unsupported', /its own schedules/);
+    await assertFails(run(parts({}, own)), 'core.unsupported', /its own schedules/);
     assert.deepEqual(story, []);
   });
 });

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import { coreErrors } from '../../../src/core/errors';
 import type { Backup } from '../../../src/core/model';
-import { scheduledCheck } from '../../../src/core/operations/scheduled';
-import { checkBackup } from '../../../src/core/operations/verify';
-import { policyBackup } from '../../../src/core/policy/policyBackup';
+import { scheduledVerification } from '../../../src/core/operations/scheduled';
+import { verifyUnattended } from '../../../src/core/operations/verify';
+import { toPolicyBackup } from '../../../src/core/policy/policyBackup';
 import type { Encryptor } from '../../../src/core/ports';
 import { createEncryptor } from '../../../src/openpgp/encryptor';
 import { sha256, temporaryVault, writeBackup } from '../vault/fixtures';
 import type { FolderVault } from '../../../src/vault/folderVault';
-import { coreContext, fails, letters } from './fakes';
+import { coreContext, assertFails, lettersFormat } from './fakes';
 
 describe('a scheduled check', () => {
   let vault: FolderVault;
@@ -25,20 +25,20 @@ describe('a scheduled check', () => {
   const context = coreContext();
   const run = () => ({ vault, cluster: 'prod', id: backup.manifest.id });
   const check = async (found: Backup, encryptor: Encryptor = createEncryptor()) =>
-    checkBackup(
+    verifyUnattended(
       {
         name: found.manifest.file,
         size: found.manifest.bytes,
         backup: found,
         open: () => vault.read(found),
       },
-      { vault, format: letters, encryptor, decryption: {} },
+      { vault, format: lettersFormat, encryptor, decryption: {} },
       coreContext(),
     );
   const stored = async () => (await vault.get(backup.manifest.id))?.manifest.verification;
 
   it('keeps what it found, and frees its lock', async () => {
-    const result = await scheduledCheck(run(), (found) => check(found), context);
+    const result = await scheduledVerification(run(), (found) => check(found), context);
     assert.equal(result?.verification.result, 'ok');
     assert.equal((await stored())?.result, 'ok');
     assert.equal((await stored())?.of, undefined, 'it was read to its end');
@@ -50,11 +50,11 @@ describe('a scheduled check', () => {
   it('holds up no backup, and is held up by none', async () => {
     const working = await vault.lock('prod', 'backup');
     let begun = 0;
-    await scheduledCheck(
+    await scheduledVerification(
       run(),
       async (found) => {
         begun += 1;
-        await fails(vault.lock('prod', 'prune'), 'vault.locked', /in use/);
+        await assertFails(vault.lock('prod', 'prune'), 'vault.locked', /in use/);
         await working.release();
         await (await vault.lock('prod', 'prune')).release();
         return check(found);
@@ -66,10 +66,10 @@ describe('a scheduled check', () => {
 
   it('leaves to another what that one is at', async () => {
     let second: unknown = 'not asked';
-    await scheduledCheck(
+    await scheduledVerification(
       run(),
       async (found) => {
-        second = await scheduledCheck(
+        second = await scheduledVerification(
           run(),
           () => Promise.reject(new Error('It is read twice.')),
           context,
@@ -83,13 +83,18 @@ describe('a scheduled check', () => {
 
   it('leaves one that another has just read', async () => {
     const rhythm = { every: '30d' };
-    assert.ok(await scheduledCheck({ ...run(), rhythm }, (found) => check(found), context));
+    assert.ok(
+      await scheduledVerification({ ...run(), schedule: rhythm }, (found) => check(found), context),
+    );
     const again = () => Promise.reject(new Error('It is read twice.'));
-    assert.equal(await scheduledCheck({ ...run(), rhythm }, again, context), undefined);
+    assert.equal(
+      await scheduledVerification({ ...run(), schedule: rhythm }, again, context),
+      undefined,
+    );
   });
 
   it('takes it as no error that the backup is deleted meanwhile', async () => {
-    const result = await scheduledCheck(
+    const result = await scheduledVerification(
       run(),
       async (found) => {
         await vault.remove(found.manifest.id);
@@ -98,21 +103,21 @@ describe('a scheduled check', () => {
       context,
     );
     assert.equal(result, undefined);
-    assert.equal(await scheduledCheck(run(), (found) => check(found), context), undefined);
+    assert.equal(await scheduledVerification(run(), (found) => check(found), context), undefined);
   });
 
   it('lets what kept it from looking be told', async () => {
     const broken = () => Promise.reject(coreErrors.unexpected({ message: 'No disk.' }));
-    await fails(scheduledCheck(run(), broken, context), 'core.unexpected');
+    await assertFails(scheduledVerification(run(), broken, context), 'core.unexpected');
     await rm(backup.path);
-    const missing = scheduledCheck(run(), (found) => check(found), context);
-    await fails(missing, 'vault.missingFile');
+    const missing = scheduledVerification(run(), (found) => check(found), context);
+    await assertFails(missing, 'vault.missingFile');
     await (await vault.lock('prod', 'verify', 'check')).release();
   });
 
   it('tells damage as a result, with the code in the manifest', async () => {
     await writeFile(backup.path, 'all of it, to the END');
-    const result = await scheduledCheck(run(), (found) => check(found), context);
+    const result = await scheduledVerification(run(), (found) => check(found), context);
     assert.equal(result?.verification.result, 'damaged');
     assert.equal(result.error?.code, 'snapshot.truncated');
     assert.equal((await stored())?.code, 'snapshot.truncated');
@@ -127,21 +132,21 @@ describe('a scheduled check', () => {
     };
 
     it('compares the stored bytes, and says that it was only those', async () => {
-      const result = await scheduledCheck(run(), (found) => check(found, locked), context);
+      const result = await scheduledVerification(run(), (found) => check(found, locked), context);
       assert.equal(result?.verification.result, 'ok');
       assert.equal((await stored())?.of, 'stored');
     });
 
     it('finds bytes that have changed, or are fewer', async () => {
       await writeFile(backup.path, 'all of it, to the END');
-      const changed = await scheduledCheck(run(), (found) => check(found, locked), context);
+      const changed = await scheduledVerification(run(), (found) => check(found, locked), context);
       assert.equal(changed?.error?.code, 'verify.storedHash');
       assert.deepEqual([(await stored())?.result, (await stored())?.of], ['damaged', 'stored']);
       await writeFile(backup.path, 'all of it');
-      const cut = await scheduledCheck(run(), (found) => check(found, locked), context);
+      const cut = await scheduledVerification(run(), (found) => check(found, locked), context);
       assert.equal(cut?.error?.code, 'verify.storedSize');
       await writeFile(backup.path, 'all of it, to the end');
-      await scheduledCheck(run(), (found) => check(found, locked), context);
+      await scheduledVerification(run(), (found) => check(found, locked), context);
       assert.equal((await stored())?.result, 'ok', 'brought back, it is whole');
     });
 
@@ -156,7 +161,7 @@ describe('a scheduled check', () => {
           message: 'Bits are wrong.',
         },
       }));
-      const result = await scheduledCheck(run(), (found) => check(found, locked), context);
+      const result = await scheduledVerification(run(), (found) => check(found, locked), context);
       assert.equal(result?.error?.code, 'openpgp.damaged');
       const now = await stored();
       assert.equal(now?.result, 'damaged');
@@ -164,15 +169,15 @@ describe('a scheduled check', () => {
     });
 
     it('makes nothing of a file that was never opened a verified one', async () => {
-      await scheduledCheck(run(), (found) => check(found, locked), context);
+      await scheduledVerification(run(), (found) => check(found, locked), context);
       const now = await vault.get(backup.manifest.id);
       assert.ok(now !== undefined);
       assert.equal(now.manifest.sha256.content, undefined);
-      assert.equal(policyBackup(now).check, 'none');
-      assert.ok(policyBackup(now).checked !== undefined);
+      assert.equal(toPolicyBackup(now).check, 'none');
+      assert.ok(toPolicyBackup(now).checked !== undefined);
       const sums = { ...now.manifest.sha256, content: sha256(Buffer.from('inside')) };
       const opened = { ...now, manifest: { ...now.manifest, sha256: sums } };
-      assert.equal(policyBackup(opened).check, 'ok');
+      assert.equal(toPolicyBackup(opened).check, 'ok');
     });
   });
 });

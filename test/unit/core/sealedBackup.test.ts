@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import type { ClusterParts } from '../../../src/core/operations/context';
-import { fetchHosted } from '../../../src/core/operations/backup';
+import { downloadHosted } from '../../../src/core/operations/backup';
 import type {
   BackupSource,
   HostedBackups,
@@ -46,7 +46,7 @@ async function settled(figure: () => number): Promise<number> {
   return figure();
 }
 
-interface Wishes {
+interface Overrides {
   /** Called with each chunk that is checked. */
   check?: (chunk: Uint8Array) => Promise<void>;
   /** Called at the end of the check. */
@@ -69,7 +69,7 @@ describe('a backup that arrives as an OpenPGP message', () => {
       clock: { now: () => new Date() },
     });
 
-  function formatOf({ check, finish }: Wishes): SnapshotFormat {
+  function formatOf({ check, finish }: Overrides): SnapshotFormat {
     let contentBytes = 0;
     const report = (): SnapshotReport => ({
       format: 'plain',
@@ -100,7 +100,7 @@ describe('a backup that arrives as an OpenPGP message', () => {
   }
 
   /** Downloads the stream from a mock platform. */
-  function fetch(stream: Readable, wishes: Wishes = {}, context: RunContext = testContext()) {
+  function fetch(stream: Readable, wishes: Overrides = {}, context: RunContext = testContext()) {
     const source: BackupSource = { stream, notes: [], sealed: true, ...wishes.source };
     const hosted: HostedBackups = {
       list: () => Promise.resolve({ backups: [], warnings: [] }),
@@ -130,7 +130,7 @@ describe('a backup that arrives as an OpenPGP message', () => {
       encryption: { kind: 'none' },
       decryption: { passphrase: wishes.passphrase ?? PASSPHRASE },
     };
-    return fetchHosted(parts, { id: '1', origin: { kind: 'manual' } }, context);
+    return downloadHosted(parts, { id: '1', origin: { kind: 'manual' } }, context);
   }
 
   async function sealed(content: Buffer): Promise<Buffer> {
@@ -139,11 +139,11 @@ describe('a backup that arrives as an OpenPGP message', () => {
   }
 
   /** Streams the message in chunks, as a network would. */
-  function streamOf(message: Buffer, told: (bytes: number) => void = () => undefined): Readable {
+  function streamOf(message: Buffer, onRead: (bytes: number) => void = () => undefined): Readable {
     return Readable.from(
       (function* () {
         for (let at = 0; at < message.length; at += PIECE) {
-          told(Math.min(message.length, at + PIECE));
+          onRead(Math.min(message.length, at + PIECE));
           yield message.subarray(at, at + PIECE);
         }
       })(),
@@ -152,19 +152,19 @@ describe('a backup that arrives as an OpenPGP message', () => {
 
   const content = Buffer.from('what a platform keeps\n'.repeat(20_000));
 
-  async function nothingKept(): Promise<void> {
+  async function assertNothingStored(): Promise<void> {
     assert.deepEqual(await vaultOf().list(), []);
     const files = await readdir(folder, { recursive: true, withFileTypes: true });
     const left = files.filter((f) => f.isFile() && !f.name.includes('lock')).map((f) => f.name);
     assert.deepEqual(left, []);
   }
 
-  async function fails(promise: Promise<unknown>, code: string): Promise<void> {
+  async function assertFails(promise: Promise<unknown>, code: string): Promise<void> {
     await assert.rejects(promise, (error: Error & { code?: unknown }) => {
       assert.equal(error.code, code, error.stack);
       return true;
     });
-    await nothingKept();
+    await assertNothingStored();
   }
 
   it('is stored byte by byte as it came, opened and checked beside that', async () => {
@@ -193,26 +193,29 @@ describe('a backup that arrives as an OpenPGP message', () => {
 
   it('refuses a wrong passphrase, and keeps nothing', async () => {
     const message = await sealed(content);
-    await fails(fetch(streamOf(message), { passphrase: 'another' }), 'openpgp.wrongPassphrase');
+    await assertFails(
+      fetch(streamOf(message), { passphrase: 'another' }),
+      'openpgp.wrongPassphrase',
+    );
   });
 
   it('refuses a message of which a byte was changed, also far behind', async () => {
     const message = await sealed(content);
     message.writeUInt8(message.readUInt8(message.length - 100_000) ^ 1, message.length - 100_000);
-    await fails(fetch(streamOf(message)), 'openpgp.damaged');
+    await assertFails(fetch(streamOf(message)), 'openpgp.damaged');
   });
 
   for (const missing of [1, 30, PIECE + 1]) {
     it(`refuses a message that lacks its last ${missing} bytes`, async () => {
       const message = await sealed(content);
       const cut = message.subarray(0, message.length - missing);
-      await fails(fetch(streamOf(cut)), 'openpgp.damaged');
+      await assertFails(fetch(streamOf(cut)), 'openpgp.damaged');
     });
   }
 
   it('refuses what follows the message', async () => {
     const message = Buffer.concat([await sealed(content), Buffer.from('more')]);
-    await fails(fetch(streamOf(message)), 'openpgp.damaged');
+    await assertFails(fetch(streamOf(message)), 'openpgp.damaged');
   });
 
   it('keeps nothing where the platform cuts its stream', async () => {
@@ -221,7 +224,7 @@ describe('a backup that arrives as an OpenPGP message', () => {
       for await (const piece of streamOf(message.subarray(0, 2 * PIECE))) yield piece as Buffer;
       throw Object.assign(new Error('The line is cut.'), { code: 'http.cut' });
     }
-    await fails(fetch(Readable.from(cut())), 'http.cut');
+    await assertFails(fetch(Readable.from(cut())), 'http.cut');
   });
 
   it('keeps nothing where the content does not pass its check, in the middle or at its end', async () => {
@@ -229,11 +232,11 @@ describe('a backup that arrives as an OpenPGP message', () => {
     const message = await sealed(content);
     let pieces = 0;
     const check = () => (++pieces < 2 ? Promise.resolve() : Promise.reject(damaged()));
-    await fails(fetch(streamOf(message), { check }), 'snapshot.badTar');
+    await assertFails(fetch(streamOf(message), { check }), 'snapshot.badTar');
     const finish = () => {
       throw damaged();
     };
-    await fails(fetch(streamOf(message), { finish }), 'snapshot.badTar');
+    await assertFails(fetch(streamOf(message), { finish }), 'snapshot.badTar');
   });
 
   it('keeps nothing where the system’s own rule does not hold', async () => {
@@ -242,7 +245,10 @@ describe('a backup that arrives as an OpenPGP message', () => {
       throw snapshotErrors.truncated({ message: 'There is too little in it.' });
     };
     const message = await sealed(content);
-    await fails(fetch(streamOf(message), { source: { judge } }), 'snapshot.truncated');
+    await assertFails(
+      fetch(streamOf(message), { source: { validate: judge } }),
+      'snapshot.truncated',
+    );
   });
 
   for (const at of ['the vault', 'the check'] as const) {
@@ -268,7 +274,7 @@ describe('a backup that arrives as an OpenPGP message', () => {
     const message = await sealed(Buffer.alloc(16 << 20, 'x'));
     const closed = gate();
     const hangs = () => new Readable({ read: () => undefined });
-    const ways: [string, () => Readable, Wishes][] = [
+    const ways: [string, () => Readable, Overrides][] = [
       ['silent from the beginning', hangs, {}],
       [
         'silent in the middle',
@@ -291,7 +297,7 @@ describe('a backup that arrives as an OpenPGP message', () => {
       fetching.catch(() => undefined);
       await settled(() => Number(asked));
       abort.abort();
-      await fails(fetching, 'core.cancelled');
+      await assertFails(fetching, 'core.cancelled');
       assert.ok(source.destroyed, way);
     }
   });

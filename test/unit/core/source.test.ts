@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { Readable } from 'node:stream';
 import { openPlain } from '../../../src/core/operations/source';
 import { testContext } from '../systems/shared/context';
-import { encryptBytes, encryptor, inTime, passphrase } from '../openpgp/fixtures';
+import { encryptBytes, encryptor, withTimeout, passphrase } from '../openpgp/fixtures';
 
 describe('The plain bytes of a stored backup', () => {
   const plain = Buffer.alloc(300_000, 'not random ');
@@ -17,7 +17,7 @@ describe('The plain bytes of a stored backup', () => {
       const { stream } = await openPlain(source, encryptor, secrets, testContext(), 'Reading');
       const closed = once(stored, 'close');
       stream.destroy();
-      await inTime(closed, 1000);
+      await withTimeout(closed, 1000);
       assert.equal(stored.destroyed, true);
     });
   }

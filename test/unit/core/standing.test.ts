@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { PolicyConfig } from '../../../src/core/config/policy';
 import type { PolicyBackup } from '../../../src/core/policy/policyBackup';
-import { standingOf } from '../../../src/core/policy/standing';
+import { policyStatusOf } from '../../../src/core/policy/standing';
 import { HOURLY, madeAt } from './agent/fakeAgent';
 
 const NOW = new Date('2026-11-22T09:30:00Z');
@@ -9,14 +9,14 @@ const NINE = '2026-11-22T09:00:00Z';
 const EIGHT = '2026-11-22T08:00:00Z';
 
 function standing(backups: PolicyBackup[], policy: PolicyConfig | undefined = HOURLY) {
-  const { state, lines } = standingOf(policy, 'key', backups, NOW);
+  const { state, lines } = policyStatusOf(policy, 'key', backups, NOW);
   for (const { text, next } of lines) assert(text.endsWith('.') && next.endsWith('.'));
   return [state, ...lines.map(({ severity, code }) => `${severity} ${code}`)];
 }
 
 describe('how backups stand', () => {
   it('nothing is said where nothing is asked for', () => {
-    assert.deepEqual(standingOf(undefined, 'key', [madeAt(NINE, { check: 'damaged' })], NOW), {
+    assert.deepEqual(policyStatusOf(undefined, 'key', [madeAt(NINE, { check: 'damaged' })], NOW), {
       state: 'none',
       lines: [],
     });
@@ -25,7 +25,7 @@ describe('how backups stand', () => {
 
   it('good: the newest is verified, and its moment is the last', () => {
     assert.deepEqual(standing([madeAt(EIGHT), madeAt(NINE)]), ['good']);
-    const { newest, next } = standingOf(HOURLY, 'key', [madeAt(EIGHT), madeAt(NINE)], NOW);
+    const { newest, next } = policyStatusOf(HOURLY, 'key', [madeAt(EIGHT), madeAt(NINE)], NOW);
     assert.equal(newest, Date.parse(NINE));
     assert.equal(next, Date.parse('2026-11-22T10:00:00Z'));
   });
@@ -33,7 +33,7 @@ describe('how backups stand', () => {
   it('no backup is a warning until a run has failed, none that is good is bad', () => {
     assert.deepEqual(standing([]), ['warning', 'warning noBackup']);
     const failure = { code: 'test.broken', message: 'It is broken.', next: 'Mend it.' };
-    const failed = standingOf(HOURLY, 'key', [], NOW, { failure });
+    const failed = policyStatusOf(HOURLY, 'key', [], NOW, { failure });
     assert.deepEqual(
       failed.lines.map(({ severity, code }) => `${severity} ${code}`),
       ['bad failed', 'bad noBackup'],
@@ -49,7 +49,7 @@ describe('how backups stand', () => {
   it('a missed one is bad, not while one is made', () => {
     assert.deepEqual(standing([madeAt('2026-11-22T06:00:00Z')]), ['bad', 'bad missed']);
     const old = [madeAt('2026-11-22T06:00:00Z')];
-    assert.equal(standingOf(HOURLY, 'key', old, NOW, { running: true }).state, 'good');
+    assert.equal(policyStatusOf(HOURLY, 'key', old, NOW, { running: true }).state, 'good');
   });
 
   it('a copy that did not come in time is a warning, a young one may still be on its way', () => {
@@ -57,7 +57,7 @@ describe('how backups stand', () => {
     const at = (time: string, ...copies: string[]) => ({ ...madeAt(time), copies });
     assert.deepEqual(standing([at(NINE)], copied), ['none']);
     const old = [at('2026-11-21T09:00:00Z', '/nas'), at('2026-11-22T01:00:00Z', '/nas')];
-    const { lines } = standingOf(copied, 'key', old, NOW);
+    const { lines } = policyStatusOf(copied, 'key', old, NOW);
     assert.deepEqual(
       lines.map(({ code, text }) => [code, text]),
       [['notCopied', 's3://box has no copy of a backup.']],
@@ -102,7 +102,7 @@ describe('how backups stand', () => {
   it('an incomplete one is a warning, and never the last good one', () => {
     const lacking = madeAt(NINE, { incomplete: ['volume/node1/data'] });
     assert.deepEqual(standing([madeAt(EIGHT), lacking]), ['warning', 'warning incomplete']);
-    const { newest, lines } = standingOf(HOURLY, 'key', [madeAt(EIGHT), lacking], NOW);
+    const { newest, lines } = policyStatusOf(HOURLY, 'key', [madeAt(EIGHT), lacking], NOW);
     assert.equal(newest, Date.parse(EIGHT));
     assert.match(lines[0]?.text ?? '', /Missing: volume\/node1\/data/);
     assert.deepEqual(standing([lacking]), ['bad', 'bad noBackup', 'warning incomplete']);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { lockWhereWritable, whereWritable } from '../../../src/core/operations/whereWritable';
+import { lockIfPossible, writeIfPossible } from '../../../src/core/operations/whereWritable';
 import type { Log, VaultLock } from '../../../src/core/ports';
 import { vaultErrors } from '../../../src/vault/errors';
 
@@ -15,18 +15,18 @@ describe('work that goes on without the vault', () => {
   });
 
   it('waits for a share that hangs only for a while, at its begin and at its end', async () => {
-    const hanging = await lockWhereWritable({ lock: () => never }, 'prod', 'restore', log, 5);
+    const hanging = await lockIfPossible({ lock: () => never }, 'prod', 'restore', log, 5);
     await hanging.release();
     assert.match(warned.join('\n'), /does not respond\. "prod" could not be locked/);
     const lock = lockOf(new AbortController().signal, () => never);
-    await (await lockWhereWritable(lock, 'prod', 'restore', log, 5)).release();
+    await (await lockIfPossible(lock, 'prod', 'restore', log, 5)).release();
     assert.equal(warned.length, 2);
   });
 
   it('lets go of a lock that comes too late', async () => {
     let give: (lock: VaultLock) => void = quiet;
     const late = new Promise<VaultLock>((resolve) => (give = resolve));
-    await lockWhereWritable({ lock: () => late }, 'prod', 'restore', log, 5);
+    await lockIfPossible({ lock: () => late }, 'prod', 'restore', log, 5);
     await new Promise<void>((released) => {
       const release = () => {
         released();
@@ -44,7 +44,7 @@ describe('work that goes on without the vault', () => {
     ] as const) {
       const held = new AbortController();
       const lock = lockOf(held.signal, () => Promise.resolve());
-      const { signal } = await lockWhereWritable(lock, 'prod', 'restore', log);
+      const { signal } = await lockIfPossible(lock, 'prod', 'restore', log);
       held.abort(reason);
       assert.equal(signal.aborted, stops, reason.code);
     }
@@ -53,7 +53,7 @@ describe('work that goes on without the vault', () => {
   it('is refused where somebody else is at work, whatever the disk', async () => {
     const locked = vaultErrors.locked({ message: 'In use.' });
     const lock = () => Promise.reject(locked);
-    await assert.rejects(lockWhereWritable({ lock }, 'prod', 'restore', log), locked);
-    await assert.rejects(whereWritable(Promise.reject(locked), '', log), locked);
+    await assert.rejects(lockIfPossible({ lock }, 'prod', 'restore', log), locked);
+    await assert.rejects(writeIfPossible(Promise.reject(locked), '', log), locked);
   });
 });

@@ -10,20 +10,20 @@ import { restore } from '../../../src/core/operations/restore';
 import type { RestoreOptions } from '../../../src/core/operations/itemisedRestore';
 import type { StoredSource } from '../../../src/core/operations/source';
 import type { PlanLine, RestorePlan } from '../../../src/core/plan';
-import type { WholeAdapter, WholePlan, WholeRequest } from '../../../src/core/ports';
+import type { WholeAdapter, WholeRestorePlan, WholeRestoreRequest } from '../../../src/core/ports';
 import { createEncryptor } from '../../../src/openpgp/encryptor';
 import { openFolderVault } from '../../../src/vault/folderVault';
-import { coreContext, fails, letters, lettersSystem } from './fakes';
+import { coreContext, assertFails, lettersFormat, lettersSystem } from './fakes';
 
 const context = coreContext();
 
 /** A mock cluster whose whole content is one text. */
 class WholeCluster implements WholeAdapter {
   content = 'now end';
-  plan: WholePlan = { items: [] };
+  plan: WholeRestorePlan = { items: [] };
   /** The calls, in order. */
   readonly calls: string[] = [];
-  readonly requests: WholeRequest[] = [];
+  readonly requests: WholeRestoreRequest[] = [];
   taken = '';
 
   status = () => Promise.reject(new Error('Not asked here.'));
@@ -67,7 +67,7 @@ describe('a restore as a whole', () => {
       definition: lettersSystem(),
       adapter: cluster,
       vault: openFolderVault({ folder, clock: context.clock, log: context.log }),
-      format: letters,
+      format: lettersFormat,
       encryptor: createEncryptor(),
       encryption: { kind: 'none' },
       decryption: {},
@@ -177,7 +177,11 @@ describe('a restore as a whole', () => {
       cluster.plan = { items: before };
       const made = await plan();
       cluster.plan = { items: now };
-      await fails(run(made), 'core.planChanged', /(There is a gap|Two gaps)\. Nothing was changed/);
+      await assertFails(
+        run(made),
+        'core.planChanged',
+        /(There is a gap|Two gaps)\. Nothing was changed/,
+      );
       assert.deepEqual(cluster.calls, ['plan', 'plan']);
       assert.deepEqual(await kept(), []);
       // The lock is free again.
@@ -196,7 +200,7 @@ describe('a restore as a whole', () => {
   it('refuses what blocks since the plan was made', async () => {
     const made = await plan();
     cluster.plan = { items: [{ severity: 'blocker', code: 'letters.gone', title: 'It is gone' }] };
-    await fails(run(made), 'core.notRestorable', /It is gone/);
+    await assertFails(run(made), 'core.notRestorable', /It is gone/);
     assert.deepEqual(cluster.calls, ['plan', 'plan']);
   });
 
@@ -217,25 +221,25 @@ describe('a restore as a whole', () => {
     cluster.plan = { items: [], removesFirst: true };
     const made = await plan();
     for (const text of ['else end', 'then is cut off']) {
-      await fails(run(made, {}, source(text)), 'core.planChanged', /Nothing was changed/);
+      await assertFails(run(made, {}, source(text)), 'core.planChanged', /Nothing was changed/);
     }
     assert.ok(!cluster.calls.includes('restore'));
   });
 
   it('never ends the stream of another backup than the planned one', async () => {
     const made = await plan();
-    await fails(run(made, {}, source('else end')), 'core.planChanged', /has changed since/);
+    await assertFails(run(made, {}, source('else end')), 'core.planChanged', /has changed since/);
     assert.equal(cluster.taken, '');
     cluster.plan = { items: [], removesFirst: true };
     // The backup is intact when verified again, but changes before it is sent.
     const late = source('then end', 'else end');
-    await fails(run(made, {}, late), 'core.planChanged', /the restore was stopped/);
+    await assertFails(run(made, {}, late), 'core.planChanged', /the restore was stopped/);
     assert.equal(cluster.taken, '');
   });
 
   it('refuses the plan of another cluster', async () => {
     const made = { ...(await plan()), cluster: 'stage' };
-    await fails(run(made), 'core.planChanged', /for cluster "stage"/);
+    await assertFails(run(made), 'core.planChanged', /for cluster "stage"/);
     assert.deepEqual(cluster.calls, ['plan']);
   });
 });

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { createCipheriv, randomBytes } from 'node:crypto';
 import fc from 'fast-check';
 import * as openpgp from 'openpgp';
-import { ocb } from '../../../src/openpgp/ocb';
-import { byOpenpgpJs, decryptBytes } from './fixtures';
+import { ocbDecryptors } from '../../../src/openpgp/ocb';
+import { encryptWithOpenpgpJs, decryptBytes } from './fixtures';
 
 const AES = { 16: 7, 24: 8, 32: 9 } as const;
 
@@ -23,7 +23,7 @@ describe('OpenPGP messages of newer programs', function () {
         const encrypted = Buffer.concat([cipher.update(plain), cipher.final()]);
         const tag = cipher.getAuthTag();
         const open = (right: Buffer) => {
-          const opener = ocb(AES[length], key)(nonce, Buffer.from(data));
+          const opener = ocbDecryptors(AES[length], key)(nonce, Buffer.from(data));
           const pieces = [encrypted.subarray(0, at), encrypted.subarray(at)];
           const opened = pieces.map((piece) => opener.update(piece));
           const last = opener.end(right);
@@ -48,7 +48,7 @@ describe('OpenPGP messages of newer programs', function () {
       };
       for (const size of [0, 1, 50, 64 * 3, 1000]) {
         const plain = randomBytes(size);
-        const encrypted = Buffer.from(await byOpenpgpJs(plain, config));
+        const encrypted = Buffer.from(await encryptWithOpenpgpJs(plain, config));
         assert.deepEqual(await decryptBytes(encrypted, undefined, [7, 100]), plain);
         const damaged = { code: 'openpgp.damaged' };
         // Cuts off the last 16 bytes, which only the final tag can reveal.

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import * as openpgp from 'openpgp';
-import { decryptBytes, encryptBytes, encryptor, inTime } from './fixtures';
+import { decryptBytes, encryptBytes, encryptor, withTimeout } from './fixtures';
 
 describe('OpenPGP detection', () => {
   it('tells a message for a passphrase from plain content, by the first bytes', async () => {
@@ -40,7 +40,7 @@ describe('OpenPGP detection', () => {
     const first = fc.constantFrom(0x84, 0x8c, 0xc1, 0xc3, 0xca, 0x1f);
     await fc.assert(
       fc.asyncProperty(first, fc.uint8Array({ maxLength: 300 }), async (byte, bytes) => {
-        await inTime(encryptor.detect(Uint8Array.of(byte, ...bytes)));
+        await withTimeout(encryptor.detect(Uint8Array.of(byte, ...bytes)));
       }),
     );
   });

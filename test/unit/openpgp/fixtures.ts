@@ -37,7 +37,7 @@ export async function decryptBytes(
 }
 
 /** Rejects if the work has not settled in time. */
-export async function inTime<T>(work: Promise<T>, ms = 5_000): Promise<T> {
+export async function withTimeout<T>(work: Promise<T>, ms = 5_000): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
     timer = setTimeout(() => reject(new Error(`Not done after ${ms} ms: it hangs`)), ms);
@@ -50,7 +50,7 @@ export async function inTime<T>(work: Promise<T>, ms = 5_000): Promise<T> {
 }
 
 /** Encrypts with openpgp.js and a passphrase. Its types do not show that the result is bytes. */
-export async function byOpenpgpJs(
+export async function encryptWithOpenpgpJs(
   plain: Uint8Array,
   config: openpgp.PartialConfig,
 ): Promise<Uint8Array> {

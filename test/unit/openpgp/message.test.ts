@@ -5,12 +5,12 @@ import { deflateRawSync, deflateSync } from 'node:zlib';
 import fc from 'fast-check';
 import * as openpgp from 'openpgp';
 import {
-  byOpenpgpJs,
+  encryptWithOpenpgpJs,
   codeOf,
   decryptBytes,
   encryptBytes,
   encryptor,
-  inTime,
+  withTimeout,
   passphrase,
   readAll,
   streamOf,
@@ -103,7 +103,7 @@ describe('OpenPGP messages', function () {
     });
     assert.deepEqual(Buffer.from(read.data as Uint8Array), plain);
     for (const aeadProtect of [false, true]) {
-      const theirs = await byOpenpgpJs(plain, { ...quick, aeadProtect });
+      const theirs = await encryptWithOpenpgpJs(plain, { ...quick, aeadProtect });
       assert.deepEqual(await decryptBytes(theirs), plain);
     }
   });
@@ -150,7 +150,7 @@ describe('OpenPGP messages', function () {
     for (let length = 0; length < encrypted.length; length++) {
       const cut = encrypted.subarray(0, length);
       await assert.rejects(
-        inTime(decryptBytes(cut)),
+        withTimeout(decryptBytes(cut)),
         (error) => refused.includes(codeOf(error)),
         `${length}`,
       );
@@ -168,7 +168,7 @@ describe('OpenPGP messages', function () {
       const at = bit >> 3;
       const flipped = Buffer.from(encrypted);
       flipped[at] = (flipped[at] ?? 0) ^ (1 << (bit & 7));
-      const result = await inTime(decryptBytes(flipped)).catch(codeOf);
+      const result = await withTimeout(decryptBytes(flipped)).catch(codeOf);
       assert.ok(
         typeof result === 'string' && refused.includes(result),
         `bit ${bit}: ${String(result)}`,
@@ -187,7 +187,7 @@ describe('OpenPGP messages', function () {
         const changed = Buffer.from(encrypted);
         changed.set(bytes, at);
         if (changed.equals(encrypted)) return;
-        await assert.rejects(inTime(decryptBytes(changed)), (error) =>
+        await assert.rejects(withTimeout(decryptBytes(changed)), (error) =>
           refused.includes(codeOf(error)),
         );
       }),
@@ -203,8 +203,8 @@ describe('OpenPGP messages', function () {
 
   it('of newer programs are refused, and never waited for, when damaged', async () => {
     const plain = randomBytes(300);
-    const encrypted = await byOpenpgpJs(plain, { ...quick, aeadProtect: true });
-    const outcome = (bytes: Uint8Array) => inTime(decryptBytes(bytes)).catch(codeOf);
+    const encrypted = await encryptWithOpenpgpJs(plain, { ...quick, aeadProtect: true });
+    const outcome = (bytes: Uint8Array) => withTimeout(decryptBytes(bytes)).catch(codeOf);
     for (let at = 0; at < encrypted.length; at += 5) {
       const flipped = Uint8Array.from(encrypted);
       flipped[at] = (flipped[at] ?? 0) ^ 0x04;
@@ -261,10 +261,10 @@ describe('OpenPGP messages', function () {
     const broken = new Readable({ read: () => undefined });
     broken.destroy(boom);
     const three = await encryptor.encrypt(broken, request);
-    await assert.rejects(inTime(readAll(three.stream)), boom);
+    await assert.rejects(withTimeout(readAll(three.stream)), boom);
     const dead = new Readable({ read: () => undefined });
     dead.destroy(boom);
-    await assert.rejects(inTime(encryptor.decrypt(dead, { passphrase })), boom);
+    await assert.rejects(withTimeout(encryptor.decrypt(dead, { passphrase })), boom);
 
     for (const read of [0, 1]) {
       const sources = [streamOf(plain, [1000]), streamOf(encrypted, [1000])] as const;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { byPassphrase } from '../../../src/openpgp/passphrasePacket';
+import { sessionKeyFromPassphrase } from '../../../src/openpgp/passphrasePacket';
 
 describe('a passphrase packet with Argon2', () => {
   it('is refused before it takes 4 GiB of memory', async () => {
@@ -16,6 +16,6 @@ describe('a passphrase packet with Argon2', () => {
       22,
       ...Buffer.alloc(63),
     ]);
-    await assert.rejects(byPassphrase(body, 'secret'), /3 passes over 4 GiB/);
+    await assert.rejects(sessionKeyFromPassphrase(body, 'secret'), /3 passes over 4 GiB/);
   });
 });

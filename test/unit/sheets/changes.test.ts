@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import {
-  ALL_CHANGES,
-  groupsOf,
+  DEFAULT_CHANGES_VIEW,
+  groupChanges,
   acceptQuestions,
   withResults,
-  offersName,
-  offersPolicy,
+  canChooseNewName,
+  canChooseConflictPolicy,
 } from '../../../src/sheets/changes';
 import type { ChangesView } from '../../../src/sheets/changes';
 import { restoreVerdict as verdict } from '../../../src/sheets/restore';
@@ -24,8 +24,8 @@ const CHANGES = [
   change('service/app_db', { group: 'app' }),
   change('volume/n1/data', { action: 'conflict', differences: ['driver'] }),
 ];
-const ids = (view = ALL_CHANGES) =>
-  groupsOf(CHANGES, view).map(({ title, changes }) => [title, ...changes.map(({ id }) => id)]);
+const ids = (view = DEFAULT_CHANGES_VIEW) =>
+  groupChanges(CHANGES, view).map(({ title, changes }) => [title, ...changes.map(({ id }) => id)]);
 
 describe('The rows of a plan object by object', () => {
   it('stand under their stack, those in none last, or under their kind in the order of the plan', () => {
@@ -35,47 +35,49 @@ describe('The rows of a plan object by object', () => {
       ['In no stack', 'secret/key', 'volume/n1/data'],
     ]);
     assert.deepEqual(
-      ids({ ...ALL_CHANGES, by: 'kind' }).map(([title]) => title),
+      ids({ ...DEFAULT_CHANGES_VIEW, by: 'kind' }).map(([title]) => title),
       ['Networks', 'Secrets', 'Services', 'Volumes'],
     );
     assert.equal(
-      groupsOf([change('policy/a')], { ...ALL_CHANGES, by: 'kind' })[0]?.title,
+      groupChanges([change('policy/a')], { ...DEFAULT_CHANGES_VIEW, by: 'kind' })[0]?.title,
       'Policies',
     );
   });
 
   it('are filtered by any words and by what happens, with the counts of the whole group', () => {
-    assert.deepEqual(ids({ ...ALL_CHANGES, filter: 'NGINX engine' }), [
+    assert.deepEqual(ids({ ...DEFAULT_CHANGES_VIEW, filter: 'NGINX engine' }), [
       ['Stack web', 'service/web_api'],
     ]);
-    assert.deepEqual(ids({ ...ALL_CHANGES, statuses: ['conflict', 'create'] }), [
+    assert.deepEqual(ids({ ...DEFAULT_CHANGES_VIEW, statuses: ['conflict', 'create'] }), [
       ['Stack app', 'service/app_db'],
       ['In no stack', 'volume/n1/data'],
     ]);
-    assert.deepEqual(ids({ ...ALL_CHANGES, filter: 'nothing' }), []);
-    const [group] = groupsOf(CHANGES, { ...ALL_CHANGES, filter: 'nginx' });
+    assert.deepEqual(ids({ ...DEFAULT_CHANGES_VIEW, filter: 'nothing' }), []);
+    const [group] = groupChanges(CHANGES, { ...DEFAULT_CHANGES_VIEW, filter: 'nginx' });
     assert.equal(group?.counts, '1 keep, 1 blocked');
   });
 
   it('offer a policy where something is in the way, also when it is told otherwise for all', () => {
     const conflict = change('volume/n1/data', { action: 'conflict', differences: ['driver'] });
     const replaced = { ...conflict, action: 'update' as const };
-    assert.ok(offersPolicy(conflict, {}));
-    assert.ok(!offersPolicy({ ...conflict, chosen: false }, {}));
-    assert.ok(offersPolicy(replaced, { conflict: 'replace' }));
-    assert.ok(!offersPolicy(replaced, {}));
-    assert.ok(offersPolicy(replaced, { conflicts: { 'volume/n1/data': 'replace' } }));
-    assert.ok(!offersPolicy(change('service/a'), { conflict: 'replace' }));
+    assert.ok(canChooseConflictPolicy(conflict, {}));
+    assert.ok(!canChooseConflictPolicy({ ...conflict, chosen: false }, {}));
+    assert.ok(canChooseConflictPolicy(replaced, { conflict: 'replace' }));
+    assert.ok(!canChooseConflictPolicy(replaced, {}));
+    assert.ok(canChooseConflictPolicy(replaced, { conflicts: { 'volume/n1/data': 'replace' } }));
+    assert.ok(!canChooseConflictPolicy(change('service/a'), { conflict: 'replace' }));
   });
 
   it('offer a new name where one may be given', () => {
     const conflict = change('service/a', { action: 'conflict' });
-    assert.ok(!offersName(conflict, {}));
-    assert.ok(offersName(conflict, { conflict: 'rename' }));
-    assert.ok(offersName(conflict, { conflicts: { 'service/a': 'rename' } }));
-    assert.ok(!offersName(conflict, { conflict: 'rename', conflicts: { 'service/a': 'skip' } }));
-    assert.ok(offersName(change('volume/n1/a', { renamable: true }), {}));
-    assert.ok(!offersName(change('volume/n1/a', { renamable: true, action: 'leave' }), {}));
+    assert.ok(!canChooseNewName(conflict, {}));
+    assert.ok(canChooseNewName(conflict, { conflict: 'rename' }));
+    assert.ok(canChooseNewName(conflict, { conflicts: { 'service/a': 'rename' } }));
+    assert.ok(
+      !canChooseNewName(conflict, { conflict: 'rename', conflicts: { 'service/a': 'skip' } }),
+    );
+    assert.ok(canChooseNewName(change('volume/n1/a', { renamable: true }), {}));
+    assert.ok(!canChooseNewName(change('volume/n1/a', { renamable: true, action: 'leave' }), {}));
   });
 
   it('tell what may be accepted, also when it was', () => {
@@ -109,11 +111,9 @@ describe('The rows of a plan object by object', () => {
       { id: 'network/web_net', result: 'left' },
     ]);
     const told = (view: Partial<ChangesView>) =>
-      groupsOf(results, { ...ALL_CHANGES, ...view }).map(({ title, counts, changes }) => [
-        title,
-        counts,
-        changes.length,
-      ]);
+      groupChanges(results, { ...DEFAULT_CHANGES_VIEW, ...view }).map(
+        ({ title, counts, changes }) => [title, counts, changes.length],
+      );
     // The earlier filter is ignored, because it would hide a failure.
     assert.deepEqual(told({ statuses: ['conflict'] }), [
       ['Stack app', '1 failed', 1],

@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import type { PruneItem, PrunePlan } from '../../../src/core/operations/prune';
 import type { RetentionStop } from '../../../src/core/retention/guards';
 import {
-  named,
-  narrowed,
-  pruneAmount,
+  withNamesAsLabels,
+  narrowPrunePlan,
+  pruneAmountText,
   pruneDocument,
-  prunedText,
+  pruneResultText,
   pruneSummary,
-  toDelete,
+  itemsToDelete,
 } from '../../../src/sheets/prune';
-import { timeText } from '../../../src/text/terminal';
+import { utcTimeText } from '../../../src/text/terminal';
 
 const STOP: RetentionStop = {
   code: 'newestUnverified',
@@ -35,12 +35,12 @@ function plan(items: PruneItem[], fields: Partial<PrunePlan> = {}): PrunePlan {
 
 const mixed = plan([item(4), item(3), item(2, goes), item(1, { ...goes, label: 'Before v2' })]);
 
-const summary = (of: PrunePlan) => pruneSummary(of, timeText);
-const planText = (of: PrunePlan) => pruneDocument(of, timeText);
+const summary = (of: PrunePlan) => pruneSummary(of, utcTimeText);
+const planText = (of: PrunePlan) => pruneDocument(of, utcTimeText);
 
 describe('The words of a prune', () => {
   it('name a backup by its label, else by its time', () => {
-    const [first, last] = [timeText(item(1).created), timeText(item(2).created)];
+    const [first, last] = [utcTimeText(item(1).created), utcTimeText(item(2).created)];
     assert.equal(
       summary(mixed),
       `Pruning "prod" deletes 2 of 4 backups (3.00 kB): Before v2, ${first} to ${last}. It keeps 2 backups.`,
@@ -49,7 +49,7 @@ describe('The words of a prune', () => {
 
   it('list what goes oldest first, as it is deleted', () => {
     assert.deepEqual(
-      toDelete(mixed).map(({ id }) => id),
+      itemsToDelete(mixed).map(({ id }) => id),
       ['d1', 'd2'],
     );
     assert.equal(mixed.items[0]?.id, 'd4', 'the plan itself is turned round');
@@ -70,9 +70,9 @@ describe('The words of a prune', () => {
   });
 
   it('leave out what was unticked, and the bytes of it', () => {
-    const less = narrowed(mixed, new Set(['d2']));
+    const less = narrowPrunePlan(mixed, new Set(['d2']));
     assert.deepEqual(
-      toDelete(less).map(({ id }) => id),
+      itemsToDelete(less).map(({ id }) => id),
       ['d2'],
     );
     assert.equal(less.frees, 2000);
@@ -80,56 +80,56 @@ describe('The words of a prune', () => {
     assert.deepEqual([last?.keep, last?.why], [true, 'you chose to keep it']);
     assert.equal(first?.why, 'held by 1d', 'one that is held anyway was not chosen');
     assert.equal(mixed.items[3]?.keep, false, 'the plan that was shown is changed');
-    assert.equal(narrowed(mixed, new Set(['d1', 'd2'])).frees, mixed.frees);
+    assert.equal(narrowPrunePlan(mixed, new Set(['d1', 'd2'])).frees, mixed.frees);
     // A backup that the policy keeps can't be chosen.
-    assert.equal(narrowed(mixed, new Set(['d4'])).frees, 0);
+    assert.equal(narrowPrunePlan(mixed, new Set(['d4'])).frees, 0);
   });
 
   it('tell what was deleted, or why nothing was', () => {
-    const removed = toDelete(mixed);
+    const removed = itemsToDelete(mixed);
     assert.equal(
-      prunedText('prod', { removed, frees: 3000 }),
+      pruneResultText('prod', { removed, frees: 3000 }),
       'Deleted 2 backups of cluster "prod" (3.00 kB).',
     );
     assert.equal(
-      prunedText('prod', { removed: removed.slice(0, 1), frees: 1000 }),
+      pruneResultText('prod', { removed: removed.slice(0, 1), frees: 1000 }),
       'Deleted 1 backup of cluster "prod" (1.00 kB).',
     );
     const nothing = 'No backups of cluster "prod" were deleted: the policy now keeps all of them.';
-    assert.equal(prunedText('prod', { removed: [], frees: 0 }), nothing);
+    assert.equal(pruneResultText('prod', { removed: [], frees: 0 }), nothing);
     assert.equal(
-      prunedText('prod', { removed: [], frees: 0, stopped: STOP }),
+      pruneResultText('prod', { removed: [], frees: 0, stopped: STOP }),
       `${nothing} The newest backup was never checked. Verify it.`,
     );
   });
 
   it('name what lies on a platform as it is named there, and tell no size that is not known', () => {
     const there = [item(2), item(1, goes)].map((one) => ({ ...one, bytes: 0, created: '' }));
-    const known = named(plan(there));
-    assert.equal(pruneAmount(known), '1 of 2 backups');
-    assert.equal(pruneAmount(mixed), '2 of 4 backups (3.00 kB)');
+    const known = withNamesAsLabels(plan(there));
+    assert.equal(pruneAmountText(known), '1 of 2 backups');
+    assert.equal(pruneAmountText(mixed), '2 of 4 backups (3.00 kB)');
     assert.match(summary(known), / 1 of 2 backups: d1\.snap\. /);
     assert.match(
       planText(known),
       /^d1 +- +- +DELETE +- +older than the newest 2 of 1d \(d1\.snap\)$/m,
     );
-    assert.match(summary(named(plan([item(1)]))), /^Nothing to prune: .*"prod"/);
+    assert.match(summary(withNamesAsLabels(plan([item(1)]))), /^Nothing to prune: .*"prod"/);
     assert.equal(
-      prunedText('prod', { removed: toDelete(known), frees: 0 }),
+      pruneResultText('prod', { removed: itemsToDelete(known), frees: 0 }),
       'Deleted 1 backup of cluster "prod".',
     );
   });
 
   it('write the plan as a table, its columns one below the other', () => {
     const lines = planText(mixed).split('\n');
-    assert.ok(lines[0]?.includes(timeText(mixed.at)));
+    assert.ok(lines[0]?.includes(utcTimeText(mixed.at)));
     assert.match(lines[2] ?? '', / 2 of 4 backups \(3\.00 kB\)/);
     const rows = lines.slice(4, -1);
     assert.equal(rows.length, 5);
     assert.match(rows[0] ?? '', /^ID +Created +Size +Prune +Kept by +Why$/);
     assert.deepEqual(rows[4]?.split(/ {2,}/), [
       'd1',
-      timeText(item(1).created),
+      utcTimeText(item(1).created),
       '1.00 kB',
       'DELETE',
       '-',

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import type { Recovery, RecoveryStep } from '../../../src/core/recovery';
-import { listed } from '../../../src/core/sheet';
-import { quorumSheet, recoverySteps, stepQuestions } from '../../../src/sheets/recovery';
+import { applicableEntries } from '../../../src/core/sheet';
+import {
+  quorumRecoverySheet,
+  recoveryStepNotices,
+  stepQuestions,
+} from '../../../src/sheets/recovery';
 import type { RecoveryState } from '../../../src/sheets/recovery';
 
 const step = (change: Partial<RecoveryStep>): RecoveryStep => ({
@@ -16,10 +20,10 @@ const step = (change: Partial<RecoveryStep>): RecoveryStep => ({
 });
 
 const notice = (one: RecoveryStep) =>
-  recoverySteps({ summary: '', state: 'lost', steps: [one] }, { cluster: 'c' })[0];
-const canTake = (one: RecoveryStep) => listed(notice(one)?.actions).length > 0;
-const activity = (state: RecoveryState) => quorumSheet(state).verdict;
-const sheet = (recovery: Recovery) => quorumSheet({ cluster: 'c', recovery });
+  recoveryStepNotices({ summary: '', state: 'lost', steps: [one] }, { cluster: 'c' })[0];
+const canTake = (one: RecoveryStep) => applicableEntries(notice(one)?.actions).length > 0;
+const activity = (state: RecoveryState) => quorumRecoverySheet(state).verdict;
+const sheet = (recovery: Recovery) => quorumRecoverySheet({ cluster: 'c', recovery });
 
 describe('The sheet of a recovery', () => {
   it('never asks for a secret on the page', () => {

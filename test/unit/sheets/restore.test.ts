@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { change, itemisedPlan } from '../../support/plans';
 import type { RestorePlan, PlanLine } from '../../../src/core/plan';
-import { listed } from '../../../src/core/sheet';
+import { applicableEntries } from '../../../src/core/sheet';
 import { planNotices } from '../../../src/sheets/planLines';
-import { replacedSheet, restoreVerdict as verdict } from '../../../src/sheets/restore';
+import { replacedContentsSheet, restoreVerdict as verdict } from '../../../src/sheets/restore';
 
 const item = (severity: PlanLine['severity'], code: string): PlanLine => ({
   severity,
@@ -81,7 +81,7 @@ describe('A restore plan', () => {
       { name: 'Txn', now: undefined, after: 2 },
       { name: 'Session', now: 40, after: 0 },
     ];
-    const [table] = listed(replacedSheet({ ...plan([]), comparison }).tables);
+    const [table] = applicableEntries(replacedContentsSheet({ ...plan([]), comparison }).tables);
     assert.deepEqual(
       table?.rows.map(({ cells }) => cells),
       [

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import type { RestorePlan } from '../../../src/core/plan';
 import type { RestoreCheck } from '../../../src/core/ports';
-import { checksText, restoreConfirmation } from '../../../src/sheets/restore';
+import { restoreChecksText, restoreConfirmation } from '../../../src/sheets/restore';
 import { itemisedPlan } from '../../support/plans';
 
 const { changes: _, ...itemised } = itemisedPlan([]);
 const whole = (more: Partial<RestorePlan> = {}): RestorePlan => ({ ...itemised, ...more });
 const content = { ...itemised.content, counts: { KVS: 40, Volume: 12 } };
-const told = (...checks: RestoreCheck[]) => checksText(whole({ content }), { checks });
+const told = (...checks: RestoreCheck[]) => restoreChecksText(whole({ content }), { checks });
 
 describe('Words of a whole restore', () => {
   it('name in the last question what is taken away first, with nothing said twice', () => {

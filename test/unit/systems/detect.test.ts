@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { DETECT_HEAD_BYTES, detect, detectFile } from '../../../src/systems/formats';
+import { DETECT_HEAD_BYTES, detectFileKind, detectFile } from '../../../src/systems/formats';
 import { membersOf, metaFor, metaJson, snapOf, tarOf } from '../../support/snapshots/archives';
 import { fixture } from '../../support/snapshots/fixtures';
 import { encode } from '../../support/snapshots/msgpack';
@@ -20,7 +20,7 @@ const entry = Buffer.concat([
 const vault = Buffer.concat([Buffer.from([entry.length]), entry]);
 
 const idOf = (bytes: Buffer, name?: string) =>
-  detect(bytes.subarray(0, DETECT_HEAD_BYTES), name).id;
+  detectFileKind(bytes.subarray(0, DETECT_HEAD_BYTES), name).id;
 
 describe('what a file is', () => {
   it('tells the snapshots of several products apart', async () => {
@@ -33,7 +33,7 @@ describe('what a file is', () => {
     const sealed = { name: 'SHA256SUMS.sealed', content: Buffer.from('x') };
     assert.equal(idOf(gzipSync(await tarOf([...membersOf(Buffer.from('?')), sealed]))), 'vault');
     assert.equal(idOf(await snapOf(Buffer.from('something else'))), 'raft');
-    assert.equal(detect(await snapOf(nomad)).title, 'Nomad snapshot');
+    assert.equal(detectFileKind(await snapOf(nomad)).title, 'Nomad snapshot');
   });
 
   it('needs little of a file, and takes damage behind it', async () => {

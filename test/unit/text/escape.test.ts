@@ -19,7 +19,7 @@ import {
 import { outsideText } from '../../support/outsideText';
 
 /** Checks each function with the same few hundred texts. */
-function always(check: (text: string) => void): void {
+function forAllTexts(check: (text: string) => void): void {
   fc.assert(fc.property(outsideText, check), { numRuns: 400 });
 }
 
@@ -28,7 +28,9 @@ const blanks = (text: string) => text.replace(/\s/g, ' ');
 
 describe('text from outside stays text', () => {
   it('in terminals: nothing but line ends and tabs steers them', () => {
-    always((text) => assert.doesNotMatch(printable(text), /(?![\n\t])[\p{Cc}\p{Bidi_Control}]/u));
+    forAllTexts((text) =>
+      assert.doesNotMatch(printable(text), /(?![\n\t])[\p{Cc}\p{Bidi_Control}]/u),
+    );
   });
 
   it('in what VS Code shows: no links, no icons', () => {
@@ -37,7 +39,7 @@ describe('text from outside stays text', () => {
     const icon = /(\\)?\$\(([A-Za-z0-9-]+(?:~[A-Za-z]+)?)\)/g;
     assert.match('[x](command:evil)', link);
     assert.match('$(sync~spin)', icon);
-    always((text) => {
+    forAllTexts((text) => {
       const shown = editorText(text);
       assert.equal(shown.search(link), -1);
       assert.equal(shown.search(icon), -1);
@@ -57,7 +59,7 @@ describe('text from outside stays text', () => {
   };
 
   it('in Markdown, in any place of it', () => {
-    always((text) => {
+    forAllTexts((text) => {
       const source = escapeMarkdown(text);
       const expected = blanks(printable(blanks(text)));
       for (const place of [`x${source}x`, `| x${source}x |\n|:--|`, `**x${source}x**`]) {
@@ -75,7 +77,7 @@ describe('text from outside stays text', () => {
   });
 
   it('as code in Markdown', () => {
-    always((text) => {
+    forAllTexts((text) => {
       const line = printable(text.replace(/\s*[\n\u2028\u2029]\s*/g, ' '));
       if (line.trim() !== '')
         assert.equal(shownOf(`x ${markdownCode(text)} x`, 'code_inline'), line);
@@ -86,7 +88,7 @@ describe('text from outside stays text', () => {
   });
 
   it('in HTML', () => {
-    always((text) => {
+    forAllTexts((text) => {
       const read = htmlText(text).replace(/&#(\d+);/g, (_, code) =>
         String.fromCharCode(Number(code)),
       );
@@ -96,7 +98,7 @@ describe('text from outside stays text', () => {
   });
 
   it('in YAML, on one line and as a block', () => {
-    always((text) => {
+    forAllTexts((text) => {
       assert.deepEqual(parseYaml(`a: { b: ${yamlText(text)} }\nc: 1`), {
         a: { b: wellFormed(text) },
         c: 1,
@@ -111,7 +113,7 @@ describe('text from outside stays text', () => {
   });
 
   it('in a unit file of systemd', () => {
-    always((text) => {
+    forAllTexts((text) => {
       const whole = wellFormed(text).replaceAll('\0', '');
       assert.deepEqual(unitWords(`${systemdWord(text)} next`), [whole, 'next']);
       const [argument = ''] = unitWords(systemdArgument(text));
@@ -121,7 +123,7 @@ describe('text from outside stays text', () => {
   });
 
   it('in variables and JSON of other programs, however long it is', () => {
-    always((text) => assert.equal(messageText(text), wellFormed(text.replaceAll('\0', ''))));
+    forAllTexts((text) => assert.equal(messageText(text), wellFormed(text.replaceAll('\0', ''))));
     const cut = messageText(`${'a'.repeat(29_999)}🗄️${'b'.repeat(200_000)}`);
     assert.equal(cut, `${'a'.repeat(29_999)}…`);
   });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { fields, table } from '../../../src/text/terminal';
+import { formatFields, formatTable } from '../../../src/text/terminal';
 import { alignColumns } from '../../../src/systems/consul/snapshot/inspectOutput';
 
 /** More than a function call accepts as arguments. */
@@ -9,7 +9,7 @@ describe('tables of any length', () => {
   const names = Array.from({ length: MANY }, (_, i) => `key-${i}`);
 
   it('are laid out as short ones', () => {
-    const lines = table(
+    const lines = formatTable(
       [{ title: 'KEY' }, { title: 'N' }],
       names.map((name) => [name, '1']),
     ).split('\n');
@@ -20,7 +20,7 @@ describe('tables of any length', () => {
 
   it('take one very long name for what it is, not as the width of all others', () => {
     const long = 'k'.repeat(30_000);
-    const text = table(
+    const text = formatTable(
       [{ title: 'KEY' }, { title: 'N' }],
       [...names, long].map((name) => [name, '1']),
     );
@@ -30,7 +30,7 @@ describe('tables of any length', () => {
   });
 
   it('also as fields, and as Consul aligns them', () => {
-    assert.ok(fields(names.map((name) => [name, 'x'])).startsWith('key-0       x\n'));
+    assert.ok(formatFields(names.map((name) => [name, 'x'])).startsWith('key-0       x\n'));
     const aligned = alignColumns(names.map((name) => `${name}\t1`).join('\n'), 8, 6).split('\n');
     assert.equal(aligned[0], 'key-0           1');
   });

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { printable } from '../../../src/text/escape';
-import { timeText, fields, table } from '../../../src/text/terminal';
+import { utcTimeText, formatFields, formatTable } from '../../../src/text/terminal';
 
 describe('Words of the command line', () => {
   it('says times in UTC, to the second', () => {
-    assert.equal(timeText('2026-11-20T12:00:00+02:00'), '2026-11-20 10:00:00Z');
+    assert.equal(utcTimeText('2026-11-20T12:00:00+02:00'), '2026-11-20 10:00:00Z');
   });
 
   it('lets no text steer the terminal', () => {
@@ -16,7 +16,7 @@ describe('Words of the command line', () => {
 
   it('lines up tables and fields, one line an entry', () => {
     assert.equal(
-      table(
+      formatTable(
         [{ title: 'A' }, { title: 'N', align: 'right' }, { title: 'B' }],
         [
           ['one', '1', ''],
@@ -26,7 +26,7 @@ describe('Words of the command line', () => {
       'A      N  B\none    1\nt wo  22  x\n',
     );
     assert.equal(
-      fields([
+      formatFields([
         ['Name', 'x'],
         ['No', undefined],
         ['N', 'y'],

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { proxyFor, readAwsSettings } from '../../../src/vault/copies/awsSettings';
-import { refused } from '../../support/refused';
+import { expectError } from '../../support/refused';
 
 const CONFIG = `
 [default]
@@ -99,9 +99,12 @@ describe('AWS settings', () => {
   }
 
   it('never send a backup to Amazon if another service can not be found out', async () => {
-    await refused(readAwsSettings({ profile: 'mino' }), 'copies.badAddress');
-    await refused(readAwsSettings({ profile: 'broken' }), 'copies.badAddress');
-    const { message } = await refused(readAwsSettings({ profile: 'minio' }), 'copies.badAddress');
+    await expectError(readAwsSettings({ profile: 'mino' }), 'copies.badAddress');
+    await expectError(readAwsSettings({ profile: 'broken' }), 'copies.badAddress');
+    const { message } = await expectError(
+      readAwsSettings({ profile: 'minio' }),
+      'copies.badAddress',
+    );
     assert.match(message, /nowhere\.pem/);
   });
 

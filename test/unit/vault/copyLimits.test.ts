@@ -3,7 +3,7 @@ import { PassThrough, Readable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { CopyStore, ProgressUpdate } from '../../../src/core/ports';
 import { listCopies } from '../../../src/vault/copies/copyVault';
-import { readContents, withLimits } from '../../../src/vault/copies/limits';
+import { readCopyContents, withCopyTimeouts } from '../../../src/vault/copies/limits';
 import { withCode } from './fixtures';
 
 const hangs = (): Promise<never> => new Promise(() => undefined);
@@ -13,7 +13,7 @@ describe('the limits of a location', () => {
   const file = { path: '/x', bytes: 9, sha256: '' };
   const limited = (changes: Partial<CopyStore>): CopyStore => {
     const store = { close: () => undefined, ...changes } as CopyStore;
-    return withLimits(store, 's3://box', { response: 50, progress: 50 });
+    return withCopyTimeouts(store, 's3://box', { response: 50, progress: 50 });
   };
   const update = (done: number): ProgressUpdate => ({ phase: 'Copying', done });
 
@@ -84,7 +84,7 @@ describe('the limits of a location', () => {
       await hangs();
     }
     const store = { ...limited({}), read: () => Promise.resolve(Readable.from(blocks())) };
-    const stream = await readContents(store, { name: 'x', bytes: 9 << 20 }, 'x', {
+    const stream = await readCopyContents(store, { name: 'x', bytes: 9 << 20 }, 'x', {
       response: 50,
       progress: 50,
     });

@@ -3,7 +3,7 @@ import { rename, rm, symlink, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { FolderVault } from '../../../src/vault/folderVault';
 import { temporaryVault, withCode, writeBackup } from './fixtures';
-import { needs } from '../../support/system';
+import { requireUnixFeature } from '../../support/system';
 
 describe('folder vault: a backup that was read before, asked for again', () => {
   let vault: FolderVault;
@@ -39,7 +39,7 @@ describe('folder vault: a backup that was read before, asked for again', () => {
   });
 
   it('is found where it has gone to, and not through a link', async () => {
-    needs('symbolic links');
+    requireUnixFeature('symbolic links');
     const { path, manifest } = await writeBackup(vault);
     await vault.list();
     await rename(join(folder, 'prod'), join(folder, '..', 'elsewhere'));

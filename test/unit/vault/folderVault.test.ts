@@ -14,7 +14,7 @@ import {
   withCode,
   writeBackup,
 } from './fixtures';
-import { isCaseBlind, PRIVATE_FILE } from '../../support/system';
+import { isCaseInsensitive, PRIVATE_FILE } from '../../support/system';
 
 describe('folder vault', () => {
   let vault: FolderVault;
@@ -65,7 +65,7 @@ describe('folder vault', () => {
     const writer = await vault.create({ ...manifest, created: new Date(), ending: '.snap' });
     await writer.write(Buffer.alloc(2 << 20));
     assert.deepEqual(await vault.list(), []);
-    assert.deepEqual(await vault.strays(), []);
+    assert.deepEqual(await vault.findUnmanagedFiles(), []);
     await writer.abort();
     await writer.abort();
     assert.deepEqual(await readdir(join(folder, 'prod')), []);
@@ -90,12 +90,12 @@ describe('folder vault', () => {
     await writeBackup(vault, Buffer.from('old'), { cluster: 'Prod' });
     await writeBackup(vault, Buffer.from('new'), { cluster: 'PROD' });
     const clusters = (await vault.list('PROD')).map(({ manifest }) => manifest.cluster);
-    assert.deepEqual(clusters, isCaseBlind ? ['PROD', 'PROD'] : ['PROD']);
+    assert.deepEqual(clusters, isCaseInsensitive ? ['PROD', 'PROD'] : ['PROD']);
   });
 
   it('is empty where the folder is not there yet', async () => {
     assert.deepEqual(await vault.list(), []);
-    assert.deepEqual(await vault.strays(), []);
+    assert.deepEqual(await vault.findUnmanagedFiles(), []);
     assert.equal(await vault.get(ulid()), undefined);
   });
 
@@ -177,7 +177,7 @@ describe('folder vault', () => {
     const backup = await writeBackup(vault);
     await vault.remove(backup.manifest.id, async (path) => {
       assert.deepEqual(await vault.list(), [], 'it is out of sight at once');
-      assert.deepEqual(await vault.strays(), []);
+      assert.deepEqual(await vault.findUnmanagedFiles(), []);
       gone.push(path);
       await rename(path, join(folder, '..', `trashed-${gone.length}`));
     });
@@ -204,7 +204,7 @@ describe('folder vault', () => {
     }
     await rename(fileGone.path, join(folder, 'trashed'));
     assert.deepEqual(await vault.list(), [whole]);
-    assert.equal((await vault.recover()).length, 2);
+    assert.equal((await vault.cleanUp()).length, 2);
     assert.deepEqual(await vault.list(), [whole]);
     assert.equal((await readdir(join(folder, 'prod'))).length, 2);
   });
@@ -215,10 +215,10 @@ describe('folder vault', () => {
       await mkdir(dirname(path), { recursive: true });
       await writeFile(path, '');
     }
-    assert.deepEqual(await vault.recover('one'), [
+    assert.deepEqual(await vault.cleanUp('one'), [
       'one/left.snap.partial: unfinished backup removed',
     ]);
-    assert.deepEqual(await vault.recover(), ['two/left.snap.partial: unfinished backup removed']);
+    assert.deepEqual(await vault.cleanUp(), ['two/left.snap.partial: unfinished backup removed']);
   });
 
   it('shows a backup whose file has gone as missing, and deletes it', async () => {
@@ -254,7 +254,11 @@ describe('folder vault', () => {
       'folder.snap.manifest.json': 'vault.damagedManifest',
       'huge.snap.manifest.json': 'vault.damagedManifest',
     });
-    assert.deepEqual(await vault.strays(), [], 'what has a manifest is not adopted over it');
+    assert.deepEqual(
+      await vault.findUnmanagedFiles(),
+      [],
+      'what has a manifest is not adopted over it',
+    );
     assert.deepEqual(await vault.list('other'), []);
     assert.equal(vault.problems().length, 6, 'listing one cluster forgets nothing of the others');
   });

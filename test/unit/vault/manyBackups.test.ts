@@ -4,7 +4,7 @@ import { mkdir, rename, symlink, truncate, utimes, writeFile } from 'node:fs/pro
 import { join } from 'node:path';
 import type { Backup } from '../../../src/core/model';
 import { manifestFor, temporaryVault, writeBackup } from './fixtures';
-import { needs } from '../../support/system';
+import { requireUnixFeature } from '../../support/system';
 
 /** Enough backups that a worker thread lists them. */
 const MANY = 2_100;
@@ -13,7 +13,7 @@ describe('folder vault: thousands of backups', () => {
   let at: Awaited<ReturnType<typeof temporaryVault>>;
   before(async () => {
     at = await temporaryVault();
-    for (const cluster of ['few', 'many']) await oddOnes(cluster);
+    for (const cluster of ['few', 'many']) await createFaultyBackups(cluster);
     const folder = join(at.folder, 'many');
     const content = Buffer.from('content');
     const fill = Array.from({ length: MANY }, async (_, i) => {
@@ -27,7 +27,7 @@ describe('folder vault: thousands of backups', () => {
   after(() => at.remove());
 
   /** Creates one backup for each possible problem, named by its label. */
-  async function oddOnes(cluster: string): Promise<void> {
+  async function createFaultyBackups(cluster: string): Promise<void> {
     const make = async (label: string): Promise<string> => {
       const { path } = await writeBackup(at.vault, Buffer.from('content'), { cluster, label });
       return path;
@@ -58,7 +58,7 @@ describe('folder vault: thousands of backups', () => {
     `${manifest.label ?? ''}: ${state}, ${manifest.verification?.code ?? 'sound'}`;
 
   /** Returns what the listing reports about the faulty backups. */
-  async function told(cluster: string): Promise<string[]> {
+  async function listFaultyBackups(cluster: string): Promise<string[]> {
     const backups = await at.vault.list(cluster);
     const problems = at.vault
       .problems()
@@ -71,11 +71,11 @@ describe('folder vault: thousands of backups', () => {
   }
 
   it('say of each what a list of few does, at first and again', async () => {
-    needs('symbolic links');
-    const few = await told('few');
+    requireUnixFeature('symbolic links');
+    const few = await listFaultyBackups('few');
     assert.equal(few.length, 10, few.join('\n'));
-    assert.deepEqual(await told('many'), few);
-    assert.deepEqual(await told('many'), few);
+    assert.deepEqual(await listFaultyBackups('many'), few);
+    assert.deepEqual(await listFaultyBackups('many'), few);
     assert.equal(
       (await at.vault.list('many')).filter(({ state }) => state === 'present').length,
       MANY + 3,

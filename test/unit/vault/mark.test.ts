@@ -44,7 +44,7 @@ describe('folder vault: its mark', () => {
     const refused = withCode('vault.notMounted');
     await assert.rejects(as('a').list(), refused);
     await assert.rejects(as('a').lock('prod', 'backup'), refused);
-    await assert.rejects(as('a').recover(), refused);
+    await assert.rejects(as('a').cleanUp(), refused);
     await assert.rejects(writeBackup(as('a')), refused);
     assert.deepEqual(await as('b').list(), []);
     await as('a').begin();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join, sep } from 'node:path';
 import fc from 'fast-check';
 import { ulid } from 'ulid';
-import { keepUnknown } from '../../../src/vault/manifestFile';
+import { keepUnknownFields } from '../../../src/vault/manifestFile';
 import { backupFileName, backupPath } from '../../../src/vault/names';
 
 describe('names in a vault', () => {
@@ -52,7 +52,7 @@ describe('a manifest with members of a later version', () => {
           Object.entries(unknown).map(([key, value]) => [`x-${key}`, value]),
         );
         const raw = { ...plain(extra), ...plain(before) };
-        const merged = keepUnknown(raw, plain(before), plain(after));
+        const merged = keepUnknownFields(raw, plain(before), plain(after));
         assert.deepEqual(plain(merged), { ...plain(extra), ...plain(after) });
       }),
     );

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { open } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
-import { BLOCK } from '../../../src/core/lentBlocks';
-import { isOnOwnDisk } from '../../../src/vault/ownDisk';
+import { POOL_BUFFER_BYTES } from '../../../src/core/lentBlocks';
+import { isOnLocalDisk } from '../../../src/vault/ownDisk';
 import { readAll, sha256, someManifest, temporaryVault } from './fixtures';
 
 describe('the blocks of a backup', () => {
@@ -16,8 +16,10 @@ describe('the blocks of a backup', () => {
       const { vault, folder, remove } = await temporaryVault();
       try {
         pretend(system);
-        if (platform === 'linux') assert.equal(await isOnOwnDisk('/dev/shm'), system === 'linux');
-        const content = Buffer.from(Array.from({ length: 5 * BLOCK + 7 }, (_, at) => at % 253));
+        if (platform === 'linux') assert.equal(await isOnLocalDisk('/dev/shm'), system === 'linux');
+        const content = Buffer.from(
+          Array.from({ length: 5 * POOL_BUFFER_BYTES + 7 }, (_, at) => at % 253),
+        );
         const manifest = someManifest();
         const writer = await vault.create({ ...manifest, created: new Date(), ending: '.snap' });
         for (let from = 0, length = 1; from < content.length; from += length, length *= 7) {

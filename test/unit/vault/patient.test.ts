@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { patiently } from '../../../src/vault/patient';
+import { retryWhileInUse } from '../../../src/vault/patient';
 
 describe('files that another program has open', () => {
   const failing = (code: string, times: number) => {
@@ -14,20 +14,20 @@ describe('files that another program has open', () => {
 
   it('are tried again until they are free', async () => {
     const { work, asked } = failing('EBUSY', 4);
-    assert.equal(await patiently(work), 'done');
+    assert.equal(await retryWhileInUse(work), 'done');
     assert.equal(asked(), 5);
   });
 
   it('are given up in the end, with what the system said', async () => {
     const { work, asked } = failing('EBUSY', Infinity);
-    await assert.rejects(patiently(work, 30), { code: 'EBUSY' });
+    await assert.rejects(retryWhileInUse(work, 30), { code: 'EBUSY' });
     assert.ok(asked() > 1);
   });
 
   it('are not taken for files that are missing or full disks', async () => {
     for (const code of ['ENOENT', 'ENOSPC', 'EEXIST']) {
       const { work, asked } = failing(code, Infinity);
-      await assert.rejects(patiently(work), { code });
+      await assert.rejects(retryWhileInUse(work), { code });
       assert.equal(asked(), 1);
     }
   });

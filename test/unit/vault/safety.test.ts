@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { ulid } from 'ulid';
 import type { FolderVault } from '../../../src/vault/folderVault';
 import { temporaryVault, withCode, writeBackup } from './fixtures';
-import { needs, PRIVATE_FILE, PRIVATE_FOLDER } from '../../support/system';
+import { requireUnixFeature, PRIVATE_FILE, PRIVATE_FOLDER } from '../../support/system';
 
 describe('folder vault: what is kept in and what is kept out', () => {
   let vault: FolderVault;
@@ -25,7 +25,7 @@ describe('folder vault: what is kept in and what is kept out', () => {
   });
 
   it('does not follow links out of the vault', async () => {
-    needs('symbolic links');
+    requireUnixFeature('symbolic links');
     const outside = join(folder, '..', 'secret.snap');
     await writeFile(outside, 'secret');
     const backup = await writeBackup(vault);
@@ -34,7 +34,7 @@ describe('folder vault: what is kept in and what is kept out', () => {
     assert.equal((await vault.list())[0]?.state, 'missing');
     await assert.rejects(vault.read(backup), withCode('vault.outside'));
     await symlink(outside, join(folder, 'prod', 'dropped.snap'));
-    assert.deepEqual(await vault.strays(), []);
+    assert.deepEqual(await vault.findUnmanagedFiles(), []);
     await symlink(join(folder, 'prod'), join(folder, 'linked'));
     assert.equal((await vault.list()).length, 1);
     await assert.rejects(

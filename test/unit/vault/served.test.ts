@@ -21,14 +21,17 @@ describe('folder vault: which planned moment had its backup', () => {
   afterEach(() => remove());
 
   it('knows the last one of each cluster, and is no backup', async () => {
-    assert.equal(await vault.lastServed('prod'), undefined);
-    await vault.noteServed('prod', served('2026-11-22T11:00:00.000Z'));
+    assert.equal(await vault.readLastScheduled('prod'), undefined);
+    await vault.writeLastScheduled('prod', served('2026-11-22T11:00:00.000Z'));
     const last = served('2026-11-22T12:00:00.000Z', '2026-11-22T12:00:07.120Z');
-    await vault.noteServed('prod', last);
-    assert.deepEqual(await vault.lastServed('prod'), last);
-    assert.equal(await vault.lastServed('other'), undefined);
+    await vault.writeLastScheduled('prod', last);
+    assert.deepEqual(await vault.readLastScheduled('prod'), last);
+    assert.equal(await vault.readLastScheduled('other'), undefined);
     assert.deepEqual(await readdir(join(folder, 'prod')), [NOTE]);
-    assert.deepEqual([await vault.list(), await vault.strays(), vault.problems()], [[], [], []]);
+    assert.deepEqual(
+      [await vault.list(), await vault.findUnmanagedFiles(), vault.problems()],
+      [[], [], []],
+    );
   });
 
   it('knows nothing where the note is broken, and notes the next one all the same', async () => {
@@ -36,9 +39,9 @@ describe('folder vault: which planned moment had its backup', () => {
     const next = served('2026-11-22T12:00:00.000Z');
     for (const text of ['', '{"moment":"2026-11-22T1', '{"moment":5,"at":6}', 'x'.repeat(5000)]) {
       await writeFile(path, text);
-      assert.equal(await vault.lastServed('prod'), undefined);
-      await vault.noteServed('prod', next);
-      assert.deepEqual(await vault.lastServed('prod'), next);
+      assert.equal(await vault.readLastScheduled('prod'), undefined);
+      await vault.writeLastScheduled('prod', next);
+      assert.deepEqual(await vault.readLastScheduled('prod'), next);
     }
   });
 
@@ -48,12 +51,12 @@ describe('folder vault: which planned moment had its backup', () => {
     const at = '2026-11-22T12:00:00.000Z';
     await writeFile(elsewhere, JSON.stringify({ moment: at, at }));
     await symlink(elsewhere, path);
-    assert.equal(await vault.lastServed('prod'), undefined);
+    assert.equal(await vault.readLastScheduled('prod'), undefined);
     await mkdir(join(folder, 'odd', NOTE), { recursive: true });
-    const noting = vault.noteServed('odd', served(at));
+    const noting = vault.writeLastScheduled('odd', served(at));
     await assert.rejects(noting, ({ message }: Error) => message.includes(NOTE));
     assert.deepEqual(await readdir(join(folder, 'odd')), [NOTE], 'nothing is left over');
-    await assert.rejects(vault.noteServed('..', served(at)), withCode('vault.badRequest'));
+    await assert.rejects(vault.writeLastScheduled('..', served(at)), withCode('vault.badRequest'));
   });
 
   it('is tidied up after one who died while noting it, but not under one who lives', async () => {
@@ -62,7 +65,7 @@ describe('folder vault: which planned moment had its backup', () => {
     for (const name of [dead, alive]) await writeFile(join(folder, 'prod', name), '{"mom');
     const long = new Date(Date.now() - 3_600_000);
     await utimes(join(folder, 'prod', dead), long, long);
-    await vault.recover();
+    await vault.cleanUp();
     const left = (await readdir(join(folder, 'prod'))).filter((name) => name.startsWith('.'));
     assert.deepEqual(left, [alive]);
   });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { appendFile, readFile, truncate, writeFile } from 'node:fs/promises';
-import { policyBackup } from '../../../src/core/policy/policyBackup';
+import { toPolicyBackup } from '../../../src/core/policy/policyBackup';
 import type { FolderVault } from '../../../src/vault/folderVault';
 import { temporaryVault, writeBackup } from './fixtures';
 
@@ -31,7 +31,7 @@ describe('folder vault: a backup whose file has another size than was written', 
       assert.equal(verification.code, 'verify.storedSize');
       assert.match(verification.message ?? '', /bytes, but should have 7\.$/);
       assert.deepEqual(await vault.get(id), listed);
-      assert.equal(policyBackup(listed).check, 'damaged');
+      assert.equal(toPolicyBackup(listed).check, 'damaged');
     });
   }
 

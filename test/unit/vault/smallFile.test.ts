@@ -5,8 +5,8 @@ import { temporaryFolder } from '../../../src/sandbox/parts/folders';
 import {
   FileLimitError,
   readSmallFile,
-  whileResponding,
-  whyUnreadable,
+  withFileTimeout,
+  unreadableReasonText,
 } from '../../../src/vault/smallFile';
 
 describe('a small file', () => {
@@ -15,7 +15,7 @@ describe('a small file', () => {
       () => assert.fail('it was read'),
       (thrown: unknown) => thrown,
     );
-    return whyUnreadable(error);
+    return unreadableReasonText(error);
   };
 
   it('is read up to its limit', async () => {
@@ -40,7 +40,7 @@ describe('a small file', () => {
       begun++;
       return new Promise<string>((resolve) => (respond = () => resolve('content')));
     };
-    const read = () => whileResponding('/dead/share', work, 50);
+    const read = () => withFileTimeout('/dead/share', work, 50);
     for (let i = 0; i < 3; i++) assert.match(await refused(read()), /^did not respond within 0.05/);
     assert.equal(begun, 1);
     respond();

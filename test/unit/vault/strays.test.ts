@@ -24,7 +24,7 @@ describe('folder vault: files dropped in by hand', () => {
     await writeFile(join(folder, 'root.snap'), content);
     await mkdir(join(folder, 'prod', 'folder.snap'));
     await writeBackup(vault);
-    const found = (await vault.strays()).sort((a, b) => (a.path < b.path ? -1 : 1));
+    const found = (await vault.findUnmanagedFiles()).sort((a, b) => (a.path < b.path ? -1 : 1));
     assert.deepEqual(found, [
       { path: join(folder, 'prod', 'a.snap'), cluster: 'prod' },
       { path: join(folder, 'prod', 'b.snap.gpg'), cluster: 'prod' },
@@ -38,13 +38,13 @@ describe('folder vault: files dropped in by hand', () => {
     const path = join(folder, 'prod', 'a.snap');
     await writeFile(path, content);
     await utimes(path, new Date(0), new Date(0));
-    assert.deepEqual(await patient.strays(), []);
+    assert.deepEqual(await patient.findUnmanagedFiles(), []);
     await delay(1600);
-    assert.equal((await patient.strays()).length, 1);
+    assert.equal((await patient.findUnmanagedFiles()).length, 1);
     await appendFile(path, 'more');
-    assert.deepEqual(await patient.strays(), []);
+    assert.deepEqual(await patient.findUnmanagedFiles(), []);
     await delay(1600);
-    assert.equal((await patient.strays()).length, 1);
+    assert.equal((await patient.findUnmanagedFiles()).length, 1);
   });
 
   it('leaves to the holder of the lock what came since', async () => {
@@ -53,7 +53,7 @@ describe('folder vault: files dropped in by hand', () => {
     const lock = await vault.lock('prod', 'backup');
     await delay(20);
     await writeFile(join(folder, 'prod', 'since.snap'), content);
-    const names = async () => (await vault.strays()).map(({ path }) => basename(path));
+    const names = async () => (await vault.findUnmanagedFiles()).map(({ path }) => basename(path));
     assert.deepEqual(await names(), ['before.snap']);
     await lock.release();
     assert.deepEqual((await names()).sort(), ['before.snap', 'since.snap']);
@@ -62,18 +62,18 @@ describe('folder vault: files dropped in by hand', () => {
   it('adopts where it lies, and closes it to others', async () => {
     const path = join(folder, 'prod', 'by hand.snap');
     await writeFile(path, content, { mode: 0o644 });
-    const backup = await vault.adopt(path, manifestFor(content));
+    const backup = await vault.importFile(path, manifestFor(content));
     assert.equal(backup.path, path);
     assert.equal(backup.manifest.file, 'by hand.snap');
     assert.equal((await stat(path)).mode & 0o777, PRIVATE_FILE);
     assert.deepEqual(await vault.list(), [backup]);
-    assert.deepEqual(await vault.strays(), []);
-    await assert.rejects(vault.adopt(path, manifestFor(content)), withCode('vault.exists'));
+    assert.deepEqual(await vault.findUnmanagedFiles(), []);
+    await assert.rejects(vault.importFile(path, manifestFor(content)), withCode('vault.exists'));
   });
 
   it('moves what lies in the root into the folder of its cluster', async () => {
     await writeFile(join(folder, 'root.snap'), content);
-    const backup = await vault.adopt(join(folder, 'root.snap'), manifestFor(content, 'new'));
+    const backup = await vault.importFile(join(folder, 'root.snap'), manifestFor(content, 'new'));
     assert.equal(backup.path, join(folder, 'new', 'root.snap'));
     assert.deepEqual(await readFile(backup.path), content);
     assert.deepEqual((await readdir(folder)).sort(), ['new', 'prod']);
@@ -84,7 +84,7 @@ describe('folder vault: files dropped in by hand', () => {
     await writeFile(join(folder, 'same.snap'), 'root');
     await writeFile(join(folder, 'prod', 'same.snap'), 'prod');
     const path = join(folder, 'same.snap');
-    await assert.rejects(vault.adopt(path, manifestFor(content)), withCode('vault.exists'));
+    await assert.rejects(vault.importFile(path, manifestFor(content)), withCode('vault.exists'));
     assert.equal(await readFile(join(folder, 'prod', 'same.snap'), 'utf8'), 'prod');
     assert.equal(await readFile(path, 'utf8'), 'root');
   });
@@ -92,7 +92,7 @@ describe('folder vault: files dropped in by hand', () => {
   it('adopts nothing from outside', async () => {
     const path = join(folder, '..', 'outside.snap');
     await writeFile(path, content);
-    await assert.rejects(vault.adopt(path, manifestFor(content)), withCode('vault.outside'));
+    await assert.rejects(vault.importFile(path, manifestFor(content)), withCode('vault.outside'));
     assert.equal((await stat(path)).isFile(), true);
   });
 });

@@ -27,7 +27,7 @@ describe('folder vault: watching', function () {
     return watched;
   };
   /** Waits up to ten seconds for a change to be reported. */
-  const told = async () => {
+  const waitForChanges = async () => {
     for (let i = 0; i < 200 && calls === 0; i++) await delay(50);
     const count = calls;
     await delay(250);
@@ -43,17 +43,17 @@ describe('folder vault: watching', function () {
   it('tells of what others do, from a folder that is not there yet on', async () => {
     await start();
     const backup = await writeBackup(vault);
-    assert.ok(await told(), 'a new cluster and its backup');
+    assert.ok(await waitForChanges(), 'a new cluster and its backup');
     await vault.update(backup.manifest.id, (m) => ({ ...m, pin: true }));
-    assert.ok(await told(), 'a changed manifest');
+    assert.ok(await waitForChanges(), 'a changed manifest');
     await writeFile(join(folder, 'prod', 'dropped.snap'), 'x');
-    assert.ok(await told(), 'a file dropped in');
+    assert.ok(await waitForChanges(), 'a file dropped in');
     await vault.remove(backup.manifest.id);
-    assert.ok(await told(), 'a deletion');
+    assert.ok(await waitForChanges(), 'a deletion');
     await writeBackup(vault, Buffer.from('x'), { cluster: 'second' });
-    assert.ok(await told(), 'a second cluster');
+    assert.ok(await waitForChanges(), 'a second cluster');
     await rm(join(folder, 'second'), { recursive: true });
-    assert.ok(await told(), 'a cluster that went');
+    assert.ok(await waitForChanges(), 'a cluster that went');
   });
 
   it('asks for no second listing after a backup, but for one after the next change', async () => {
@@ -93,7 +93,7 @@ describe('folder vault: watching', function () {
       inner.watchers.set(key, { close: () => undefined });
     }
     await writeBackup(vault);
-    assert.ok(await told());
+    assert.ok(await waitForChanges());
     assert.equal((await watched.list()).length, 2);
   });
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
-import { approve, refuseUnapproved } from '../../../src/vscode/approvals';
+import { askApproval, assertApproved } from '../../../src/vscode/approvals';
 import type { Services } from '../../../src/vscode/services';
-import { refused } from '../../support/refused';
+import { expectError } from '../../support/refused';
 
 const SECRETS = { parts: ['definitions', 'secrets'] };
 
@@ -45,7 +45,7 @@ function editor(answer: boolean) {
 describe('Secrets and commands in a backup from the editor', () => {
   it('need nobody where there are none', async () => {
     const { services, asked } = editor(false);
-    assert.equal(await approve(services, cluster(), undefined), true);
+    assert.equal(await askApproval(services, cluster(), undefined), true);
     assert.deepEqual(asked, []);
   });
 
@@ -60,7 +60,7 @@ describe('Secrets and commands in a backup from the editor', () => {
       [cluster(other, dumps), 3],
       [cluster(other, dumps), 3],
     ] as const) {
-      assert.equal(await approve(services, one, SECRETS), true);
+      assert.equal(await askApproval(services, one, SECRETS), true);
       assert.equal(asked.length, questions);
     }
     assert.match(asked[1] ?? '', /pg_dumpall \(service db\)/);
@@ -78,7 +78,7 @@ describe('Secrets and commands in a backup from the editor', () => {
       ['one', 1],
       ['two', 2],
     ] as const) {
-      assert.equal(await approve(services, withKey(text), SECRETS), true);
+      assert.equal(await askApproval(services, withKey(text), SECRETS), true);
       assert.equal(asked.length, questions);
     }
     assert.match(asked[0] ?? '', /\/keys\/ops\.asc \(SHA-256 7692c3ad3540bb80…\)/);
@@ -87,14 +87,14 @@ describe('Secrets and commands in a backup from the editor', () => {
 
   it('wait in schedules until a person has allowed them', async () => {
     const { services } = editor(true);
-    await refused(refuseUnapproved(services, cluster(), SECRETS), 'editor.notAllowed');
-    await approve(services, cluster(), SECRETS);
-    await refuseUnapproved(services, cluster(), SECRETS);
+    await expectError(assertApproved(services, cluster(), SECRETS), 'editor.notAllowed');
+    await askApproval(services, cluster(), SECRETS);
+    await assertApproved(services, cluster(), SECRETS);
   });
 
   it('are not backed up where the person does not allow it', async () => {
     const { services, stored } = editor(false);
-    assert.equal(await approve(services, cluster(), SECRETS), false);
+    assert.equal(await askApproval(services, cluster(), SECRETS), false);
     assert.equal(stored.size, 0);
   });
 });

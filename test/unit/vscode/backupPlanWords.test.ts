@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import type { PlanLine } from '../../../src/core/plan';
 import {
-  backupDecision,
-  blockedText,
-  lineText,
-  openingText,
-  warns,
+  backupWarningDialog,
+  backupBlockedText,
+  planLineText,
+  initialProgressText,
+  hasWarnings,
 } from '../../../src/vscode/backupPlanWords';
 
 const line = (severity: PlanLine['severity'], title: string, detail?: string): PlanLine => ({
@@ -20,35 +20,35 @@ const blocks = line('blocker', 'Another backup runs', 'Wait for its end.');
 
 describe('Words before a backup', () => {
   it('say what stops it, and nothing where nothing does', () => {
-    assert.equal(blockedText('prod', [calm, stops]), undefined);
+    assert.equal(backupBlockedText('prod', [calm, stops]), undefined);
     assert.equal(
-      blockedText('prod', [calm, blocks]),
+      backupBlockedText('prod', [calm, blocks]),
       'Cluster "prod" can\'t be backed up now: Another backup runs. Wait for its end.',
     );
   });
 
   it('ask with the warnings first, and with the companion where there is one', () => {
-    const asked = backupDecision('Back Up prod', [calm, stops], 'Back Up the Swarm Too');
+    const asked = backupWarningDialog('Back Up prod', [calm, stops], 'Back Up the Swarm Too');
     assert.equal(asked.message, 'Back Up prod?');
     assert.equal(
       asked.detail,
       'Warning: The containers of UCP stop on manager1.\n\nNothing is stopped. From 3.2 on the containers keep running.',
     );
     assert.deepEqual(asked.buttons, ['Back Up', 'Back Up the Swarm Too']);
-    assert.deepEqual(backupDecision('Back Up prod', [stops], undefined).buttons, ['Back Up']);
+    assert.deepEqual(backupWarningDialog('Back Up prod', [stops], undefined).buttons, ['Back Up']);
   });
 
   it('are no question where nothing is warned of', () => {
-    assert.ok(!warns([calm]));
-    assert.ok(warns([calm, stops]));
+    assert.ok(!hasWarnings([calm]));
+    assert.ok(hasWarnings([calm, stops]));
     assert.equal(
-      openingText([calm, stops]),
+      initialProgressText([calm, stops]),
       'Nothing is stopped. The containers of UCP stop on manager1.',
     );
-    assert.equal(openingText([]), undefined);
+    assert.equal(initialProgressText([]), undefined);
   });
 
   it('keep the end that a title has', () => {
-    assert.equal(lineText(line('info', 'Ready?', 'Yes.')), 'Ready? Yes.');
+    assert.equal(planLineText(line('info', 'Ready?', 'Yes.')), 'Ready? Yes.');
   });
 });

@@ -1,29 +1,29 @@
 import assert from 'node:assert/strict';
 import { coreErrors, toErrorInfo } from '../../../src/core/errors';
 import type { ClusterStatus } from '../../../src/core/model';
-import type { Standing, StandingLine } from '../../../src/core/policy/standing';
-import { clusterState, hasFailed, worstFirst } from '../../../src/sheets/clusterState';
-import type { ClusterState, StateFacts } from '../../../src/sheets/clusterState';
+import type { PolicyStatus, PolicyStatusLine } from '../../../src/core/policy/standing';
+import { clusterState, hasFailed, sortWorstFirst } from '../../../src/sheets/clusterState';
+import type { ClusterState, ClusterStateInput } from '../../../src/sheets/clusterState';
 
 const AT = new Date('2026-05-03T10:00:00Z');
 const problem = toErrorInfo(coreErrors.unexpected({ message: 'The disk said no.' }));
 
-const well: StateFacts = { health: { state: 'unknown' }, vaultProblems: [] };
+const well: ClusterStateInput = { health: { state: 'unknown' }, vaultProblems: [] };
 
-function answered(status: Partial<ClusterStatus>): StateFacts['health'] {
+function answered(status: Partial<ClusterStatus>): ClusterStateInput['health'] {
   const whole: ClusterStatus = { health: 'healthy', servers: [], warnings: [], ...status };
   return { state: 'known', status: whole, at: AT };
 }
 
-function line(code: string, severity: StandingLine['severity'] = 'bad'): StandingLine {
+function line(code: string, severity: PolicyStatusLine['severity'] = 'bad'): PolicyStatusLine {
   return { severity, code, text: `Why ${code}.`, next: 'Do it.' };
 }
 
-function standing(lines: StandingLine[], state: Standing['state'] = 'good'): Standing {
+function standing(lines: PolicyStatusLine[], state: PolicyStatus['state'] = 'good'): PolicyStatus {
   return { state: lines[0]?.severity ?? state, lines };
 }
 
-const wordsOf = ({ severity, lines }: ClusterState) => [severity, lines.map(({ words }) => words)];
+const wordsOf = ({ severity, lines }: ClusterState) => [severity, lines.map(({ label }) => label)];
 
 describe('How a cluster stands', () => {
   it('is good where its policy is fulfilled, and says nothing of one without a policy', () => {
@@ -54,7 +54,7 @@ describe('How a cluster stands', () => {
     });
     for (const [code, said] of words) {
       const state = clusterState(well, standing([{ ...line(code), id: 'a1' }]));
-      assert.deepEqual(state.lines, [{ ...line(code), id: 'a1', words: said }]);
+      assert.deepEqual(state.lines, [{ ...line(code), id: 'a1', label: said }]);
       assert.equal(state.severity, 'bad');
     }
   });
@@ -64,7 +64,7 @@ describe('How a cluster stands', () => {
     assert.equal(severity, 'bad');
     const { message: text, next } = problem;
     assert.deepEqual(lines, [
-      { severity: 'bad', code: 'vault', words: 'vault not readable', text, next },
+      { severity: 'bad', code: 'vault', label: 'vault not readable', text, next },
     ]);
   });
 
@@ -80,7 +80,7 @@ describe('How a cluster stands', () => {
   });
 
   it('warns of a cluster that can’t be asked, and tells apart that a secret is missing', () => {
-    const failing = (code: string): StateFacts => ({
+    const failing = (code: string): ClusterStateInput => ({
       ...well,
       health: { state: 'unreachable', error: { ...problem, code }, at: AT },
     });
@@ -149,7 +149,7 @@ describe('Several clusters', () => {
     );
     const before = [...all];
     assert.deepEqual(
-      worstFirst(all).map(({ at }) => at),
+      sortWorstFirst(all).map(({ at }) => at),
       [2, 4, 3, 1, 0, 5],
     );
     assert.deepEqual(all, before, 'the given list is changed');

@@ -5,7 +5,7 @@ import type { HostedBackup, HostedState } from '../../../src/core/model';
 import type { ClusterParts } from '../../../src/core/operations/context';
 import { planPrune } from '../../../src/core/operations/prune';
 import { scheduledLabel } from '../../../src/core/policy/hosted';
-import { HostedDecisions } from '../../../src/vscode/prunes';
+import { HostedRetentionCache } from '../../../src/vscode/prunes';
 import type { ClusterEntry } from '../../../src/vscode/store/clusterStore';
 import { hostedFacts } from '../../../src/sheets/hosted';
 import { coreContext } from '../core/fakes';
@@ -53,7 +53,7 @@ describe('What a policy says of backups on a platform', () => {
   ];
 
   it('is what the plan of a prune says, guards and all', async () => {
-    const decisions = new HostedDecisions();
+    const decisions = new HostedRetentionCache();
     for (const listing of [
       backups,
       // The newest backup failed, so nothing is deleted.
@@ -72,7 +72,7 @@ describe('What a policy says of backups on a platform', () => {
       assert.deepEqual(
         listing.map(({ id }) => {
           const { keep, why } =
-            decisions.of(entry('dcos', policy), listed(...listing), id, NOW) ?? {};
+            decisions.decisionFor(entry('dcos', policy), listed(...listing), id, NOW) ?? {};
           return { id, keep, why };
         }),
         items.map(({ id, keep, why }) => ({ id, keep, why })),
@@ -81,9 +81,9 @@ describe('What a policy says of backups on a platform', () => {
   });
 
   it('stands in rows and tooltips in the words of the vault’s', () => {
-    const decisions = new HostedDecisions();
+    const decisions = new HostedRetentionCache();
     const told = (of: HostedBackup) => {
-      const decision = decisions.of(entry('dcos', policy), listed(...backups), of.id, NOW);
+      const decision = decisions.decisionFor(entry('dcos', policy), listed(...backups), of.id, NOW);
       const facts = hostedFacts(of, { decision }, NOW);
       const reason = facts.find(([name]) => name === 'Kept' || name === 'To be deleted');
       return [rowFacts({ facts }, NOW).slice(0, 2), reason?.slice(0, 2)];
@@ -109,7 +109,7 @@ describe('What a policy says of backups on a platform', () => {
   });
 
   it('is nothing where the policy is not about them, or the platform has a policy of its own', () => {
-    const decisions = new HostedDecisions();
+    const decisions = new HostedRetentionCache();
     for (const [system, of] of [
       ['dcos', undefined],
       ['dcos', { ...policy, mode: 'export' }],
@@ -118,15 +118,15 @@ describe('What a policy says of backups on a platform', () => {
       ['ucp', { ...policy, mode: 'api' }],
       ['ucp', policy],
     ] as const) {
-      const told = decisions.of(entry(system, of), listed(...backups), oldest.id, NOW);
+      const told = decisions.decisionFor(entry(system, of), listed(...backups), oldest.id, NOW);
       assert.equal(told, undefined, `${system} ${of?.mode}`);
     }
   });
 
   it('is nothing while the list may not be what lies there any more', () => {
-    const decisions = new HostedDecisions();
+    const decisions = new HostedRetentionCache();
     const told = (of: object, id = oldest.id) =>
-      decisions.of(entry('dcos', policy), { ...listed(...backups), ...of }, id, NOW)?.keep;
+      decisions.decisionFor(entry('dcos', policy), { ...listed(...backups), ...of }, id, NOW)?.keep;
     assert.equal(told({}), false);
     const error = { code: 'x', category: 'failed', message: 'No.', next: 'Wait.' } as const;
     assert.equal(told({ error }), undefined);
@@ -140,9 +140,10 @@ describe('What a policy says of backups on a platform', () => {
   });
 
   it('is another with another list, another policy, and later', () => {
-    const decisions = new HostedDecisions();
+    const decisions = new HostedRetentionCache();
     const keeps = (of = policy, list = listed(...backups), now = NOW) =>
-      decisions.of(entry('dcos', of), { ...list, answered: now.getTime() }, oldest.id, now)?.keep;
+      decisions.decisionFor(entry('dcos', of), { ...list, answered: now.getTime() }, oldest.id, now)
+        ?.keep;
     const list = listed(...backups);
     assert.equal(keeps(policy, list), false);
     assert.equal(keeps({ schedules: [{ interval: '1d', count: 9 }] }, list), true);

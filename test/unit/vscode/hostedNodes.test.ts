@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import type { ErrorInfo } from '../../../src/core/errors';
 import type { HostedBackup } from '../../../src/core/model';
 import type { ClusterEntry } from '../../../src/vscode/store/clusterStore';
-import type { Hosted } from '../../../src/vscode/store/askedStore';
+import type { HostedListingState } from '../../../src/vscode/store/askedStore';
 import { hostedGroupNode } from '../../../src/vscode/tree/hostedNodes';
-import { hostedFacts, hostedState } from '../../../src/sheets/hosted';
+import { hostedFacts, hostedStateDisplay } from '../../../src/sheets/hosted';
 import type { SheetNode } from '../../../src/vscode/tree/nodes';
 import { rowFacts } from '../../../src/sheets/row';
 
@@ -28,11 +28,12 @@ const entry = {
   definition: { capabilities: {} },
 } as ClusterEntry;
 const error: ErrorInfo = { code: 'ucp.api', category: 'failed', message: 'No.', next: 'Wait.' };
-const group = (hosted: Hosted) =>
+const group = (hosted: HostedListingState) =>
   hostedGroupNode(entry, { of: () => hosted, open: () => undefined, close: () => undefined });
-const children = (hosted: Hosted) => (group(hosted).children as () => SheetNode[])();
-const shown = (hosted: Hosted) => children(hosted).map((node) => node.hosted?.id ?? node.kind);
-const groupWords = (hosted: Hosted) => rowFacts(group(hosted).sheet(now), now);
+const children = (hosted: HostedListingState) => (group(hosted).children as () => SheetNode[])();
+const shown = (hosted: HostedListingState) =>
+  children(hosted).map((node) => node.hosted?.id ?? node.kind);
+const groupWords = (hosted: HostedListingState) => rowFacts(group(hosted).sheet(now), now);
 const backupWords = (backup: HostedBackup) =>
   rowFacts({ facts: hostedFacts(backup, {}, now) }, now);
 
@@ -119,7 +120,7 @@ describe('Backups on a platform', () => {
 
   it('in a state of which nothing is known have the platform’s own word for it', () => {
     const odd = { state: 'unknown', stateText: 'PAUSED' } as const;
-    assert.equal(hostedState(odd).word, 'PAUSED');
-    assert.equal(hostedState({ ...odd, stateText: '' }).word, 'state unknown');
+    assert.equal(hostedStateDisplay(odd).word, 'PAUSED');
+    assert.equal(hostedStateDisplay({ ...odd, stateText: '' }).word, 'state unknown');
   });
 });

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { coreErrors } from '../../../src/core/errors';
 import { vaultErrors } from '../../../src/vault/errors';
-import { finishInterrupted } from '../../../src/vscode/interrupted';
+import { resumeInterruptedRuns } from '../../../src/vscode/interrupted';
 import type { Services } from '../../../src/vscode/services';
 import type { ClusterEntry } from '../../../src/vscode/store/clusterStore';
 
 /** Mocks of the extension's services, which record calls and messages. */
-function fakes(answers: (string[] | Error)[]) {
+function mockServices(answers: (string[] | Error)[]) {
   const told: string[] = [];
   let calls = 0;
   let check: (entry: ClusterEntry) => void = () => undefined;
@@ -34,7 +34,7 @@ function fakes(answers: (string[] | Error)[]) {
       },
     },
   } as unknown as Services;
-  finishInterrupted(services);
+  resumeInterruptedRuns(services);
   const checked = async (state: 'known' | 'unreachable', key = 'a'): Promise<void> => {
     check({ key, config: { name: 'prod' }, health: { state } } as ClusterEntry);
     await new Promise((resolve) => setImmediate(resolve));
@@ -44,7 +44,7 @@ function fakes(answers: (string[] | Error)[]) {
 
 describe('What a cut-off run has left', () => {
   it('is finished once for each cluster that answers, and told', async () => {
-    const { told, checked, calls } = fakes([['Brought shop_web back to 2 replicas.'], []]);
+    const { told, checked, calls } = mockServices([['Brought shop_web back to 2 replicas.'], []]);
     await checked('unreachable');
     assert.equal(calls(), 0, 'a cluster that does not answer can’t be helped');
     await checked('known');
@@ -59,7 +59,7 @@ describe('What a cut-off run has left', () => {
 
   it('is tried again while somebody works on the cluster, without a word', async () => {
     const locked = vaultErrors.locked({ message: 'Another run works on it.' });
-    const { told, checked, calls } = fakes([locked, ['Brought it back.']]);
+    const { told, checked, calls } = mockServices([locked, ['Brought it back.']]);
     await checked('known');
     assert.deepEqual(told, []);
     await checked('known');
@@ -68,7 +68,9 @@ describe('What a cut-off run has left', () => {
   });
 
   it('is told when it can’t be finished', async () => {
-    const { told, checked } = fakes([coreErrors.unexpected({ message: 'The engine said no.' })]);
+    const { told, checked } = mockServices([
+      coreErrors.unexpected({ message: 'The engine said no.' }),
+    ]);
     await checked('known');
     assert.match(
       told.join(),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { HostedBackup } from '../../../src/core/model';
 import type { VerifyResult } from '../../../src/core/operations/verifySource';
 import type { Sheet } from '../../../src/core/sheet';
-import { newBackupSheet, newHostedSheet, verifiedSheet } from '../../../src/sheets/result';
+import { newBackupSheet, newHostedSheet, verifyResultSheet } from '../../../src/sheets/result';
 import { notifyResult } from '../../../src/vscode/notifyResult';
 import { backup, NOW, report } from '../cli/fakes';
 
@@ -60,11 +60,11 @@ describe('The notification after a verification', () => {
 
   it('says what was read, and what is missing', async () => {
     assert.match(
-      await shown(verifiedSheet('nightly', intact)),
+      await shown(verifyResultSheet('nightly', intact)),
       /^info: nightly is intact: checksums match, and \d+ records were read\.$/,
     );
     assert.match(
-      await shown(verifiedSheet('nightly', intact, ['volume/a'])),
+      await shown(verifyResultSheet('nightly', intact, ['volume/a'])),
       /^warn: The backup is incomplete\. Missing: volume\/a\. The rest of nightly is intact: /,
     );
   });
@@ -76,7 +76,7 @@ describe('The notification after a verification', () => {
       error: { code: 'a.b', category: 'failed', message: 'It ends early.', next: 'Use a copy.' },
     };
     assert.equal(
-      await shown(verifiedSheet('nightly', damaged)),
+      await shown(verifyResultSheet('nightly', damaged)),
       'error: nightly is damaged: It ends early. Use a copy. [a.b]',
     );
   });

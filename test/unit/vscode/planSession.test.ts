@@ -119,7 +119,7 @@ describe('A plan while its choices change', () => {
 
   it('keeps payloads to itself, and restores with those that were planned', async () => {
     const { session, call, posted } = world();
-    session.give('secret/key', 'c2VjcmV0');
+    session.setSecretValue('secret/key', 'c2VjcmV0');
     const { wish, resolve } = await call(0);
     assert.deepEqual(wish.payloads, { 'secret/key': 'c2VjcmV0' });
     assert.equal(session.confirm(1), undefined);
@@ -127,7 +127,7 @@ describe('A plan while its choices change', () => {
     await after(1);
     assert.deepEqual(session.confirm(1)?.payloads, { 'secret/key': 'c2VjcmV0' });
     assert.ok(!JSON.stringify(posted).includes('c2VjcmV0'));
-    session.give('secret/key', undefined);
+    session.setSecretValue('secret/key', undefined);
     (await call(1)).resolve(planned({}));
     await after(1);
     assert.deepEqual(session.confirm(session.shown.edit)?.payloads, {});
@@ -137,7 +137,7 @@ describe('A plan while its choices change', () => {
     const { session } = world();
     session.choose({}, 7);
     assert.equal(session.shown.edit, 7);
-    session.give('secret/key', 'eA==');
+    session.setSecretValue('secret/key', 'eA==');
     assert.equal(session.shown.edit, 8);
     // The page had not received that edit yet.
     session.choose(LEAVE_OUT, 8);
@@ -170,7 +170,7 @@ describe('A plan while its choices change', () => {
 
   it('ends: plans no more, forgets what was given', async () => {
     const { session, calls } = world();
-    session.give('secret/key', 'c2VjcmV0');
+    session.setSecretValue('secret/key', 'c2VjcmV0');
     const given = session.confirm(1);
     session.end();
     session.choose(LEAVE_OUT, 2);

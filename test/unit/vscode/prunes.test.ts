@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { systemById } from '../../../src/systems/registry';
 import type { PolicyConfig } from '../../../src/core/config/policy';
-import { prunes, prunesOnPlatform } from '../../../src/vscode/prunes';
+import { canPrune, prunesOnPlatform } from '../../../src/vscode/prunes';
 
 describe('Where a policy prunes', () => {
   const schedules: PolicyConfig['schedules'] = [{ interval: '1d', count: 7 }];
   const of = (system: string, policy?: PolicyConfig) => {
     const definition = systemById(system);
     assert.ok(definition);
-    const entry = { definition, config: { policy } } as unknown as Parameters<typeof prunes>[0];
-    return { prunes: prunes(entry), onPlatform: prunesOnPlatform(entry) };
+    const entry = { definition, config: { policy } } as unknown as Parameters<typeof canPrune>[0];
+    return { prunes: canPrune(entry), onPlatform: prunesOnPlatform(entry) };
   };
 
   it('is nowhere without one', () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { shareText, timeTexts } from '../../../src/webview/components/format';
+import { percentText, timeTexts } from '../../../src/webview/components/format';
 import { pageText } from '../../../src/text/escape';
 import { counted } from '../../../src/text/figures';
 
@@ -10,11 +10,11 @@ describe('Figures on a page', () => {
   });
 
   it('never tells a share that is there as none, nor one that is not as something', () => {
-    assert.equal(shareText(0, 100, 'en'), '0%');
-    assert.equal(shareText(1, 0, 'en'), '0%');
-    assert.equal(shareText(1, 1_000_000, 'en'), '< 0.1%');
-    assert.equal(shareText(1, 3, 'en'), '33.3%');
-    assert.equal(shareText(3, 3, 'en'), '100%');
+    assert.equal(percentText(0, 100, 'en'), '0%');
+    assert.equal(percentText(1, 0, 'en'), '0%');
+    assert.equal(percentText(1, 1_000_000, 'en'), '< 0.1%');
+    assert.equal(percentText(1, 3, 'en'), '33.3%');
+    assert.equal(percentText(3, 3, 'en'), '100%');
   });
 });
 

@@ -27,19 +27,22 @@ const [A = change('service/a')] = CHANGES;
 describe('The page of a plan', () => {
   it('offers to restore only what it shows now', () => {
     const { state, sent } = page();
-    assert.deepEqual([state.whyDisabled], [undefined]);
+    assert.deepEqual([state.disabledReason], [undefined]);
     state.choose([A], false);
-    assert.deepEqual([!state.whyDisabled, state.busy], [false, true]);
-    state.act({ id: 'restore' });
+    assert.deepEqual([!state.disabledReason, state.busy], [false, true]);
+    state.handleAction({ id: 'restore' });
     assert.deepEqual(sent, [{ type: 'choose', edit: 1, choices: { except: ['service/a'] } }]);
     // This update is from before the edit.
     state.receive(shown());
-    assert.deepEqual([state.isChosen(A), state.whyDisabled], [false, 'The plan is being updated']);
+    assert.deepEqual(
+      [state.isChosen(A), state.disabledReason],
+      [false, 'The plan is being updated'],
+    );
     state.receive(shown({ edit: 1, state: 'busy', choices: state.choices }));
-    assert.notEqual(state.whyDisabled, undefined);
+    assert.notEqual(state.disabledReason, undefined);
     state.receive(shown({ edit: 1 }));
-    assert.deepEqual([state.whyDisabled], [undefined]);
-    state.act({ id: 'restore' });
+    assert.deepEqual([state.disabledReason], [undefined]);
+    state.handleAction({ id: 'restore' });
     assert.deepEqual(sent.at(-1), { type: 'restore', edit: 1 });
   });
 
@@ -55,9 +58,9 @@ describe('The page of a plan', () => {
   it('offers nothing while a name is not valid', () => {
     const { state, sent } = page();
     state.problems.set(A.id, 'no');
-    state.act({ id: 'restore' });
+    state.handleAction({ id: 'restore' });
     assert.deepEqual(sent, []);
-    assert.match(state.whyDisabled ?? '', /not valid/);
+    assert.match(state.disabledReason ?? '', /not valid/);
   });
 
   it('counts on where the editor has counted, e.g. a secret that was given', () => {
@@ -69,9 +72,9 @@ describe('The page of a plan', () => {
 
   it('offers nothing once it was decided, and is not the page of another plan', () => {
     const { state } = page(shown({ outcome: { kind: 'asked' } }));
-    assert.deepEqual([state.open, !state.whyDisabled], [false, false]);
+    assert.deepEqual([state.isEditable, !state.disabledReason], [false, false]);
     assert.equal(state.receive(shown({ series: 2 })), false);
     const impossible: PlannedChange[] = [change('service/a', { action: 'leave' })];
-    assert.ok(page(shown({ plan: itemisedPlan(impossible) })).state.whyDisabled);
+    assert.ok(page(shown({ plan: itemisedPlan(impossible) })).state.disabledReason);
   });
 });

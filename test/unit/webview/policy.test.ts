@@ -1,38 +1,38 @@
 import assert from 'node:assert/strict';
-import { formSheet } from '../../../src/sheets/policy';
-import { outlookOf, prunedTable } from '../../../src/sheets/policyOutlook';
+import { policyFormSheet } from '../../../src/sheets/policy';
+import { forecastPolicy, prunedTable } from '../../../src/sheets/policyOutlook';
 import {
   PRESETS,
-  check,
-  draftOf,
+  validateDraft,
+  toDraft,
   isUnchanged,
-  sourceText,
+  valueSourceText,
   withPreset,
 } from '../../../src/webview/policy/draft';
-import type { Draft, Subject } from '../../../src/webview/policy/draft';
+import type { PolicyDraft, PolicySubject } from '../../../src/webview/policy/draft';
 import { spansFor } from '../../../src/webview/policy/timeline';
 import { POLICY_READ_AT, backupsEvery, shownPolicy } from '../../support/policyPage';
 
 const shown = shownPolicy();
 const { own, inherited } = shown;
-const bare: Subject = { id: 'cluster', whose: 'vault' };
+const bare: PolicySubject = { id: 'cluster', storage: 'vault' };
 const subject = { ...bare, own, inherited };
 const from = new Date(POLICY_READ_AT);
-const changed = (change: (draft: Draft) => void): Draft => {
-  const draft = draftOf(subject);
+const changed = (change: (draft: PolicyDraft) => void): PolicyDraft => {
+  const draft = toDraft(subject);
   change(draft);
   return draft;
 };
 
 describe('the fields of a cluster’s policy', () => {
   it('say what the cluster says itself, and are it again', () => {
-    assert.ok(isUnchanged(draftOf(subject), subject));
-    assert.deepEqual(check(draftOf(subject), subject).edited, own);
-    assert.deepEqual(check(draftOf(bare), bare).edited, {});
+    assert.ok(isUnchanged(toDraft(subject), subject));
+    assert.deepEqual(validateDraft(toDraft(subject), subject).edited, own);
+    assert.deepEqual(validateDraft(toDraft(bare), bare).edited, {});
   });
 
   it('are wrong with the reason, each beside its own field', () => {
-    const cases: [(draft: Draft) => void, string, RegExp][] = [
+    const cases: [(draft: PolicyDraft) => void, string, RegExp][] = [
       [(d) => (d.lines.timeZone = 'Berlin/Europe'), 'timeZone', /Europe\/Berlin/],
       [(d) => (d.lines.at = '2:30'), 'at', /02:30/],
       [(d) => (d.lines.jitter = '5'), 'jitter', /unit/],
@@ -45,21 +45,24 @@ describe('the fields of a cluster’s policy', () => {
       [(d) => (d.lines.manualCount = '61'), 'manualCount', /\(60\)/],
     ];
     for (const [change, key, words] of cases) {
-      const problems = check(changed(change), subject).problems;
+      const problems = validateDraft(changed(change), subject).problems;
       assert.deepEqual(Object.keys(problems), [key], words.source);
       assert.match(problems[key] ?? '', words);
-      assert.equal(check(changed(change), subject).edited, undefined);
+      assert.equal(validateDraft(changed(change), subject).edited, undefined);
     }
   });
 
   it('may be of minutes and seconds: it is a vault’s', () => {
     const draft = changed((d) => d.rows?.splice(0, 1, { every: '30', unit: 's', kept: '5' }));
-    assert.deepEqual(check(draft, subject).edited?.schedules?.[0], { interval: '30s', count: 5 });
+    assert.deepEqual(validateDraft(draft, subject).edited?.schedules?.[0], {
+      interval: '30s',
+      count: 5,
+    });
   });
 
   it('tell whose word counts', () => {
-    const text = (line: Parameters<typeof sourceText>[0]) =>
-      sourceText(line, draftOf(subject), shown);
+    const text = (line: Parameters<typeof valueSourceText>[0]) =>
+      valueSourceText(line, toDraft(subject), shown);
     assert.equal(text('manualCount'), 'Set for this cluster');
     assert.equal(text('maxBackups'), 'From the file: 60');
     assert.equal(text('retries'), 'Default: 5 times');
@@ -68,7 +71,7 @@ describe('the fields of a cluster’s policy', () => {
 
   it('are filled by presets that are right, with checks where nobody said how often', () => {
     for (const preset of PRESETS) {
-      const edited = check(withPreset(draftOf(bare), preset.rows, bare), bare).edited;
+      const edited = validateDraft(withPreset(toDraft(bare), preset.rows, bare), bare).edited;
       const schedules = preset.rows.map((row) => ({
         interval: `1${row.unit}`,
         count: Number(row.kept),
@@ -84,7 +87,7 @@ describe('what comes of a cluster’s policy', () => {
   it('names what goes at once, and what goes only by the change', () => {
     const edited = { ...inherited, ...own, schedules: [{ interval: '1h', count: 10 }] };
     const now = { ...inherited, ...own };
-    const [before, after] = [outlookOf(shown, now, from), outlookOf(shown, edited, from)];
+    const [before, after] = [forecastPolicy(shown, now, from), forecastPolicy(shown, edited, from)];
     assert.deepEqual(prunedTable(shown, before).rows, []);
     const { rows } = prunedTable(shown, before, after);
     assert.equal(rows.length, 14);
@@ -97,7 +100,7 @@ describe('what comes of a cluster’s policy', () => {
     assert.ok(newest);
     const backups = [{ ...newest, check: 'none' as const }, ...others];
     const policy = { schedules: [{ interval: '1h', count: 5 }] };
-    const { stopped: stop, ids } = outlookOf({ ...shown, backups }, policy, from).pruned;
+    const { stopped: stop, ids } = forecastPolicy({ ...shown, backups }, policy, from).pruned;
     assert.ok(stop && stop.next !== '');
     assert.equal(ids.size, 25);
   });
@@ -105,13 +108,13 @@ describe('what comes of a cluster’s policy', () => {
   it('tells the storage now and at its highest, and what that is guessed from', () => {
     const policy = { schedules: [{ interval: '1d', count: 10 }] };
     const backups = backupsEvery(24, 2, 1_000_000);
-    const figures = outlookOf({ ...shown, backups }, policy, from, stretch).storage;
+    const figures = forecastPolicy({ ...shown, backups }, policy, from, stretch).storage;
     assert.ok(figures);
     // Nine more backups of 1,005,000 bytes, plus the newer of the two.
     assert.ok(figures.highest > 10_000_000 && figures.highest < 10_200_000);
     assert.ok(figures.now < figures.highest);
     assert.match(JSON.stringify(figures.facts), /the last 2 scheduled backups/);
-    const none = outlookOf({ ...shown, backups: [] }, policy, from, stretch).storage;
+    const none = forecastPolicy({ ...shown, backups: [] }, policy, from, stretch).storage;
     assert.match(JSON.stringify(none?.facts), /can’t be estimated before the first backup/);
   });
 
@@ -119,7 +122,7 @@ describe('what comes of a cluster’s policy', () => {
     const policy = { schedules: [{ interval: '1d', count: 10 }] };
     const copies = [{ to: 's3://box?region=eu' }, { to: '/usb', keep: { manualCount: 1 } }];
     const copiesTexts = (of: typeof shown) =>
-      outlookOf(of, policy, from, stretch)
+      forecastPolicy(of, policy, from, stretch)
         .storage?.facts.slice(1)
         .map(([, text]) => String(text)) ?? [];
     const texts = copiesTexts({ ...shown, copies });
@@ -137,11 +140,11 @@ describe('what comes of a cluster’s policy', () => {
 
   it('tells what came of a change', () => {
     const problem = { message: 'No.', next: 'Do.', code: 'core.planChanged', cancelled: false };
-    assert.equal(formSheet(shown).verdict, undefined);
+    assert.equal(policyFormSheet(shown).verdict, undefined);
     assert.match(
-      formSheet({ ...shown, problem, overtaken: true }).verdict?.text ?? '',
+      policyFormSheet({ ...shown, problem, overtaken: true }).verdict?.text ?? '',
       /Nothing was saved/,
     );
-    assert.equal(formSheet({ ...shown, saved: 'cluster' }).verdict?.title, 'Saved');
+    assert.equal(policyFormSheet({ ...shown, saved: 'cluster' }).verdict?.title, 'Saved');
   });
 });

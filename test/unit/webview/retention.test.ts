@@ -1,15 +1,24 @@
 import assert from 'node:assert/strict';
-import { forecast } from '../../../src/core/retention/forecast';
+import { forecastBackups } from '../../../src/core/retention/forecast';
 import type { RetentionPolicy } from '../../../src/core/retention/settings';
-import { formSheet } from '../../../src/sheets/policy';
-import { backupsTable, policyText, summary } from '../../../src/sheets/retention';
-import { check, draftOf, isUnchanged, withRow } from '../../../src/webview/policy/draft';
-import type { Draft, Row, Subject } from '../../../src/webview/policy/draft';
+import { policyFormSheet } from '../../../src/sheets/policy';
+import {
+  backupsOnDateTable,
+  retentionPolicyText,
+  forecastSummaryText,
+} from '../../../src/sheets/retention';
+import {
+  validateDraft,
+  toDraft,
+  isUnchanged,
+  withNextSchedule,
+} from '../../../src/webview/policy/draft';
+import type { PolicyDraft, ScheduleRow, PolicySubject } from '../../../src/webview/policy/draft';
 import {
   SPANS,
   chartText,
   lanesOf,
-  stretchOf,
+  timeRangeOf,
   ticksOf,
 } from '../../../src/webview/policy/timeline';
 import type { Span } from '../../../src/webview/policy/timeline';
@@ -24,22 +33,26 @@ const policy: RetentionPolicy = {
   manualCount: 2,
   maxBackups: 20,
 };
-const kind = (own: RetentionPolicy): Subject => ({ id: 'production', whose: 'platform', own });
+const kind = (own: RetentionPolicy): PolicySubject => ({
+  id: 'production',
+  storage: 'platform',
+  own,
+});
 const from = new Date('2026-05-03T10:00:00Z');
 const span = (id: Span['id']): Span => SPANS.find((one) => one.id === id) as Span;
-const year = stretchOf(from, span('year'));
+const year = timeRangeOf(from, span('year'));
 
 describe('the fields of a retention policy', () => {
-  const changed = (change: (draft: Draft) => void): Draft => {
-    const draft = draftOf(kind(policy));
+  const changed = (change: (draft: PolicyDraft) => void): PolicyDraft => {
+    const draft = toDraft(kind(policy));
     change(draft);
     return draft;
   };
-  const problems = (change: (draft: Draft) => void) =>
-    check(changed(change), kind(policy)).problems;
+  const problems = (change: (draft: PolicyDraft) => void) =>
+    validateDraft(changed(change), kind(policy)).problems;
 
   it('say what holds, and are a policy again', () => {
-    const draft = draftOf(kind(policy));
+    const draft = toDraft(kind(policy));
     assert.deepEqual(
       draft.rows?.map(({ every, unit, kept }) => [every, unit, kept]),
       [
@@ -47,9 +60,9 @@ describe('the fields of a retention policy', () => {
         ['1', 'M', '3'],
       ],
     );
-    assert.deepEqual(check(draft, kind(policy)).edited, policy);
+    assert.deepEqual(validateDraft(draft, kind(policy)).edited, policy);
     assert.ok(isUnchanged(draft, kind(policy)));
-    assert.deepEqual(check(draft, kind(policy)).problems, {});
+    assert.deepEqual(validateDraft(draft, kind(policy)).problems, {});
   });
 
   it('are told apart from what holds, and are the same again when it is typed back', () => {
@@ -60,9 +73,9 @@ describe('the fields of a retention policy', () => {
   });
 
   it('are wrong with the reason in words, each beside its own field', () => {
-    const row = (index: number, change: Partial<Row>) => (d: Draft) =>
+    const row = (index: number, change: Partial<ScheduleRow>) => (d: PolicyDraft) =>
       Object.assign(d.rows?.[index] ?? {}, change);
-    const cases: [(draft: Draft) => void, string, RegExp][] = [
+    const cases: [(draft: PolicyDraft) => void, string, RegExp][] = [
       [row(0, { every: '' }), 'schedules.0.interval', /Enter a number/],
       [row(0, { every: 'x' }), 'schedules.0.interval', /digits only/],
       [row(0, { every: '0' }), 'schedules.0.interval', /at least 1/],
@@ -78,21 +91,21 @@ describe('the fields of a retention policy', () => {
       const found = problems(change);
       assert.deepEqual(Object.keys(found), [key], words.source);
       assert.match(found[key] ?? '', words);
-      assert.equal(check(changed(change), kind(policy)).edited, undefined);
+      assert.equal(validateDraft(changed(change), kind(policy)).edited, undefined);
     }
   });
 
   it('may be empty where the platform said nothing', () => {
     const bare = { schedules: [] };
-    assert.deepEqual(check(draftOf(kind(bare)), kind(bare)).problems, {});
-    assert.deepEqual(check(draftOf(kind(bare)), kind(bare)).edited, bare);
+    assert.deepEqual(validateDraft(toDraft(kind(bare)), kind(bare)).problems, {});
+    assert.deepEqual(validateDraft(toDraft(kind(bare)), kind(bare)).edited, bare);
   });
 
   it('keep an interval that is none of ours, and say so', () => {
     const odd = { schedules: [{ interval: '90m', count: 1 }] };
-    const draft = draftOf(kind(odd));
+    const draft = toDraft(kind(odd));
     assert.match(
-      check(draft, kind(odd)).problems['schedules.0.interval'] ?? '',
+      validateDraft(draft, kind(odd)).problems['schedules.0.interval'] ?? '',
       /“90m” is not a valid interval/,
     );
     assert.ok(isUnchanged(draft, kind(odd)));
@@ -100,25 +113,25 @@ describe('the fields of a retention policy', () => {
 
   it('add a schedule that is not there yet', () => {
     const draft = {
-      ...draftOf(kind(policy)),
-      rows: withRow(withRow(draftOf(kind(policy)).rows ?? [])),
+      ...toDraft(kind(policy)),
+      rows: withNextSchedule(withNextSchedule(toDraft(kind(policy)).rows ?? [])),
     };
     assert.deepEqual(
       draft.rows.map((r) => `${r.every}${r.unit}`),
       ['1d', '1M', '1w', '1h'],
     );
-    assert.deepEqual(check(draft, kind(policy)).problems, {});
+    assert.deepEqual(validateDraft(draft, kind(policy)).problems, {});
   });
 
   it('warn of what is possible and hardly meant', () => {
-    assert.deepEqual(check(draftOf(kind(policy)), kind(policy)).warnings, []);
+    assert.deepEqual(validateDraft(toDraft(kind(policy)), kind(policy)).warnings, []);
     const tight = changed((d) => (d.lines.maxBackups = '4'));
-    assert.match(check(tight, kind(policy)).warnings.join(), /add up to 12.* is 4/);
+    assert.match(validateDraft(tight, kind(policy)).warnings.join(), /add up to 12.* is 4/);
   });
 });
 
 describe('the time line of a retention policy', () => {
-  const backups = forecast(
+  const backups = forecastBackups(
     policy,
     [
       { id: 'm1', created: '2026-04-01T00:00:00Z', automated: false },
@@ -172,9 +185,9 @@ describe('the time line of a retention policy', () => {
     const months = ticksOf(year, 'year');
     assert.equal(months.length, 12);
     assert.ok(months.every((tick) => tick.getDate() === 1));
-    const weeks = ticksOf(stretchOf(from, span('month')), 'month');
+    const weeks = ticksOf(timeRangeOf(from, span('month')), 'month');
     assert.ok(weeks.length >= 4 && weeks.every((tick) => tick.getDay() === 1));
-    assert.equal(ticksOf(stretchOf(from, span('week')), 'week').length, 7);
+    assert.equal(ticksOf(timeRangeOf(from, span('week')), 'week').length, 7);
   });
 
   it('is told in words for whom it can’t be seen', () => {
@@ -188,24 +201,29 @@ describe('the time line of a retention policy', () => {
 
 describe('a date on the time line', () => {
   const at = new Date(from.getTime() + 30 * DAY);
-  const three = forecast({ schedules: [{ interval: '1d', count: 3 }] }, [], from, year.until);
-  const one = forecast({ schedules: [{ interval: '1d', count: 1 }] }, [], from, year.until);
+  const three = forecastBackups(
+    { schedules: [{ interval: '1d', count: 3 }] },
+    [],
+    from,
+    year.until,
+  );
+  const one = forecastBackups({ schedules: [{ interval: '1d', count: 1 }] }, [], from, year.until);
   const there = (all: typeof three) =>
     all.filter(({ made, until }) => made <= at && (until === undefined || until > at));
 
   it('says how many there are, the oldest and the newest, before and after', () => {
     const now = there(three);
     assert.match(
-      summary(now, at),
+      forecastSummaryText(now, at),
       /^3 backups, the oldest .* \(2 days old\), the newest .* \(less than a second old\)$/,
     );
-    assert.equal(summary([], at), 'no backup');
-    assert.match(summary(there(one), at), /^1 backup, made on .*2026/);
+    assert.equal(forecastSummaryText([], at), 'no backup');
+    assert.match(forecastSummaryText(there(one), at), /^1 backup, made on .*2026/);
   });
 
   it('lists what is there under either policy once, newest first', () => {
     const changes = (now: typeof one, after?: typeof one) =>
-      backupsTable('', there(now), at, { after: after && there(after) }).rows.map(
+      backupsOnDateTable('', there(now), at, { after: after && there(after) }).rows.map(
         ({ cells: [, , , cell] }) => (typeof cell === 'object' ? cell.text : cell),
       );
     const [lost, added] = ['only without the change', 'only with the change'];
@@ -218,18 +236,19 @@ describe('a date on the time line', () => {
 describe('the words of the retention page', () => {
   it('tell a policy', () => {
     assert.equal(
-      policyText(policy),
+      retentionPolicyText(policy),
       'Every day × 7, every month × 3; 2 made by hand; 20 in total.',
     );
-    assert.equal(policyText({ schedules: [] }), 'No automatic backups.');
+    assert.equal(retentionPolicyText({ schedules: [] }), 'No automatic backups.');
     const old = [{ id: 'a', created: '2026-05-01T00:00:00Z', automated: true }];
-    const lanes = lanesOf(forecast({ schedules: [] }, old, from, year.until), policy, year);
+    const lanes = lanesOf(forecastBackups({ schedules: [] }, old, from, year.until), policy, year);
     assert.equal(lanes[1]?.title, 'Every month, the newest 3 kept');
     assert.equal(lanes[2]?.title, 'Automatic, kept by no schedule');
   });
 
   it('tell what came of it, an overtaken change before what failed', () => {
-    const activity = (shown: Parameters<typeof formSheet>[0]) => formSheet(shown).verdict;
+    const activity = (shown: Parameters<typeof policyFormSheet>[0]) =>
+      policyFormSheet(shown).verdict;
     const problem = { message: 'No.', next: 'Do.', code: 'core.planChanged', cancelled: false };
     assert.equal(activity(shownRetention()), undefined);
     assert.equal(activity(shownRetention({ problem }))?.title, 'No.');

@@ -3,11 +3,11 @@ import { basename, join } from 'node:path';
 import { parseConfig } from '../../../core/config/parse';
 import { commentText, shellWord } from '../../../text/escape';
 import type { Cli } from '../../cli';
-import { configTextOf, needsOf } from './needs';
-import type { AgentNeeds } from './needs';
+import { requireConfigText, agentRequirements } from './needs';
+import type { AgentRequirements } from './needs';
 
 /** The paths, port and user inside the agent's container. */
-export const INSIDE = {
+export const CONTAINER = {
   config: '/etc/cluster-backup/cluster-backup.jsonc',
   /** Contains the activity log, the state and the default vault. `~` expands to this folder. */
   home: '/var/lib/cluster-backup',
@@ -19,58 +19,58 @@ export const INSIDE = {
 } as const;
 
 /** How long a running backup may take to clean up when the container stops. */
-export const STOP_SECONDS = 90;
+export const STOP_GRACE_SECONDS = 90;
 
 export interface ContainerOptions {
   image: string;
   /** The text of the configuration file. */
   config: string;
   /** With the paths inside the container. */
-  needs: AgentNeeds;
+  needs: AgentRequirements;
   /** The paths of `needs.files` on this machine, in the same order. */
   filesHere: readonly string[];
 }
 
 /** A folder that outlives the container. */
-export interface Kept {
+export interface PersistentFolder {
   name: string;
   path: string;
 }
 
-export const ARGUMENTS = [
+export const AGENT_ARGUMENTS = [
   'agent',
   '--config',
-  INSIDE.config,
+  CONTAINER.config,
   '--listen',
-  `0.0.0.0:${INSIDE.port}`,
+  `0.0.0.0:${CONTAINER.port}`,
 ] as const;
 
 /** Returns the agent's environment variables: its home folder, and the file of each secret. */
-export function environmentOf({ secrets }: AgentNeeds): Record<string, string> {
+export function containerEnvironment({ secrets }: AgentRequirements): Record<string, string> {
   return {
-    CLUSTER_BACKUP_HOME: INSIDE.home,
-    HOME: INSIDE.home,
+    CLUSTER_BACKUP_HOME: CONTAINER.home,
+    HOME: CONTAINER.home,
     ...Object.fromEntries(
-      secrets.map(({ variable }) => [`${variable}_FILE`, `${INSIDE.secrets}/${variable}`]),
+      secrets.map(({ variable }) => [`${variable}_FILE`, `${CONTAINER.secrets}/${variable}`]),
     ),
   };
 }
 
 /** Returns the agent's home folder, and the vaults outside it. */
-export function keptFolders({ vaults }: AgentNeeds): Kept[] {
-  const others = vaults.filter(
-    (path) => path !== INSIDE.home && !path.startsWith(`${INSIDE.home}/`),
+export function persistentFolders({ vaults }: AgentRequirements): PersistentFolder[] {
+  const externalVaults = vaults.filter(
+    (path) => path !== CONTAINER.home && !path.startsWith(`${CONTAINER.home}/`),
   );
   return [
-    { name: 'home', path: INSIDE.home },
-    ...others.map((path, index) => ({ name: `vault-${index + 1}`, path })),
+    { name: 'home', path: CONTAINER.home },
+    ...externalVaults.map((path, index) => ({ name: `vault-${index + 1}`, path })),
   ];
 }
 
 /** Returns the certificate and key files without duplicates, each with a unique name. */
-export function filesOf({ needs, filesHere }: ContainerOptions) {
-  const here = new Map(needs.files.map((path, index) => [path, filesHere[index] ?? path]));
-  return [...here].map(([path, from], index) => ({
+export function mountedFiles({ needs, filesHere }: ContainerOptions) {
+  const hostPaths = new Map(needs.files.map((path, index) => [path, filesHere[index] ?? path]));
+  return [...hostPaths].map(([path, from], index) => ({
     name: `${index + 1}-${basename(path).replace(/[^\w.-]/g, '_')}`,
     path,
     here: from,
@@ -78,12 +78,12 @@ export function filesOf({ needs, filesHere }: ContainerOptions) {
 }
 
 /** Returns a short hash of the configuration, so that a change reaches a running service. */
-export function fingerprint(text: string): string {
+export function configHash(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 12);
 }
 
 /** Returns comment lines that list the clusters with a policy, and what they need that the container lacks. */
-export function lookedAfter({ clusters, hostOnly }: AgentNeeds): string[] {
+export function clusterCommentLines({ clusters, hostOnly }: AgentRequirements): string[] {
   return [
     clusters.length === 0
       ? '# No cluster in the configuration has a policy yet, so the agent has nothing to do.'
@@ -102,22 +102,22 @@ export function lookedAfter({ clusters, hostOnly }: AgentNeeds): string[] {
  *
  * @throws `config.unreadable`, and the errors of parsing the configuration
  */
-export async function containerFacts(
+export async function readContainerOptions(
   cli: Cli,
 ): Promise<Omit<ContainerOptions, 'image'> & { configHere: string }> {
-  const [here, systems] = await Promise.all([cli.configuration(), cli.services.systems()]);
-  const config = await configTextOf(here.file);
-  const inside = parseConfig(config, INSIDE.config, {
+  const [hostConfig, systems] = await Promise.all([cli.configuration(), cli.services.systems()]);
+  const config = await requireConfigText(hostConfig.file);
+  const containerConfig = parseConfig(config, CONTAINER.config, {
     systems,
-    defaultVault: join(INSIDE.home, 'vault'),
-    home: INSIDE.home,
+    defaultVault: join(CONTAINER.home, 'vault'),
+    home: CONTAINER.home,
   });
   return {
     config,
-    configHere: here.file,
-    needs: needsOf(inside.clusters, systems),
+    configHere: hostConfig.file,
+    needs: agentRequirements(containerConfig.clusters, systems),
     // Both lists come from the same clusters and fields, so the files are in the same order.
-    filesHere: needsOf(here.clusters, systems).files,
+    filesHere: agentRequirements(hostConfig.clusters, systems).files,
   };
 }
 
@@ -127,9 +127,9 @@ export async function containerFacts(
  * @param needs with the paths inside the container
  * @param folder the absolute folder of the installed program, which contains `dist`
  */
-export function dockerfile(image: string, needs: AgentNeeds, folder: string): string {
-  const { program, home, port, uid } = INSIDE;
-  const folders = keptFolders(needs).map(({ path }) => shellWord(path));
+export function renderDockerfile(image: string, needs: AgentRequirements, folder: string): string {
+  const { program, home, port, uid } = CONTAINER;
+  const folders = persistentFolders(needs).map(({ path }) => shellWord(path));
   return `# An image of Cluster Backup. Build it with the program that printed this file:
 #   docker build -t ${commentText(shellWord(image))} -f Dockerfile ${commentText(shellWord(folder))}
 # Then push it to your registry.

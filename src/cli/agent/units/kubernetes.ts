@@ -1,12 +1,12 @@
 import {
-  ARGUMENTS,
-  environmentOf,
-  filesOf,
-  fingerprint,
-  INSIDE,
-  keptFolders,
-  lookedAfter,
-  STOP_SECONDS,
+  AGENT_ARGUMENTS,
+  containerEnvironment,
+  mountedFiles,
+  configHash,
+  CONTAINER,
+  persistentFolders,
+  clusterCommentLines,
+  STOP_GRACE_SECONDS,
 } from './container';
 import type { ContainerOptions } from './container';
 import { commentText, shellWord, yamlBlock, yamlText } from '../../../text/escape';
@@ -17,18 +17,23 @@ export interface KubernetesOptions extends ContainerOptions {
 }
 
 const NAME = 'cluster-backup-agent';
-const FILES = 'cluster-backup-files';
+const FILES_SECRET_NAME = 'cluster-backup-files';
 
 /** Returns the Kubernetes manifests. They set no namespace. */
-export function kubernetesManifests(options: KubernetesOptions): string {
-  const documents = [configMap(options), claim(options), deployment(options), service()];
-  return [heading(options), ...documents].join('---\n');
+export function renderKubernetesManifests(options: KubernetesOptions): string {
+  const documents = [
+    configMapYaml(options),
+    volumeClaimYaml(options),
+    deploymentYaml(options),
+    serviceYaml(),
+  ];
+  return [headerComment(options), ...documents].join('---\n');
 }
 
-function heading(options: KubernetesOptions): string {
+function headerComment(options: KubernetesOptions): string {
   const { needs, image } = options;
   const { secrets } = needs;
-  const files = filesOf(options);
+  const files = mountedFiles(options);
   return `${[
     '# The agent of Cluster Backup in Kubernetes.',
     `#   1. Build the image and push it: cluster-backup agent unit dockerfile --image ${commentText(shellWord(image))}`,
@@ -45,15 +50,15 @@ function heading(options: KubernetesOptions): string {
       ? []
       : [
           '#      Certificates and keys:',
-          `#        kubectl create secret generic ${FILES} \\`,
-          `#          ${files.map(({ name, here }) => `--from-file=${commentText(shellWord(`${name}=${here}`))}`).join(' ')}`,
+          `#        kubectl create secret generic ${FILES_SECRET_NAME} \\`,
+          `#          ${files.map(({ name, here: hostPath }) => `--from-file=${commentText(shellWord(`${name}=${hostPath}`))}`).join(' ')}`,
         ]),
     '#   3. kubectl apply -f THIS-FILE; print and apply it again after each change of the configuration.',
-    ...lookedAfter(needs),
+    ...clusterCommentLines(needs),
   ].join('\n')}\n`;
 }
 
-function configMap({ config }: KubernetesOptions): string {
+function configMapYaml({ config }: KubernetesOptions): string {
   return `apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -64,7 +69,7 @@ data:
 `;
 }
 
-function claim({ storage }: KubernetesOptions): string {
+function volumeClaimYaml({ storage }: KubernetesOptions): string {
   return `# Activity log, state and vaults. Choose reliable storage: the backups are stored here.
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -79,10 +84,10 @@ spec:
 `;
 }
 
-function deployment(options: KubernetesOptions): string {
+function deploymentYaml(options: KubernetesOptions): string {
   const { needs, image, config } = options;
-  const files = filesOf(options);
-  const environment = Object.entries(environmentOf(needs));
+  const files = mountedFiles(options);
+  const environment = Object.entries(containerEnvironment(needs));
   const hasSecrets = needs.secrets.length > 0;
   const probe = (seconds: number) => [
     '            httpGet: { path: /healthz, port: metrics }',
@@ -107,31 +112,31 @@ function deployment(options: KubernetesOptions): string {
     `      labels: { app.kubernetes.io/name: ${NAME} }`,
     '      annotations:',
     '        # Changes with the configuration, so that the pod restarts and reads it.',
-    `        cluster-backup/configuration: ${yamlText(fingerprint(config))}`,
+    `        cluster-backup/configuration: ${yamlText(configHash(config))}`,
     '    spec:',
     '      # The agent does not use the API of the Kubernetes cluster it runs in.',
     '      automountServiceAccountToken: false',
     '      # Time to cancel a running backup and clean up.',
-    `      terminationGracePeriodSeconds: ${STOP_SECONDS}`,
+    `      terminationGracePeriodSeconds: ${STOP_GRACE_SECONDS}`,
     '      securityContext:',
     '        runAsNonRoot: true',
-    `        runAsUser: ${INSIDE.uid}`,
-    `        runAsGroup: ${INSIDE.uid}`,
-    `        fsGroup: ${INSIDE.uid}`,
+    `        runAsUser: ${CONTAINER.uid}`,
+    `        runAsGroup: ${CONTAINER.uid}`,
+    `        fsGroup: ${CONTAINER.uid}`,
     '        # Avoids changing the owner of every file in the vault at each start.',
     '        fsGroupChangePolicy: OnRootMismatch',
     '        seccompProfile: { type: RuntimeDefault }',
     '      containers:',
     '        - name: agent',
     `          image: ${yamlText(image)}`,
-    `          args: [${ARGUMENTS.map((text) => expansionFree(text)).join(', ')}]`,
+    `          args: [${AGENT_ARGUMENTS.map((text) => quoteWithoutExpansion(text)).join(', ')}]`,
     '          # 0.0.0.0 above lets probes and Prometheus connect from outside the pod.',
     '          ports:',
-    `            - { name: metrics, containerPort: ${INSIDE.port}, protocol: TCP }`,
+    `            - { name: metrics, containerPort: ${CONTAINER.port}, protocol: TCP }`,
     '          env:',
     ...environment.flatMap(([name, value]) => [
       `            - name: ${yamlText(name)}`,
-      `              value: ${expansionFree(value)}`,
+      `              value: ${quoteWithoutExpansion(value)}`,
     ]),
     '          securityContext:',
     '            allowPrivilegeEscalation: false',
@@ -150,11 +155,11 @@ function deployment(options: KubernetesOptions): string {
     ...probe(10),
     '          volumeMounts:',
     '            - name: configuration',
-    `              mountPath: ${INSIDE.config}`,
+    `              mountPath: ${CONTAINER.config}`,
     '              subPath: cluster-backup.jsonc',
     '              readOnly: true',
     '            - { name: tmp, mountPath: /tmp }',
-    ...keptFolders(needs).flatMap(({ name, path }) => [
+    ...persistentFolders(needs).flatMap(({ name, path }) => [
       '            - name: data',
       `              mountPath: ${yamlText(path)}`,
       `              subPath: ${name}`,
@@ -162,7 +167,7 @@ function deployment(options: KubernetesOptions): string {
     ...(hasSecrets
       ? [
           '            - name: secrets',
-          `              mountPath: ${INSIDE.secrets}`,
+          `              mountPath: ${CONTAINER.secrets}`,
           '              readOnly: true',
         ]
       : []),
@@ -180,7 +185,7 @@ function deployment(options: KubernetesOptions): string {
     '        - name: tmp',
     '          emptyDir: {}',
     ...(hasSecrets ? secretVolume('secrets', NAME) : []),
-    ...(files.length > 0 ? secretVolume('files', FILES) : []),
+    ...(files.length > 0 ? secretVolume('files', FILES_SECRET_NAME) : []),
   ].join('\n')}\n`;
 }
 
@@ -192,7 +197,7 @@ function secretVolume(name: string, secret: string): string[] {
   ];
 }
 
-function service(): string {
+function serviceYaml(): string {
   return `# For Prometheus, if it is configured to use these annotations.
 apiVersion: v1
 kind: Service
@@ -202,15 +207,15 @@ metadata:
   annotations:
     prometheus.io/scrape: "true"
     prometheus.io/path: /metrics
-    prometheus.io/port: "${INSIDE.port}"
+    prometheus.io/port: "${CONTAINER.port}"
 spec:
   selector: { app.kubernetes.io/name: ${NAME} }
   ports:
-    - { name: metrics, port: ${INSIDE.port}, targetPort: metrics, protocol: TCP }
+    - { name: metrics, port: ${CONTAINER.port}, targetPort: metrics, protocol: TCP }
 `;
 }
 
 /** Quotes an argument or value. Kubernetes expands `$(NAME)` as a variable, and `$$` to one dollar sign. */
-function expansionFree(text: string): string {
+function quoteWithoutExpansion(text: string): string {
   return yamlText(text.replaceAll('$(', '$$$$('));
 }

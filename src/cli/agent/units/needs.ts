@@ -5,7 +5,7 @@ import { readConfigText } from '../../../app/configFiles';
 import { configErrors } from '../../../core/config/configErrors';
 import { parseConfig } from '../../../core/config/parse';
 import type { ClusterConfig } from '../../../core/config/parse';
-import { placeText, readCopyAddress } from '../../../core/copyAddress';
+import { locationText, parseCopyAddress } from '../../../core/copyAddress';
 import type { CopyAddress } from '../../../core/copyAddress';
 import { secretVariable } from '../../../core/config/secrets';
 import { secretNeeds, webhookNeeds } from '../../../core/config/secretNeeds';
@@ -16,24 +16,24 @@ import { cliErrors } from '../../cliErrors';
 import { isLoopback } from '../listen';
 
 /** A secret that the agent's service must be given. */
-export interface NeededSecret {
+export interface RequiredSecret {
   /** The environment variable with the secret. Alternatively, `<variable>_FILE` names a file that contains it. */
   variable: string;
   /** A description for the user. */
   title: string;
   /** The variable and description to use in an environment file, if they differ. */
-  inVariables?: { variable: string; title: string };
+  inEnvironmentFile?: { variable: string; title: string };
 }
 
 /** What the agent requires on the machine where it runs, according to its configuration. */
-export interface AgentNeeds {
+export interface AgentRequirements {
   /** The names of the clusters with a policy. */
   clusters: string[];
   /** The folders that the agent writes to: vaults and copy locations. */
   vaults: string[];
   /** The certificate and key files that the agent reads, including duplicates. */
   files: string[];
-  secrets: NeededSecret[];
+  secrets: RequiredSecret[];
   /** What each cluster requires that a container does not have. */
   hostOnly: string[];
 }
@@ -43,18 +43,18 @@ export interface AgentNeeds {
  *
  * @param clusters as the agent will read them, because paths depend on where it runs
  */
-export function needsOf(
+export function agentRequirements(
   clusters: readonly ClusterConfig[],
   systems: readonly SystemDefinition[],
-): AgentNeeds {
-  const kept = clusters.filter((cluster) => cluster.policy !== undefined);
-  const needed = kept.length > 0 ? kept : clusters;
-  const secrets = new Map<string, NeededSecret>();
+): AgentRequirements {
+  const withPolicy = clusters.filter((cluster) => cluster.policy !== undefined);
+  const relevantClusters = withPolicy.length > 0 ? withPolicy : clusters;
+  const secrets = new Map<string, RequiredSecret>();
   const files: string[] = [];
-  for (const cluster of needed) {
+  for (const cluster of relevantClusters) {
     const system = systems.find(({ id }) => id === cluster.system);
     if (system === undefined) continue;
-    files.push(...pathsOf(cluster, system));
+    files.push(...keyAndCertificatePaths(cluster, system));
     for (const { reference, title } of [
       ...secretNeeds(cluster, system),
       ...webhookNeeds(cluster),
@@ -63,23 +63,25 @@ export function needsOf(
       if (!secrets.has(variable)) secrets.set(variable, { variable, title });
     }
   }
-  const places = needed.flatMap(copyPlaces);
-  const folders = places.flatMap((place) => (place.kind === 'folder' ? place.path : []));
+  const locations = relevantClusters.flatMap(copyLocations);
+  const folders = locations.flatMap((location) =>
+    location.kind === 'folder' ? location.path : [],
+  );
   return {
-    clusters: kept.map(({ name }) => name),
-    vaults: [...new Set([...needed.map(({ vault }) => vault), ...folders])],
+    clusters: withPolicy.map(({ name }) => name),
+    vaults: [...new Set([...relevantClusters.map(({ vault }) => vault), ...folders])],
     files,
-    secrets: [...secrets.values(), ...bucketKeys(places)],
-    hostOnly: needed.flatMap((cluster) =>
-      hostOnly(cluster).map((what) => `${cluster.name}: ${what}`),
+    secrets: [...secrets.values(), ...bucketSecrets(locations)],
+    hostOnly: relevantClusters.flatMap((cluster) =>
+      hostOnlyRequirements(cluster).map((requirement) => `${cluster.name}: ${requirement}`),
     ),
   };
 }
 
-function copyPlaces({ policy }: ClusterConfig): (CopyAddress & { to: string })[] {
+function copyLocations({ policy }: ClusterConfig): (CopyAddress & { to: string })[] {
   return (policy?.copies ?? []).flatMap(({ to }) => {
-    const read = readCopyAddress(to);
-    return typeof read === 'string' ? [] : { ...read, to };
+    const address = parseCopyAddress(to);
+    return typeof address === 'string' ? [] : { ...address, to };
   });
 }
 
@@ -87,10 +89,10 @@ function copyPlaces({ policy }: ClusterConfig): (CopyAddress & { to: string })[]
  * Returns the credentials for all buckets. The AWS client reads them from variables, or from one file with a section
  * per profile.
  */
-function bucketKeys(places: readonly (CopyAddress & { to: string })[]): NeededSecret[] {
-  const buckets = places.filter((place) => place.kind === 's3');
+function bucketSecrets(locations: readonly (CopyAddress & { to: string })[]): RequiredSecret[] {
+  const buckets = locations.filter((location) => location.kind === 's3');
   if (buckets.length === 0) return [];
-  const title = `keys for copies at ${listText([...new Set(buckets.map(({ to }) => placeText(to)))])}`;
+  const title = `keys for copies at ${listText([...new Set(buckets.map(({ to }) => locationText(to)))])}`;
   const profiles = [...new Set(buckets.map(({ options }) => options.profile ?? 'default'))];
   const file = `AWS credentials file (${profiles.map((one) => `[${one}]`).join(', ')}) with the ${title}`;
   const hasProfile = buckets.some(({ options }) => options.profile !== undefined);
@@ -98,14 +100,17 @@ function bucketKeys(places: readonly (CopyAddress & { to: string })[]): NeededSe
     {
       variable: 'AWS_SHARED_CREDENTIALS',
       title: file,
-      inVariables: hasProfile
+      inEnvironmentFile: hasProfile
         ? { variable: 'AWS_SHARED_CREDENTIALS_FILE', title: `path of an ${file}` }
         : { variable: 'AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY', title },
     },
   ];
 }
 
-function pathsOf({ connection, encryption }: ClusterConfig, system: SystemDefinition): string[] {
+function keyAndCertificatePaths(
+  { connection, encryption }: ClusterConfig,
+  system: SystemDefinition,
+): string[] {
   const keys =
     typeof encryption === 'object' && 'publicKeys' in encryption
       ? [...encryption.publicKeys, encryption.privateKeyFile]
@@ -120,29 +125,29 @@ function pathsOf({ connection, encryption }: ClusterConfig, system: SystemDefini
 }
 
 /** The connection fields that give a cluster's address. Without any of them, systems connect to the local machine. */
-const ADDRESSES = ['address', 'host', 'context', 'clientBundle'];
+const ADDRESS_FIELDS = ['address', 'host', 'context', 'clientBundle'];
 
 /**
  * Describes, for the user, what a cluster uses that exists on the host but not in a container: programs of hooks,
  * sockets and loopback addresses.
  */
-export function hostOnly(cluster: ClusterConfig): string[] {
+export function hostOnlyRequirements(cluster: ClusterConfig): string[] {
   const { connection, policy = {} } = cluster;
-  const remotes = copyPlaces(cluster).filter(({ kind }) => kind === 'rclone');
+  const remotes = copyLocations(cluster).filter(({ kind }) => kind === 'rclone');
   const hooks = [...(policy.before ?? []), ...(policy.after ?? []), ...(policy.notices ?? [])];
   const programs = hooks.flatMap((hook) => ('command' in hook ? [hook.command[0] ?? ''] : []));
-  const values = stringsOf(connection);
-  const isSomewhere =
-    ADDRESSES.some((field) => connection[field] !== undefined) ||
-    values.some((value) => URL.canParse(value) && !isHere(value));
+  const values = nestedStrings(connection);
+  const hasAddress =
+    ADDRESS_FIELDS.some((field) => connection[field] !== undefined) ||
+    values.some((value) => URL.canParse(value) && !isLoopbackUrl(value));
   return [
     ...[...new Set(programs)].map((program) => `the program of a hook, ${program}`),
     ...remotes.map(({ to }) => `the program rclone and its configuration, for copies at ${to}`),
     ...values.filter(isSocket).map((value) => `the socket ${value}`),
     ...values
-      .filter(isHere)
+      .filter(isLoopbackUrl)
       .map((value) => `the address ${value}, which means the container itself when used inside it`),
-    ...(isSomewhere
+    ...(hasAddress
       ? []
       : [
           'a server on the same machine, because the configuration has no address for this cluster',
@@ -150,19 +155,21 @@ export function hostOnly(cluster: ClusterConfig): string[] {
   ];
 }
 
-function stringsOf(value: unknown): string[] {
+function nestedStrings(value: unknown): string[] {
   if (typeof value === 'string') return [value];
-  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(stringsOf) : [];
+  return typeof value === 'object' && value !== null
+    ? Object.values(value).flatMap(nestedStrings)
+    : [];
 }
 
 const isSocket = (value: string) => /^(unix|npipe):/.test(value) || /^\/.*\.sock$/.test(value);
 
-function isHere(value: string): boolean {
+function isLoopbackUrl(value: string): boolean {
   return URL.canParse(value) && isLoopback(new URL(value).hostname.replace(/^\[|\]$/g, ''));
 }
 
 /** The configuration as another user's agent reads it: `~` and the default folders are that user's. */
-export interface OfUser {
+export interface UserSetup {
   clusters: readonly ClusterConfig[];
   /** The folders of the activity log and the state. */
   folders: string[];
@@ -174,10 +181,10 @@ export interface OfUser {
  *
  * @throws `cli.usage` if the user does not exist, `config.unreadable`
  */
-export async function ofUser(cli: Cli, user: string): Promise<OfUser> {
-  const home = await homeOf(user);
+export async function readUserSetup(cli: Cli, user: string): Promise<UserSetup> {
+  const home = await findHomeFolder(user);
   const [{ file }, systems] = await Promise.all([cli.configuration(), cli.services.systems()]);
-  const text = await configTextOf(file);
+  const text = await requireConfigText(file);
   const data = join(home, '.local/share/cluster-backup');
   const { vault, activities, state } = cli.terminal.env.CLUSTER_BACKUP_HOME
     ? await cli.services.folders()
@@ -195,14 +202,14 @@ export async function ofUser(cli: Cli, user: string): Promise<OfUser> {
  *
  * @throws `config.unreadable`, `config.tooLarge`
  */
-export async function configTextOf(file: string): Promise<string> {
+export async function requireConfigText(file: string): Promise<string> {
   const decoded = await readConfigText(file);
   if (decoded !== undefined) return decoded.text;
   throw configErrors.unreadable({ message: `The configuration file ${file} no longer exists.` });
 }
 
 /** Uses `getent`, which finds both local users and those of a directory service. */
-async function homeOf(user: string): Promise<string> {
+async function findHomeFolder(user: string): Promise<string> {
   const entry = await promisify(execFile)('getent', ['passwd', '--', user]).then(
     ({ stdout }) => stdout.trim().split(':'),
     () => [],

@@ -1,12 +1,12 @@
 import {
-  ARGUMENTS,
-  environmentOf,
-  filesOf,
-  fingerprint,
-  INSIDE,
-  keptFolders,
-  lookedAfter,
-  STOP_SECONDS,
+  AGENT_ARGUMENTS,
+  containerEnvironment,
+  mountedFiles,
+  configHash,
+  CONTAINER,
+  persistentFolders,
+  clusterCommentLines,
+  STOP_GRACE_SECONDS,
 } from './container';
 import type { ContainerOptions } from './container';
 import { commentText, shellWord, yamlText } from '../../../text/escape';
@@ -21,11 +21,11 @@ export interface SwarmOptions extends ContainerOptions {
 const LABEL = 'cluster-backup';
 
 /** Returns a stack file for a Docker Swarm. */
-export function swarmStack(options: SwarmOptions): string {
+export function renderSwarmStack(options: SwarmOptions): string {
   const { needs, image, config, configHere, node } = options;
   const { secrets } = needs;
-  const kept = keptFolders(needs);
-  const files = filesOf(options);
+  const volumes = persistentFolders(needs);
+  const files = mountedFiles(options);
   const secretName = (variable: string) =>
     `${LABEL}-${variable.toLowerCase().replace(/[^\w.-]/g, '_')}`;
   const lines = [
@@ -47,40 +47,41 @@ export function swarmStack(options: SwarmOptions): string {
         ]
       : ['#   3. The vault is stored on the node named below.']),
     '#   4. docker stack deploy -c THIS-FILE cluster-backup. Repeat it after each change of the configuration.',
-    ...lookedAfter(needs),
+    ...clusterCommentLines(needs),
     'version: "3.8"',
     'services:',
     '  agent:',
     `    image: ${yamlText(image)}`,
-    `    command: [${ARGUMENTS.map(yamlText).join(', ')}]`,
+    `    command: [${AGENT_ARGUMENTS.map(yamlText).join(', ')}]`,
     '    environment:',
-    ...Object.entries(environmentOf(needs)).map(
-      ([name, value]) => `      ${literal(name)}: ${literal(value)}`,
+    ...Object.entries(containerEnvironment(needs)).map(
+      ([name, value]) => `      ${quoteWithoutExpansion(name)}: ${quoteWithoutExpansion(value)}`,
     ),
     '    configs:',
     '      - source: configuration',
-    `        target: ${INSIDE.config}`,
+    `        target: ${CONTAINER.config}`,
     '        mode: 0444',
     ...(secrets.length + files.length === 0 ? [] : ['    secrets:']),
     ...secrets.flatMap(({ variable }) => secretMount(secretName(variable), variable)),
     ...files.flatMap(({ name, path }) => secretMount(`file-${name}`, path)),
     '    # Volumes on one node. If you have shared storage, use that instead and remove the constraint below.',
     '    volumes:',
-    ...kept.map(
-      ({ name, path }) => `      - { type: volume, source: ${name}, target: ${literal(path)} }`,
+    ...volumes.map(
+      ({ name, path }) =>
+        `      - { type: volume, source: ${name}, target: ${quoteWithoutExpansion(path)} }`,
     ),
     '    tmpfs: [/tmp]',
     '    read_only: true',
     '    cap_drop: [ALL]',
     '    # Used inside the container. Publish the port if Prometheus is not on the same network.',
     '    healthcheck:',
-    `      test: ["CMD", "node", "-e", ${literal(HEALTH)}]`,
+    `      test: ["CMD", "node", "-e", ${quoteWithoutExpansion(HEALTH_CHECK_SCRIPT)}]`,
     '      interval: 30s',
     '      timeout: 10s',
     '      start_period: 60s',
     '      retries: 3',
     '    # Time to cancel a running backup and clean up.',
-    `    stop_grace_period: ${STOP_SECONDS}s`,
+    `    stop_grace_period: ${STOP_GRACE_SECONDS}s`,
     '    deploy:',
     '      # One is enough: locks prevent a second agent from doing the same work.',
     '      replicas: 1',
@@ -88,41 +89,41 @@ export function swarmStack(options: SwarmOptions): string {
     '      restart_policy: { condition: any, delay: 30s }',
     '      placement:',
     '        constraints:',
-    `          - ${literal(node === undefined ? `node.labels.${LABEL} == true` : `node.hostname == ${node}`)}`,
+    `          - ${quoteWithoutExpansion(node === undefined ? `node.labels.${LABEL} == true` : `node.hostname == ${node}`)}`,
     'configs:',
     '  configuration:',
     "    # Swarm configs can't be changed, so each version gets its own name.",
-    `    name: ${LABEL}-${fingerprint(config)}`,
-    `    file: ${literal(configHere)}`,
+    `    name: ${LABEL}-${configHash(config)}`,
+    `    file: ${quoteWithoutExpansion(configHere)}`,
     ...(secrets.length + files.length === 0 ? [] : ['secrets:']),
     ...secrets.flatMap(({ variable }) => [
       `  ${yamlText(secretName(variable))}:`,
       '    external: true',
     ]),
-    ...files.flatMap(({ name, here }) => [
+    ...files.flatMap(({ name, here: hostPath }) => [
       `  ${yamlText(`file-${name}`)}:`,
-      `    file: ${literal(here)}`,
+      `    file: ${quoteWithoutExpansion(hostPath)}`,
     ]),
     'volumes:',
-    ...kept.map(({ name }) => `  ${name}: {}`),
+    ...volumes.map(({ name }) => `  ${name}: {}`),
   ];
   return `${lines.join('\n')}\n`;
 }
 
 /** The health check uses Node, so that the image needs no other program. */
-const HEALTH = `fetch('http://127.0.0.1:${INSIDE.port}/healthz').then(r => process.exit(r.ok ? 0 : 1), () => process.exit(1))`;
+const HEALTH_CHECK_SCRIPT = `fetch('http://127.0.0.1:${CONTAINER.port}/healthz').then(r => process.exit(r.ok ? 0 : 1), () => process.exit(1))`;
 
 function secretMount(source: string, target: string): string[] {
   return [
     `      - source: ${yamlText(source)}`,
-    `        target: ${literal(target)}`,
-    `        uid: "${INSIDE.uid}"`,
-    `        gid: "${INSIDE.uid}"`,
+    `        target: ${quoteWithoutExpansion(target)}`,
+    `        uid: "${CONTAINER.uid}"`,
+    `        gid: "${CONTAINER.uid}"`,
     '        mode: 0400',
   ];
 }
 
 /** Quotes a value. In a stack file, `$` starts a variable. */
-function literal(text: string): string {
+function quoteWithoutExpansion(text: string): string {
   return yamlText(text.replaceAll('$', '$$$$'));
 }

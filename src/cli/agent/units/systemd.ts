@@ -1,8 +1,8 @@
 import { commentText, systemdArgument, systemdWord } from '../../../text/escape';
-import type { AgentNeeds } from './needs';
+import type { AgentRequirements } from './needs';
 
 export interface SystemdOptions {
-  needs: AgentNeeds;
+  needs: AgentRequirements;
   /** The command line before `agent`, with absolute paths. */
   program: readonly string[];
   /** Absolute path of the configuration. */
@@ -18,7 +18,7 @@ export interface SystemdOptions {
   /** The user that a system unit runs as. */
   runAs: string;
   /** Whether `runAs` differs from the current user. */
-  isOther: boolean;
+  isOtherUser: boolean;
   /** Passes secrets as systemd credentials instead of an environment file. */
   credentials: boolean;
 }
@@ -26,13 +26,13 @@ export interface SystemdOptions {
 const NAME = 'cluster-backup-agent';
 
 /** Returns a systemd unit file, with installation instructions as comments. */
-export function systemdUnit(options: SystemdOptions): string {
+export function renderSystemdUnit(options: SystemdOptions): string {
   const { needs, program, config, listen, user, runAs, environment } = options;
-  const written = [...new Set([...needs.vaults, ...options.folders])];
+  const writableFolders = [...new Set([...needs.vaults, ...options.folders])];
   const address = listen === undefined ? ['--no-listen'] : ['--listen', listen];
   const command = [...program, 'agent', '--config', config, ...address];
   const lines = [
-    ...heading(options, written),
+    ...headerComment(options, writableFolders),
     '[Unit]',
     'Description=Cluster Backup agent',
     'Wants=network-online.target',
@@ -56,7 +56,7 @@ export function systemdUnit(options: SystemdOptions): string {
     'TimeoutStopSec=90s',
     '',
     'UMask=0077',
-    ...hardening(options, written),
+    ...hardeningLines(options, writableFolders),
     '',
     '[Install]',
     `WantedBy=${user ? 'default.target' : 'multi-user.target'}`,
@@ -64,16 +64,16 @@ export function systemdUnit(options: SystemdOptions): string {
   return `${lines.join('\n')}\n`;
 }
 
-function heading(options: SystemdOptions, written: readonly string[]): string[] {
-  const { needs, user, runAs, isOther, config, program } = options;
+function headerComment(options: SystemdOptions, writableFolders: readonly string[]): string[] {
+  const { needs, user, runAs, isOtherUser, config, program } = options;
   const systemctl = user ? 'systemctl --user' : 'systemctl';
   const folder = user ? '~/.config/systemd/user' : '/etc/systemd/system';
   return [
     '# The agent of Cluster Backup as a service of systemd.',
     `#   1. Save this as ${folder}/${NAME}.service`,
     `#   2. Create these folders${user ? '' : ` for ${runAs}`} if they do not exist. The agent does not start without them.`,
-    ...written.map((path) => `#        ${commentText(path)}`),
-    ...(isOther
+    ...writableFolders.map((path) => `#        ${commentText(path)}`),
+    ...(isOtherUser
       ? [`#      ${runAs} must be able to read ${commentText([config, ...program].join(', '))}`]
       : []),
     needs.secrets.length === 0
@@ -93,14 +93,14 @@ function secretLines({ needs, user, credentials }: SystemdOptions): string[] {
   const { secrets } = needs;
   if (secrets.length === 0) return [];
   const folder = user ? '%h/.config/cluster-backup' : '/etc/cluster-backup';
-  const named = secrets
-    .map((one) => (credentials ? one : (one.inVariables ?? one)))
+  const descriptions = secrets
+    .map((one) => (credentials ? one : (one.inEnvironmentFile ?? one)))
     .map(({ variable, title }) => `#   ${variable}: ${commentText(title)}`);
   if (credentials) {
     return [
       '# Secrets, one file each, readable by root only (systemd 250 or later). For files encrypted with',
       '# systemd-creds, use LoadCredentialEncrypted=.',
-      ...named,
+      ...descriptions,
       ...secrets.flatMap(({ variable }) => [
         `LoadCredential=${variable}:${folder}/secrets/${variable}`,
         `Environment=${systemdWord(`${variable}_FILE=`)}%d/${variable}`,
@@ -109,14 +109,17 @@ function secretLines({ needs, user, credentials }: SystemdOptions): string[] {
   }
   return [
     '# Secrets: NAME=value lines in this file, mode 600. To read a secret from a file, write NAME_FILE=path.',
-    ...named,
+    ...descriptions,
     `EnvironmentFile=${folder}/agent.env`,
   ];
 }
 
 /** Returns the restrictions that still let the agent connect to clusters and run the user's hooks. */
-function hardening({ user, runAs }: SystemdOptions, written: readonly string[]): string[] {
-  const anywhere = [
+function hardeningLines(
+  { user, runAs }: SystemdOptions,
+  writableFolders: readonly string[],
+): string[] {
+  const commonRestrictions = [
     'NoNewPrivileges=yes',
     'LockPersonality=yes',
     'RestrictRealtime=yes',
@@ -126,12 +129,12 @@ function hardening({ user, runAs }: SystemdOptions, written: readonly string[]):
   if (user)
     return [
       "# A user's service manager can't restrict more than this on every system.",
-      ...anywhere,
+      ...commonRestrictions,
     ];
   return [
     '# This applies to hooks too: they can write only to these folders.',
     'ProtectSystem=strict',
-    ...written.map((path) => `ReadWritePaths=${systemdWord(path)}`),
+    ...writableFolders.map((path) => `ReadWritePaths=${systemdWord(path)}`),
     'PrivateTmp=yes',
     'PrivateDevices=yes',
     'ProtectClock=yes',
@@ -146,6 +149,6 @@ function hardening({ user, runAs }: SystemdOptions, written: readonly string[]):
     `CapabilityBoundingSet=${runAs === 'root' ? 'CAP_DAC_OVERRIDE CAP_FOWNER CAP_CHOWN' : ''}`,
     'SystemCallFilter=@system-service',
     'SystemCallErrorNumber=EPERM',
-    ...anywhere,
+    ...commonRestrictions,
   ];
 }

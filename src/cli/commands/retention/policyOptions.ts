@@ -4,7 +4,7 @@ import { defined } from '../../../core/defined';
 import type { ResolvedCluster } from '../../../app/resolvedCluster';
 import { coreErrors } from '../../../core/errors';
 import { intervalProblem } from '../../../core/retention/interval';
-import type { Whose } from '../../../core/retention/interval';
+import type { StorageKind } from '../../../core/retention/interval';
 import type {
   RetentionPolicy,
   RetentionSchedule,
@@ -13,8 +13,8 @@ import type {
 } from '../../../core/retention/settings';
 import type { Cli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
-import { clusterNamed } from '../../configuration';
-import { resolved } from '../../secrets';
+import { requireCluster } from '../../configuration';
+import { resolveClusterSecrets } from '../../secrets';
 
 /** The options that override parts of the current policy. */
 export interface PolicyOptions {
@@ -27,16 +27,16 @@ export interface PolicyOptions {
 export const CLUSTER_HELP = 'name of a cluster of the configuration';
 
 /** @param storage where the backups are stored; only a vault allows intervals of seconds and minutes */
-export function withPolicyOptions(command: Command, whose: Whose = 'platform'): Command {
+export function withPolicyOptions(command: Command, storage: StorageKind = 'platform'): Command {
   return command
     .option(
       '--schedule <interval=count>',
       'interval of automated backups and how many to keep, e.g. 1d=7; repeatable; replaces all existing schedules',
-      (text: string, before?: RetentionSchedule[]) => schedules(text, whose, before),
+      (text: string, previous?: RetentionSchedule[]) => collectSchedules(text, storage, previous),
     )
     .option('--without-schedules', 'turn off automated backups')
-    .option('--manual-count <n>', 'how many manual backups to keep', wholeNumber)
-    .option('--max-backups <n>', 'maximum number of all backups', wholeNumber);
+    .option('--manual-count <n>', 'how many manual backups to keep', parseCount)
+    .option('--max-backups <n>', 'maximum number of all backups', parseCount);
 }
 
 /**
@@ -44,15 +44,15 @@ export function withPolicyOptions(command: Command, whose: Whose = 'platform'): 
  *
  * @throws `core.unsupported`, `core.unknownCluster`
  */
-export async function retentionCluster(cli: Cli, name: string): Promise<ResolvedCluster> {
-  const config = clusterNamed(await cli.configuration(), name);
+export async function resolveRetentionCluster(cli: Cli, name: string): Promise<ResolvedCluster> {
+  const config = requireCluster(await cli.configuration(), name);
   const system = (await cli.services.systems()).find(({ id }) => id === config.system);
   if (system?.capabilities.retention !== true) {
     throw coreErrors.unsupported({
       message: `${system?.title ?? config.system} has no retention settings that can be read or changed.`,
     });
   }
-  return resolved(cli, config);
+  return resolveClusterSecrets(cli, config);
 }
 
 /**
@@ -60,7 +60,10 @@ export async function retentionCluster(cli: Cli, name: string): Promise<Resolved
  *
  * @throws `cli.usage`
  */
-export function kindNamed({ kinds }: RetentionSettings, name: string | undefined): RetentionOfKind {
+export function findRetentionKind(
+  { kinds }: RetentionSettings,
+  name: string | undefined,
+): RetentionOfKind {
   const found = name === undefined ? kinds[0] : kinds.find(({ id }) => id === name);
   if (found !== undefined) return found;
   throw cliErrors.usage({
@@ -74,7 +77,10 @@ export function kindNamed({ kinds }: RetentionSettings, name: string | undefined
  *
  * @throws `cli.usage`
  */
-export function policyWith(policy: RetentionPolicy, options: PolicyOptions): RetentionPolicy {
+export function applyPolicyOptions(
+  policy: RetentionPolicy,
+  options: PolicyOptions,
+): RetentionPolicy {
   const { schedule, withoutSchedules, manualCount, maxBackups } = options;
   if (schedule !== undefined && withoutSchedules === true) {
     throw cliErrors.usage({ message: 'Use either --schedule or --without-schedules, not both.' });
@@ -86,29 +92,29 @@ export function policyWith(policy: RetentionPolicy, options: PolicyOptions): Ret
   };
 }
 
-export function saysPolicy(options: PolicyOptions): boolean {
+export function hasPolicyOptions(options: PolicyOptions): boolean {
   const { schedule, withoutSchedules, manualCount, maxBackups } = options;
   return [schedule, withoutSchedules, manualCount, maxBackups].some((one) => one !== undefined);
 }
 
-function schedules(
+function collectSchedules(
   text: string,
-  whose: Whose,
-  before: RetentionSchedule[] = [],
+  storage: StorageKind,
+  previous: RetentionSchedule[] = [],
 ): RetentionSchedule[] {
   const [interval = '', count = '', ...more] = text.split('=');
-  const problem = intervalProblem(interval, whose);
+  const problem = intervalProblem(interval, storage);
   if (problem !== undefined) throw new InvalidArgumentError(`Write INTERVAL=COUNT. ${problem}`);
   if (more.length > 0 || !/^[1-9]\d{0,5}$/.test(count)) {
     throw new InvalidArgumentError('Write INTERVAL=COUNT, e.g. 1d=7; the count is 1 or more.');
   }
-  if (before.some((one) => one.interval === interval)) {
+  if (previous.some((one) => one.interval === interval)) {
     throw new InvalidArgumentError(`${interval} is given twice.`);
   }
-  return [...before, { interval, count: Number(count) }];
+  return [...previous, { interval, count: Number(count) }];
 }
 
-function wholeNumber(text: string): number {
+function parseCount(text: string): number {
   if (!/^\d{1,6}$/.test(text)) throw new InvalidArgumentError('Use a whole number.');
   return Number(text);
 }

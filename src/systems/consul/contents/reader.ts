@@ -1,39 +1,44 @@
 import { indexedContents } from '../../../core/contents/indexedContents';
 import { PathIndex } from '../../../core/contents/pathIndex';
-import type { Place } from '../../../core/contents/pathIndex';
+import type { EntryLocation } from '../../../core/contents/pathIndex';
 import { pathName } from '../../../core/contents/pathName';
-import type { Contents, ContentsReader, Scratch, SnapshotReport } from '../../../core/ports';
+import type {
+  Contents,
+  ContentsReader,
+  EncryptedTempFile,
+  SnapshotReport,
+} from '../../../core/ports';
 import { SnapshotReader } from '../snapshot/checker';
 import { RecordFacts } from '../snapshot/recordFacts';
 import type { FieldTable, RecordSink, ValueKind } from '../snapshot/recordTypes';
 import { KVS } from '../snapshot/recordTypes';
-import { reportOf } from '../snapshot/report';
-import { consulRecord, isShown, scopeOf } from './records';
+import { buildSnapshotReport } from '../snapshot/report';
+import { decodeRecord, isBrowsableType, scopePrefixOf } from './records';
 import type { RecordFields } from './recordValue';
-import { recordValue } from './recordValue';
-import { KeyThing, RecordThing } from './things';
+import { decodeMsgpack } from './recordValue';
+import { KeyObject, RecordObject } from './things';
 import { contentsErrors } from '../../../core/contents/errors';
 
-const FOLDER = 'kv/';
+const KV_FOLDER = 'kv/';
 /** Marks the bytes that need no escaping in a path. Most keys contain no others. */
-const PLAIN = new Uint8Array(256).fill(1, 0x20, 0x7f);
-PLAIN[0x25] = 0;
+const IS_PLAIN_BYTE = new Uint8Array(256).fill(1, 0x20, 0x7f);
+IS_PLAIN_BYTE[0x25] = 0;
 /** More than the usual size of a state.bin header. */
 const HEADER_BYTES = 64;
 /** A record is read into memory. By default, Consul accepts values of 512 KiB. */
-const MOST_RECORD_BYTES = 64 << 20;
+const MAX_RECORD_BYTES = 64 << 20;
 
 /** Indexes a Consul snapshot for browsing. While it is verified, its records are written to the temporary file. */
 export class ConsulContentsReader implements ContentsReader {
   private readonly facts = new RecordFacts((buffer, start, end) =>
     this.records.key(buffer, start, end),
   );
-  private readonly records: Records;
+  private readonly records: RecordIndexer;
   private readonly reader: SnapshotReader;
   private index: PathIndex | undefined;
 
-  constructor(private readonly scratch: Scratch) {
-    this.records = new Records(this.facts, scratch);
+  constructor(private readonly tempFile: EncryptedTempFile) {
+    this.records = new RecordIndexer(this.facts, tempFile);
     this.reader = new SnapshotReader(this.records);
   }
 
@@ -48,15 +53,15 @@ export class ConsulContentsReader implements ContentsReader {
 
   partial(): SnapshotReport {
     const { walked, taken } = this.reader.bytes;
-    return reportOf(this.reader.meta, this.facts, walked, taken);
+    return buildSnapshotReport(this.reader.meta, this.facts, walked, taken);
   }
 
   contents(): Contents {
-    const { scratch } = this;
+    const { tempFile } = this;
     const index = (this.index ??= this.records.finish());
     return indexedContents(index, (path, { offset, length }) => {
-      const record = scratch.read(offset, length);
-      return record[0] === KVS ? new KeyThing(path, record) : new RecordThing(path, record);
+      const record = tempFile.read(offset, length);
+      return record[0] === KVS ? new KeyObject(path, record) : new RecordObject(path, record);
     });
   }
 
@@ -70,21 +75,21 @@ const PARTITION = 1002;
 const VALUE = 1003;
 
 /** Indexes the location of each record. Keys arrive sorted; the few other records are decoded at the end. */
-class Records implements RecordSink {
+class RecordIndexer implements RecordSink {
   private readonly index = new PathIndex();
-  private readonly others: Place[] = [];
+  private readonly otherRecords: EntryLocation[] = [];
   private readonly keyFields: FieldTable;
   /** The location of the current record, and the end of the previous one. */
-  private place: Place = { offset: 0, length: 0 };
+  private location: EntryLocation = { offset: 0, length: 0 };
   private end = 0;
-  private path = Buffer.from(FOLDER.padEnd(1024));
+  private path = Buffer.from(KV_FOLDER.padEnd(1024));
   private scope: RecordFields | undefined;
   /** The size of the current key's value, in bytes. */
-  private value = 0;
+  private valueBytes = 0;
 
   constructor(
     private readonly facts: RecordFacts,
-    private readonly scratch: Scratch,
+    private readonly tempFile: EncryptedTempFile,
   ) {
     const { names = [] } = facts.fieldsOf(KVS) ?? {};
     const wanted = { Namespace: NAMESPACE, Partition: PARTITION, Value: VALUE };
@@ -104,72 +109,72 @@ class Records implements RecordSink {
   }
 
   other(field: number, kind: ValueKind, count: number): void {
-    if (field === VALUE) this.value = count;
+    if (field === VALUE) this.valueBytes = count;
     else if (field !== NAMESPACE && field !== PARTITION) this.facts.other(field, kind, count);
   }
 
   bytes(buffer: Buffer, start: number, end: number): void {
-    this.scratch.write(buffer.subarray(start, end));
+    this.tempFile.write(buffer.subarray(start, end));
   }
 
   record(type: number, size: number): void {
-    if (size > MOST_RECORD_BYTES) {
+    if (size > MAX_RECORD_BYTES) {
       throw contentsErrors.tooLarge({
         message: "A record of this snapshot has more than 64 MiB, so its contents can't be shown.",
         next: 'You can still verify and restore the whole snapshot.',
       });
     }
     // The size reported for the first record includes the file header.
-    const offset = this.end === 0 ? this.header(size) : this.end;
+    const offset = this.end === 0 ? this.headerLength(size) : this.end;
     this.end += size;
     const length = this.end - offset;
-    this.place = { offset, length, size: type === KVS ? this.value : length };
-    this.value = 0;
+    this.location = { offset, length, size: type === KVS ? this.valueBytes : length };
+    this.valueBytes = 0;
     this.facts.record(type, size);
-    if (isShown(type)) this.others.push(this.place);
+    if (isBrowsableType(type)) this.otherRecords.push(this.location);
   }
 
   /** Indexes the key of the current record. */
   key(buffer: Buffer, start: number, end: number): void {
-    if (this.path.length < FOLDER.length + end - start) {
-      this.path = Buffer.concat([this.path], 2 * (FOLDER.length + end - start));
+    if (this.path.length < KV_FOLDER.length + end - start) {
+      this.path = Buffer.concat([this.path], 2 * (KV_FOLDER.length + end - start));
     }
-    const { path, place, scope } = this;
-    let length = FOLDER.length;
+    const { path, location, scope } = this;
+    let length = KV_FOLDER.length;
     let at = scope === undefined ? start : end + 1;
     for (; at < end; at++) {
       const byte = buffer[at] as number;
-      if (PLAIN[byte] === 0) break;
+      if (IS_PLAIN_BYTE[byte] === 0) break;
       path[length++] = byte;
     }
-    if (at === end) this.index.add(path, length, place);
+    if (at === end) this.index.add(path, length, location);
     else {
       const name = pathName(buffer.subarray(start, end));
-      this.add(`${scopeOf(scope ?? {})}${FOLDER}${name}`, place);
+      this.add(`${scopePrefixOf(scope ?? {})}${KV_FOLDER}${name}`, location);
     }
     this.scope = undefined;
   }
 
   finish(): PathIndex {
-    for (const place of this.others) {
-      this.add(consulRecord(this.scratch.read(place.offset, place.length)).path, place);
+    for (const location of this.otherRecords) {
+      this.add(decodeRecord(this.tempFile.read(location.offset, location.length)).path, location);
     }
     return this.index.finish();
   }
 
-  private header(size: number): number {
-    const begin = this.scratch.read(0, Math.min(HEADER_BYTES, size));
+  private headerLength(size: number): number {
+    const begin = this.tempFile.read(0, Math.min(HEADER_BYTES, size));
     try {
-      return recordValue(begin).end;
+      return decodeMsgpack(begin).end;
     } catch (error) {
       // A later Consul version may write a longer header.
       if (size <= HEADER_BYTES) throw error;
-      return recordValue(this.scratch.read(0, size)).end;
+      return decodeMsgpack(this.tempFile.read(0, size)).end;
     }
   }
 
-  private add(path: string, place: Place): void {
+  private add(path: string, location: EntryLocation): void {
     const bytes = Buffer.from(path);
-    this.index.add(bytes, bytes.length, place);
+    this.index.add(bytes, bytes.length, location);
   }
 }

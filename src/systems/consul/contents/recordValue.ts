@@ -10,7 +10,7 @@ const MAX_DEPTH = 64;
 export type RecordFields = { [field: string]: RecordValue };
 
 /** Makes a field name from a map key that is not a string. Consul itself writes only string keys. */
-function nameOf(value: RecordValue): string {
+function fieldNameOf(value: RecordValue): string {
   const name = JSON.stringify(value, (_, one: unknown) =>
     typeof one === 'bigint' ? String(one) : one,
   );
@@ -24,10 +24,10 @@ function nameOf(value: RecordValue): string {
  *
  * @throws `snapshot.badRecord`
  */
-export function recordValue(bytes: Buffer, start = 0): { value: RecordValue; end: number } {
+export function decodeMsgpack(bytes: Buffer, start = 0): { value: RecordValue; end: number } {
   let at = start;
   const take = (length: number): Buffer => {
-    if (at + length > bytes.length) throw bad();
+    if (at + length > bytes.length) throw badRecordError();
     return bytes.subarray(at, (at += length));
   };
   const unsigned = (length: number): number => take(length).readUIntBE(0, length);
@@ -41,12 +41,12 @@ export function recordValue(bytes: Buffer, start = 0): { value: RecordValue; end
     const fields = Object.create(null) as RecordFields;
     for (let i = 0; i < count; i++) {
       const name = value(depth);
-      fields[Buffer.isBuffer(name) ? name.toString('utf8') : nameOf(name)] = value(depth);
+      fields[Buffer.isBuffer(name) ? name.toString('utf8') : fieldNameOf(name)] = value(depth);
     }
     return fields;
   };
   const value = (depth: number): RecordValue => {
-    if (depth > MAX_DEPTH) throw bad();
+    if (depth > MAX_DEPTH) throw badRecordError();
     const tag = unsigned(1);
     if (tag < 0x80) return tag;
     if (tag < 0x90) return map(tag & 0x0f, depth + 1);
@@ -70,7 +70,7 @@ export function recordValue(bytes: Buffer, start = 0): { value: RecordValue; end
       case 0xdb:
         return take(unsigned(4));
       case 0xca:
-        return shortest(take(4).readFloatBE());
+        return shortestFloat32(take(4).readFloatBE());
       case 0xcb:
         return take(8).readDoubleBE();
       case 0xcc:
@@ -78,13 +78,13 @@ export function recordValue(bytes: Buffer, start = 0): { value: RecordValue; end
       case 0xce:
         return unsigned(2 ** (tag - 0xcc));
       case 0xcf:
-        return whole(take(8).readBigUInt64BE());
+        return toNumberIfSafe(take(8).readBigUInt64BE());
       case 0xd0:
       case 0xd1:
       case 0xd2:
         return take(2 ** (tag - 0xd0)).readIntBE(0, 2 ** (tag - 0xd0));
       case 0xd3:
-        return whole(take(8).readBigInt64BE());
+        return toNumberIfSafe(take(8).readBigInt64BE());
       case 0xdc:
       case 0xdd:
         return values(unsigned(tag === 0xdc ? 2 : 4), depth + 1);
@@ -97,7 +97,7 @@ export function recordValue(bytes: Buffer, start = 0): { value: RecordValue; end
   };
   /** Returns the data of an extension without its type: Consul uses extensions only for times. */
   const extension = (tag: number): Buffer => {
-    if (tag === 0xc1) throw bad();
+    if (tag === 0xc1) throw badRecordError();
     const length = tag >= 0xd4 ? 2 ** (tag - 0xd4) : unsigned(2 ** (tag - 0xc7));
     take(1);
     return take(length);
@@ -107,7 +107,7 @@ export function recordValue(bytes: Buffer, start = 0): { value: RecordValue; end
 }
 
 /** Rounds a 32-bit float to the fewest digits that identify it, as Go does: 66.67, not 66.66999816894531. */
-function shortest(value: number): number {
+function shortestFloat32(value: number): number {
   for (let digits = 1; digits < 9; digits++) {
     const short = Number(value.toPrecision(digits));
     if (Math.fround(short) === value) return short;
@@ -115,11 +115,11 @@ function shortest(value: number): number {
   return value;
 }
 
-function whole(value: bigint): number | bigint {
+function toNumberIfSafe(value: bigint): number | bigint {
   return Number.isSafeInteger(Number(value)) ? Number(value) : value;
 }
 
-function bad() {
+function badRecordError() {
   return snapshotErrors.badRecord({
     message: 'A record of the snapshot does not have the format that Consul writes.',
   });

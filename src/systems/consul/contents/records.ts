@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { pathPart } from '../../../core/contents/pathName';
-import { recordValue } from './recordValue';
+import { decodeMsgpack } from './recordValue';
 import type { RecordFields, RecordValue } from './recordValue';
 
 /** A record as it appears in the contents tree. */
@@ -12,22 +12,27 @@ export interface ConsulRecord {
 }
 
 /** Returns the folder and the path segments of a record, and optionally the fields to show. */
-type Shape = (record: RecordFields) => [kind: string, names: RecordValue[], value?: RecordFields];
+type RecordLayout = (
+  record: RecordFields,
+) => [kind: string, names: RecordValue[], value?: RecordFields];
 
 /**
  * By record type (hashicorp/consul agent/structs/structs.go, MessageType). Other types are internal: indexes,
  * coordinates, tombstones, the CA.
  */
-const SHAPES: Readonly<Record<number, Shape>> = {
-  0: registration,
+const LAYOUTS: Readonly<Record<number, RecordLayout>> = {
+  0: registrationLayout,
   3: ({ ID = null }) => ['session', [ID]],
   // Tokens from before 1.4 are identified only by their secret.
   4: ({ ID = null, ...token }) => ['acl/token', [hashOf(ID)], { ...token, SecretID: ID }],
-  7: ({ Name = null, ID = null }) => ['query', [textOf(Name) === '' ? ID : Name]],
-  12: (intention) => ['intention', [endOf(intention, 'Source'), endOf(intention, 'Destination')]],
+  7: ({ Name = null, ID = null }) => ['query', [recordValueText(Name) === '' ? ID : Name]],
+  12: (intention) => [
+    'intention',
+    [intentionEndName(intention, 'Source'), intentionEndName(intention, 'Destination')],
+  ],
   17: ({ AccessorID = null, SecretID = null }) => [
     'acl/token',
-    [textOf(AccessorID) === '' ? hashOf(SecretID) : AccessorID],
+    [recordValueText(AccessorID) === '' ? hashOf(SecretID) : AccessorID],
   ],
   19: ({ Name = null }) => ['acl/policy', [Name]],
   22: ({ Kind = null, Name = null }) => ['config', [Kind, Name]],
@@ -37,8 +42,8 @@ const SHAPES: Readonly<Record<number, Shape>> = {
 };
 
 /** Whether records of this type appear in the tree. Keys are handled separately. */
-export function isShown(type: number): boolean {
-  return SHAPES[type] !== undefined;
+export function isBrowsableType(type: number): boolean {
+  return LAYOUTS[type] !== undefined;
 }
 
 /**
@@ -47,24 +52,26 @@ export function isShown(type: number): boolean {
  * @param bytes including the type byte
  * @throws `snapshot.badRecord`
  */
-export function consulRecord(bytes: Buffer): ConsulRecord {
+export function decodeRecord(bytes: Buffer): ConsulRecord {
   const type = bytes[0] ?? 0;
-  const fields = type === 22 ? configEntry(bytes) : fieldsOf(recordValue(bytes, 1).value);
-  const [folder, names, value = fields] = (SHAPES[type] as Shape)(fields);
-  const path = [folder, ...names.map((name) => pathPart(textOf(name)))].join('/');
-  return { path: scopeOf(fields) + path, kind: folder.split('/').at(-1) ?? '', value };
+  const fields = type === 22 ? decodeConfigEntry(bytes) : fieldsOf(decodeMsgpack(bytes, 1).value);
+  const [folder, names, value = fields] = (LAYOUTS[type] as RecordLayout)(fields);
+  const path = [folder, ...names.map((name) => pathPart(recordValueText(name)))].join('/');
+  return { path: scopePrefixOf(fields) + path, kind: folder.split('/').at(-1) ?? '', value };
 }
 
 /**
  * Names the source or destination of an intention like the Consul CLI: `web`, or `team/web` in an Enterprise namespace.
  */
-function endOf(intention: RecordFields, end: 'Source' | 'Destination'): RecordValue {
-  const [space, name] = [`${end}NS`, `${end}Name`].map((field) => textOf(intention[field] ?? null));
+function intentionEndName(intention: RecordFields, end: 'Source' | 'Destination'): RecordValue {
+  const [space, name] = [`${end}NS`, `${end}Name`].map((field) =>
+    recordValueText(intention[field] ?? null),
+  );
   return Buffer.from(!space || space === 'default' ? (name ?? '') : `${space}/${name ?? ''}`);
 }
 
 /** Consul writes one record for each node, service and check (fsm/snapshot_ce.go, persistNodes). */
-function registration(record: RecordFields): ReturnType<Shape> {
+function registrationLayout(record: RecordFields): ReturnType<RecordLayout> {
   const { Service, Check, Checks, NodeMeta, SkipNodeUpdate: _, Token: __, ...node } = record;
   const name = node['Node'] ?? null;
   if (Service) {
@@ -85,14 +92,14 @@ function registration(record: RecordFields): ReturnType<Shape> {
  * A configuration entry is msgpack nested in a byte string, with its kind first (structs/config_entry.go,
  * MarshalBinary). Some entries are nested twice.
  */
-function configEntry(bytes: Buffer): RecordFields {
-  const { value } = recordValue(bytes, 1);
+function decodeConfigEntry(bytes: Buffer): RecordFields {
+  const { value } = decodeMsgpack(bytes, 1);
   if (!Buffer.isBuffer(value)) return fieldsOf(value);
   try {
-    const kind = recordValue(value);
+    const kind = decodeMsgpack(value);
     if (kind.end === value.length) return fieldsOf(kind.value);
-    const { Entry = null } = fieldsOf(recordValue(value, kind.end).value);
-    const entry = Buffer.isBuffer(Entry) ? recordValue(Entry).value : Entry;
+    const { Entry = null } = fieldsOf(decodeMsgpack(value, kind.end).value);
+    const entry = Buffer.isBuffer(Entry) ? decodeMsgpack(Entry).value : Entry;
     return { ...fieldsOf(entry), Kind: kind.value };
   } catch {
     // An unknown encoding of a later version must not hide the other records.
@@ -101,14 +108,14 @@ function configEntry(bytes: Buffer): RecordFields {
 }
 
 /** Returns the path prefix for an Enterprise partition or namespace, or for a peer. */
-export function scopeOf(record: RecordFields): string {
+export function scopePrefixOf(record: RecordFields): string {
   const scopes = [
     ['partition', 'Partition'],
     ['namespace', 'Namespace'],
     ['peer', 'PeerName'],
   ] as const;
   return scopes
-    .map(([folder, field]) => [folder, textOf(record[field] ?? null)] as const)
+    .map(([folder, field]) => [folder, recordValueText(record[field] ?? null)] as const)
     .filter(([, name]) => name !== '' && name !== 'default')
     .map(([folder, name]) => `${folder}/${pathPart(name)}/`)
     .join('');
@@ -120,20 +127,20 @@ function fieldsOf(value: RecordValue): RecordFields {
 }
 
 function hashOf(secret: RecordValue): Buffer {
-  const hash = createHash('sha256').update(textOf(secret)).digest('hex');
+  const hash = createHash('sha256').update(recordValueText(secret)).digest('hex');
   return Buffer.from(`secret-${hash.slice(0, 16)}`);
 }
 
 /** Formats a value like the API: as text, as a time, or as base64. */
-export function textOf(value: RecordValue): string {
+export function recordValueText(value: RecordValue): string {
   if (!Buffer.isBuffer(value)) return typeof value === 'object' ? '' : String(value);
   const text = value.toString('utf8');
-  if (value.length === 15 && value.readUInt32BE() === 0x01000000) return timeOf(value);
+  if (value.length === 15 && value.readUInt32BE() === 0x01000000) return decodeGoTime(value);
   return Buffer.from(text).equals(value) ? text : value.toString('base64');
 }
 
 /** Decodes Go's `Time.MarshalBinary`: seconds since the year 1, and nanoseconds. */
-function timeOf(bytes: Buffer): string {
+function decodeGoTime(bytes: Buffer): string {
   const seconds = Number(bytes.readBigInt64BE(1) - 62_135_596_800n);
   const time = new Date(seconds * 1000);
   if (Number.isNaN(time.getTime())) return bytes.toString('base64');

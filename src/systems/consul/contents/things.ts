@@ -1,15 +1,15 @@
 import { hash } from 'node:crypto';
 import { coreErrors } from '../../../core/errors';
-import type { Content, Thing } from '../../../core/ports';
-import { consulRecord, textOf } from './records';
+import type { Content, ContentsObject } from '../../../core/ports';
+import { decodeRecord, recordValueText } from './records';
 import type { ConsulRecord } from './records';
-import { recordValue } from './recordValue';
+import { decodeMsgpack } from './recordValue';
 import type { RecordFields, RecordValue } from './recordValue';
 
-const NOTHING = Buffer.alloc(0);
+const EMPTY = Buffer.alloc(0);
 
 /** A key with its value. */
-export class KeyThing implements Thing {
+export class KeyObject implements ContentsObject {
   readonly kind = 'key';
   readonly secret = false;
   private decoded: RecordFields | undefined;
@@ -26,18 +26,18 @@ export class KeyThing implements Thing {
 
   /** Ignores the lock session, which is not part of the content. */
   get fingerprint(): string {
-    return `${hash('sha256', this.value, 'base64')} ${textOf(this.fields['Flags'] ?? 0)}`;
+    return `${hash('sha256', this.value, 'base64')} ${recordValueText(this.fields['Flags'] ?? 0)}`;
   }
 
-  get facts(): Thing['facts'] {
+  get facts(): ContentsObject['facts'] {
     return factsOf(this.fields, KEY_FACTS);
   }
 
-  get changed(): Thing['changed'] {
+  get changed(): ContentsObject['changed'] {
     return this.facts['ModifyIndex'];
   }
 
-  holds(bytes: Buffer): boolean {
+  contains(bytes: Buffer): boolean {
     return this.record.includes(bytes) && this.value.includes(bytes);
   }
 
@@ -59,17 +59,17 @@ export class KeyThing implements Thing {
   }
 
   private get fields(): RecordFields {
-    return (this.decoded ??= recordValue(this.record, 1).value as RecordFields);
+    return (this.decoded ??= decodeMsgpack(this.record, 1).value as RecordFields);
   }
 
   private get value(): Buffer {
     const { Value } = this.fields;
-    return Buffer.isBuffer(Value) ? Value : NOTHING;
+    return Buffer.isBuffer(Value) ? Value : EMPTY;
   }
 }
 
 /** Any record other than a key, shown as the JSON of the API. */
-export class RecordThing implements Thing {
+export class RecordObject implements ContentsObject {
   private readonly read: ConsulRecord;
   private masked: string | undefined;
 
@@ -78,7 +78,7 @@ export class RecordThing implements Thing {
     readonly path: string,
     record: Buffer,
   ) {
-    this.read = consulRecord(record);
+    this.read = decodeRecord(record);
   }
 
   get kind(): string {
@@ -97,15 +97,15 @@ export class RecordThing implements Thing {
     return hash('sha256', this.json(true), 'base64');
   }
 
-  get facts(): Thing['facts'] {
+  get facts(): ContentsObject['facts'] {
     return factsOf(this.read.value, INDEXES);
   }
 
-  get changed(): Thing['changed'] {
+  get changed(): ContentsObject['changed'] {
     return this.facts['ModifyIndex'];
   }
 
-  holds(bytes: Buffer, secrets: boolean): boolean {
+  contains(bytes: Buffer, secrets: boolean): boolean {
     return Buffer.from(secrets ? this.json(true) : this.text).includes(bytes);
   }
 
@@ -123,7 +123,7 @@ export class RecordThing implements Thing {
     const { value, kind } = this.read;
     const { CreateIndex: _, ModifyIndex: __, ...rest } = value;
     // Only in configuration entries can zero mean something other than "not set".
-    const plain = plainOf(rest, { secrets, zeros: kind === 'config', free: false });
+    const plain = toApiJson(rest, { secrets, zeros: kind === 'config', free: false });
     return `${JSON.stringify(plain ?? {}, null, 2)}\n`;
   }
 }
@@ -134,19 +134,20 @@ const KEY_FACTS = [...INDEXES, 'Flags', 'LockIndex', 'Session'];
 function factsOf(fields: RecordFields, names: readonly string[]): Content['facts'] {
   const known = names.flatMap((name) => {
     const value = fields[name] ?? null;
-    const told = typeof value === 'number' ? value : textOf(value);
-    return told === '' || told === 0 ? [] : [[name, told] as const];
+    const shown = typeof value === 'number' ? value : recordValueText(value);
+    return shown === '' || shown === 0 ? [] : [[name, shown] as const];
   });
   return Object.fromEntries(known);
 }
 
 /** Fields with user-defined content, in which empty values matter too. */
-const FREE = new Set(['Config', 'Header', 'Meta', 'Opaque', 'TaggedAddresses']);
-const SECRET = /(SecretID|Token|Secret|Password|ServiceAccountJWT|PrivateKey|Authorization)$/i;
-const DURATION = /(After|Delay|Interval|Timeout|TTL)$/;
+const USER_DEFINED_FIELDS = new Set(['Config', 'Header', 'Meta', 'Opaque', 'TaggedAddresses']);
+const SECRET_FIELD =
+  /(SecretID|Token|Secret|Password|ServiceAccountJWT|PrivateKey|Authorization)$/i;
+const DURATION_FIELD = /(After|Delay|Interval|Timeout|TTL)$/;
 const MASK = '********';
 
-interface Way {
+interface JsonOptions {
   secrets: boolean;
   /** Keeps 0 and false. */
   zeros: boolean;
@@ -160,40 +161,40 @@ interface Way {
  *
  * @param field the name of the field that has this value
  */
-function plainOf(value: RecordValue, way: Way, field = ''): unknown {
-  const { zeros, free, secrets } = way;
+function toApiJson(value: RecordValue, options: JsonOptions, field = ''): unknown {
+  const { zeros, free, secrets } = options;
   if (Array.isArray(value)) {
     // Empty array items are kept, unlike empty fields.
     const items = value.map(
-      (item) => plainOf(item, way, field) ?? plainOf(item, { ...way, free: true }),
+      (item) => toApiJson(item, options, field) ?? toApiJson(item, { ...options, free: true }),
     );
     return items.length === 0 && !free ? undefined : items;
   }
   if (Buffer.isBuffer(value)) {
     if (value.length === 0 && !free) return undefined;
-    if (value.length > 0 && !secrets && SECRET.test(field)) return MASK;
-    return field === 'Hash' ? value.toString('base64') : textOf(value);
+    if (value.length > 0 && !secrets && SECRET_FIELD.test(field)) return MASK;
+    return field === 'Hash' ? value.toString('base64') : recordValueText(value);
   }
   if (typeof value === 'object' && value !== null) {
-    const inside = { ...way, free: free || FREE.has(field) };
+    const inside = { ...options, free: free || USER_DEFINED_FIELDS.has(field) };
     const fields = Object.keys(value)
       .sort()
       .map((name) => {
         const inner = value[name] ?? null;
-        return [name, plainOf(inner, inside, SECRET.test(field) ? field : name)] as const;
+        return [name, toApiJson(inner, inside, SECRET_FIELD.test(field) ? field : name)] as const;
       })
       .filter(([, plain]) => plain !== undefined);
     return fields.length === 0 && !free ? undefined : Object.fromEntries(fields);
   }
   if (!free && (value === null || (!value && !zeros))) return undefined;
   if (typeof value === 'bigint') return String(value);
-  return typeof value === 'number' && value > 0 && !free && DURATION.test(field)
-    ? durationOf(value)
+  return typeof value === 'number' && value > 0 && !free && DURATION_FIELD.test(field)
+    ? formatGoDuration(value)
     : value;
 }
 
 /** Formats nanoseconds like Go: `1m30s`. */
-function durationOf(nanoseconds: number): string {
+function formatGoDuration(nanoseconds: number): string {
   const seconds = nanoseconds / 1e9;
   if (seconds < 1) return seconds < 1e-3 ? `${nanoseconds / 1e3}µs` : `${nanoseconds / 1e6}ms`;
   const [hours, minutes] = [Math.floor(seconds / 3600), Math.floor((seconds % 3600) / 60)];

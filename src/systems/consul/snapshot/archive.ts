@@ -3,7 +3,7 @@ import { isClusterBackupError } from '../../../core/errors';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import type { TarEntry, TarEntryType } from '../../shared/tar/tarHeaders';
 import type { TarListener } from '../../shared/tar/tarReader';
-import { STATE_HEAD_BYTES, stateProduct } from './format';
+import { STATE_HEAD_BYTES, detectStateProduct } from './format';
 import { MAX_META_BYTES, parseMeta, type RaftMeta } from './meta';
 import type { RecordSink } from './recordTypes';
 import { RecordWalker } from './recordWalker';
@@ -79,20 +79,20 @@ export class StateReader {
     if (this.head.length < wanted) return;
     const head = this.head;
     this.head = undefined;
-    refuseOtherProducts(head);
+    assertConsulState(head);
     this.walker.push(head, 0, head.length);
     this.walker.push(buffer, take, end);
   }
 
   /** Ends the input. Throws `snapshot.badRecord` if the last record is incomplete. */
   finish(): void {
-    if (this.size === 0) refuseOtherProducts(Buffer.alloc(0));
+    if (this.size === 0) assertConsulState(Buffer.alloc(0));
     this.walker.finish();
   }
 }
 
-function refuseOtherProducts(head: Buffer): void {
-  const product = stateProduct(head);
+function assertConsulState(head: Buffer): void {
+  const product = detectStateProduct(head);
   if (product === 'consul') return;
   if (product === 'unknown') {
     throw snapshotErrors.badRecord({
@@ -104,8 +104,8 @@ function refuseOtherProducts(head: Buffer): void {
   });
 }
 
-const SUMMED = ['meta.json', 'state.bin'] as const;
-const MEMBERS: readonly string[] = [...SUMMED, 'SHA256SUMS'];
+const CHECKSUMMED_MEMBERS = ['meta.json', 'state.bin'] as const;
+const MEMBERS: readonly string[] = [...CHECKSUMMED_MEMBERS, 'SHA256SUMS'];
 
 const OTHER_TYPES: Readonly<Record<Exclude<TarEntryType, 'file'>, string>> = {
   hardlink: 'a hard link',
@@ -127,13 +127,13 @@ export class SnapshotArchive implements TarListener {
   private state: StateReader | undefined;
   private stateSize: number | undefined;
   private stateIsReadable = true;
-  private small = Buffer.alloc(0);
+  private smallMember = Buffer.alloc(0);
   private smallFill = 0;
   private current = '';
   private hash: Hash = createHash('sha256');
   /** The SHA-256 of each complete member, in hex. */
   private readonly sums = new Map<string, string>();
-  private listed = Buffer.alloc(0);
+  private sumsFile = Buffer.alloc(0);
   private damage: Error | undefined;
 
   constructor(private readonly sink: RecordSink) {}
@@ -144,11 +144,11 @@ export class SnapshotArchive implements TarListener {
   }
 
   globalHeader(): void {
-    throw unexpected('a header for all of its members');
+    throw unexpectedMemberError('a header for all of its members');
   }
 
   entry(entry: TarEntry): void {
-    refuseOthers(entry);
+    assertExpectedMember(entry);
     const { path: name, size } = entry;
     if (this.sums.has(name)) {
       throw snapshotErrors.duplicateMember({ message: `The snapshot contains ${name} twice.` });
@@ -157,7 +157,7 @@ export class SnapshotArchive implements TarListener {
     this.hash = createHash('sha256');
     if (name === 'state.bin') {
       this.stateSize = size;
-      this.attempt(() => this.compareSizes());
+      this.runDeferringDamage(() => this.compareSizes());
       this.state = new StateReader(this.sink, size);
       return;
     }
@@ -167,24 +167,24 @@ export class SnapshotArchive implements TarListener {
         message: `${name} of the snapshot has ${size} bytes, over the ${limit} it may have.`,
       });
     }
-    this.small = Buffer.alloc(size);
+    this.smallMember = Buffer.alloc(size);
     this.smallFill = 0;
   }
 
   data(buffer: Buffer, start: number, end: number): void {
     this.hash.update(buffer.subarray(start, end));
     if (this.current !== 'state.bin') {
-      this.smallFill += buffer.copy(this.small, this.smallFill, start, end);
+      this.smallFill += buffer.copy(this.smallMember, this.smallFill, start, end);
     } else if (this.stateIsReadable) {
-      this.stateIsReadable = this.attempt(() => this.state?.push(buffer, start, end));
+      this.stateIsReadable = this.runDeferringDamage(() => this.state?.push(buffer, start, end));
     }
   }
 
   entryEnd(): void {
     this.sums.set(this.current, this.hash.digest('hex'));
-    if (this.current === 'SHA256SUMS') this.listed = this.small;
-    else if (this.current === 'meta.json') this.attempt(() => this.readMeta());
-    else if (this.stateIsReadable) this.attempt(() => this.state?.finish());
+    if (this.current === 'SHA256SUMS') this.sumsFile = this.smallMember;
+    else if (this.current === 'meta.json') this.runDeferringDamage(() => this.readMeta());
+    else if (this.stateIsReadable) this.runDeferringDamage(() => this.state?.finish());
   }
 
   /**
@@ -195,7 +195,7 @@ export class SnapshotArchive implements TarListener {
     if (missing !== undefined) {
       throw snapshotErrors.missingMember({ message: `The snapshot lacks its ${missing}.` });
     }
-    for (const [name, sum] of parseSums(this.listed, SUMMED)) {
+    for (const [name, sum] of parseSums(this.sumsFile, CHECKSUMMED_MEMBERS)) {
       if (this.sums.get(name) !== sum) {
         throw snapshotErrors.badChecksum({
           message: `${name} of the snapshot does not match its SHA-256 checksum.`,
@@ -207,7 +207,7 @@ export class SnapshotArchive implements TarListener {
   }
 
   private readMeta(): void {
-    this.meta = parseMeta(this.small);
+    this.meta = parseMeta(this.smallMember);
     this.compareSizes();
   }
 
@@ -220,7 +220,7 @@ export class SnapshotArchive implements TarListener {
   }
 
   /** Runs a check and defers its error, which a wrong checksum may explain. Returns false if it failed. */
-  private attempt(check: () => void): boolean {
+  private runDeferringDamage(check: () => void): boolean {
     try {
       check();
       return true;
@@ -233,7 +233,7 @@ export class SnapshotArchive implements TarListener {
   }
 }
 
-function refuseOthers({ path: name, type, sparse }: TarEntry): void {
+function assertExpectedMember({ path: name, type, sparse }: TarEntry): void {
   if (name === 'SHA256SUMS.sealed') {
     throw snapshotErrors.otherProduct({
       message: 'This is a Vault or OpenBao snapshot: its checksums are sealed.',
@@ -250,10 +250,10 @@ function refuseOthers({ path: name, type, sparse }: TarEntry): void {
       message: `${shown} in the snapshot is ${type === 'file' ? 'a sparse file' : OTHER_TYPES[type]}.`,
     });
   }
-  if (!MEMBERS.includes(name)) throw unexpected(shown);
+  if (!MEMBERS.includes(name)) throw unexpectedMemberError(shown);
 }
 
-function unexpected(what: string) {
+function unexpectedMemberError(what: string) {
   return snapshotErrors.unexpectedMember({
     message: `The snapshot contains ${what}, which does not occur in Consul snapshots.`,
   });

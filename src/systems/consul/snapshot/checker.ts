@@ -6,7 +6,7 @@ import { Gunzip } from './gunzip';
 import type { RaftMeta } from './meta';
 import { RecordFacts, type KeyListener } from './recordFacts';
 import type { RecordSink } from './recordTypes';
-import { reportOf } from './report';
+import { buildSnapshotReport } from './report';
 
 /**
  * Reads a Consul snapshot in one pass and constant memory: gzip, tar, members, checksums and every record. Don't reuse
@@ -20,7 +20,7 @@ export class SnapshotReader {
   constructor(sink: RecordSink) {
     this.archive = new SnapshotArchive(sink);
     this.tar = new TarReader(this.archive, { what: 'The archive inside the snapshot' });
-    this.gunzip = new Gunzip((piece) => this.tar.push(piece));
+    this.gunzip = new Gunzip((chunk) => this.tar.push(chunk));
   }
 
   /** The exact values of meta.json, or undefined until it has been read. */
@@ -81,7 +81,7 @@ export class RaftChecker implements RecordChecker {
 
   partial(): SnapshotReport {
     const { walked, taken } = this.reader.bytes;
-    return reportOf(this.meta, this.facts, walked, taken);
+    return buildSnapshotReport(this.meta, this.facts, walked, taken);
   }
 
   destroy(): void {
@@ -96,5 +96,6 @@ export const consulFormat: SnapshotFormat = {
   checker: () => new RaftChecker(),
   inspector: async (file, keys) => (await import('../sheet')).openInspector(file, keys),
   keyed: true,
-  reader: async (scratch) => new (await import('../contents/reader')).ConsulContentsReader(scratch),
+  reader: async (tempFile) =>
+    new (await import('../contents/reader')).ConsulContentsReader(tempFile),
 };

@@ -18,7 +18,7 @@ const LAST_INDEX = Buffer.from('\xa9LastIndex', 'latin1');
  *
  * @param head the first `STATE_HEAD_BYTES`, or fewer for a shorter file
  */
-export function stateProduct(head: Buffer): StateProduct {
+export function detectStateProduct(head: Buffer): StateProduct {
   const first = head[0] ?? 0;
   const isMap = first > 0x80 && first < 0x90;
   if (isMap && head.subarray(1, 1 + LAST_INDEX.length).equals(LAST_INDEX)) return 'consul';
@@ -54,7 +54,7 @@ type Archive = keyof typeof ARCHIVES;
 const MEMBERS: readonly string[] = ['meta.json', 'state.bin', 'SHA256SUMS'];
 
 /** The format of `consul snapshot save`, including Enterprise: a gzipped tar with `state.bin`. */
-export const consulFiles: FormatInfo = {
+export const consulFormatInfo: FormatInfo = {
   id: 'consul',
   ending: '.snap',
   packing: 'gzip',
@@ -62,7 +62,7 @@ export const consulFiles: FormatInfo = {
   editors: ['clusterBackup.snapshot', 'clusterBackup.raftState'],
   identify(head, name) {
     if (head[0] === 0x1f && head[1] === 0x8b) {
-      const id = archiveOf(head);
+      const id = detectArchiveProduct(head);
       return id === undefined ? undefined : { id, title: ARCHIVES[id] };
     }
     return stateKind(head, name);
@@ -71,7 +71,7 @@ export const consulFiles: FormatInfo = {
 };
 
 function stateKind(head: Buffer, name: string): FileKind | undefined {
-  const product = stateProduct(head.subarray(0, STATE_HEAD_BYTES));
+  const product = detectStateProduct(head.subarray(0, STATE_HEAD_BYTES));
   // The first bytes of the other products are too generic without the file name.
   if (product === 'unknown' || (product !== 'consul' && name !== 'state.bin')) return undefined;
   const title = `${product.charAt(0).toUpperCase()}${product.slice(1)}`;
@@ -79,7 +79,7 @@ function stateKind(head: Buffer, name: string): FileKind | undefined {
 }
 
 /** Detects the product of a gzip file from its first tar members and the start of state.bin. */
-function archiveOf(bytes: Buffer): Archive | undefined {
+function detectArchiveProduct(bytes: Buffer): Archive | undefined {
   let found: Archive | undefined;
   // Use growing prefixes: a short one is usually enough, and zlib returns nothing for input that contains damage.
   for (const length of [2 ** 11, 2 ** 14, 2 ** 16]) {
@@ -113,7 +113,7 @@ class ProductFinder implements TarListener {
   get product(): Archive | undefined {
     if (this.sealed) return 'vault';
     if (this.foreign || this.members === 0) return undefined;
-    const product = stateProduct(Buffer.concat(this.head).subarray(0, STATE_HEAD_BYTES));
+    const product = detectStateProduct(Buffer.concat(this.head).subarray(0, STATE_HEAD_BYTES));
     return product === 'unknown' ? 'raft' : product;
   }
 

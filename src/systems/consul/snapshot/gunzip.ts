@@ -10,7 +10,7 @@ const MIN_SLICE_BYTES = 1024;
 /** The maximum of consecutive input without output: a name in the header, empty blocks or empty members. */
 const MAX_EMPTY_BYTES = 4 * 1024 * 1024;
 /** The first bytes of a gzip file. No tar starts with them. */
-const GZIP = [0x1f, 0x8b] as const;
+const GZIP_MAGIC = [0x1f, 0x8b] as const;
 
 /**
  * Decompresses a gzip stream on the thread pool, in parallel with the consumer of its output. Rejects data after the
@@ -19,10 +19,10 @@ const GZIP = [0x1f, 0x8b] as const;
  */
 export class Gunzip {
   private readonly zlib = createGunzip({ chunkSize: OUTPUT_BYTES });
-  private taken = 0;
+  private receivedBytes = 0;
   private consumed = 0;
   private consumedAtOutput = 0;
-  private unpacked = false;
+  private hasOutput = false;
   private ended = false;
   private probing = false;
   private error: Error | undefined;
@@ -30,18 +30,18 @@ export class Gunzip {
   private readonly waiting: { resolve: () => void; reject: (error: Error) => void }[] = [];
 
   /** @param onOutput receives each chunk; if it throws, the stream fails */
-  constructor(private readonly onOutput: (piece: Buffer) => void) {
-    this.zlib.on('data', (piece: Buffer) => {
+  constructor(private readonly onOutput: (chunk: Buffer) => void) {
+    this.zlib.on('data', (chunk: Buffer) => {
       // Output caused by the probe is not part of the file.
       if (this.probing) return;
       this.consumedAtOutput = this.consumed;
-      this.queue.push(piece);
+      this.queue.push(chunk);
       // Deferred, because zlib starts the next chunk only after this event handler returns.
       queueMicrotask(() => this.drain());
     });
     this.zlib.on('error', (error: NodeJS.ErrnoException) => {
       this.drain();
-      this.fail(this.explain(error));
+      this.fail(this.toSnapshotError(error));
     });
     this.zlib.on('end', () => {
       this.ended = true;
@@ -50,46 +50,51 @@ export class Gunzip {
 
   /** The number of compressed bytes received so far. */
   get bytesIn(): number {
-    return this.taken;
+    return this.receivedBytes;
   }
 
   /** Queues a chunk without copying it. Resolves when there is room for more. */
   async push(chunk: Uint8Array): Promise<void> {
     if (this.error) throw this.error;
     if (chunk.length === 0) return;
-    if (this.ended) throw this.fail(trailing());
+    if (this.ended) throw this.fail(trailingDataError());
     // Zlib loses the output of the call that finds damage, so the first slices are small.
     for (let at = 0; at < chunk.length;) {
-      const wish = Math.max(MIN_SLICE_BYTES, Math.min(MAX_SLICE_BYTES, this.taken >>> 4));
-      const slice = chunk.subarray(at, at + wish);
+      const sliceBytes = Math.max(
+        MIN_SLICE_BYTES,
+        Math.min(MAX_SLICE_BYTES, this.receivedBytes >>> 4),
+      );
+      const slice = chunk.subarray(at, at + sliceBytes);
       at += slice.length;
-      this.taken += slice.length;
+      this.receivedBytes += slice.length;
       this.zlib.write(slice, () => {
         this.consumed += slice.length;
         if (this.consumed - this.consumedAtOutput > MAX_EMPTY_BYTES) {
-          this.fail(this.zlib.bytesWritten < this.consumed ? trailing() : withoutContent());
+          this.fail(
+            this.zlib.bytesWritten < this.consumed ? trailingDataError() : emptyInputError(),
+          );
         }
-        if (this.taken - this.consumed <= MAX_PENDING_BYTES) this.wake();
+        if (this.receivedBytes - this.consumed <= MAX_PENDING_BYTES) this.wake();
       });
     }
-    if (this.taken - this.consumed > MAX_PENDING_BYTES) await this.wait();
+    if (this.receivedBytes - this.consumed > MAX_PENDING_BYTES) await this.wait();
     // The output so far may already have been rejected.
     this.throwIfFailed();
   }
 
   /** Resolves when all output has been delivered and the gzip stream is complete. */
   async finish(): Promise<void> {
-    while (this.consumed < this.taken) await this.wait();
+    while (this.consumed < this.receivedBytes) await this.wait();
     this.throwIfFailed();
     // Zlib silently stops at a zero byte after the end of the stream. This also serves as a probe: a zero byte is
     // consumed only if the stream is incomplete.
-    if (this.zlib.bytesWritten < this.taken) throw this.fail(trailing());
+    if (this.zlib.bytesWritten < this.receivedBytes) throw this.fail(trailingDataError());
     this.drain();
     this.throwIfFailed();
     this.probing = true;
     this.zlib.write(Buffer.of(0), () => this.wake());
     await this.wait();
-    if (this.zlib.bytesWritten > this.taken) throw this.fail(this.truncated());
+    if (this.zlib.bytesWritten > this.receivedBytes) throw this.fail(this.truncatedError());
   }
 
   /** Releases zlib and rejects all waiting calls. */
@@ -98,15 +103,15 @@ export class Gunzip {
   }
 
   private drain(): void {
-    for (let piece = this.queue.shift(); piece !== undefined; piece = this.queue.shift()) {
+    for (let chunk = this.queue.shift(); chunk !== undefined; chunk = this.queue.shift()) {
       if (this.error) return;
-      if (!this.unpacked && piece[0] === GZIP[0] && piece[1] === GZIP[1]) {
-        this.fail(packedTwice());
+      if (!this.hasOutput && chunk[0] === GZIP_MAGIC[0] && chunk[1] === GZIP_MAGIC[1]) {
+        this.fail(compressedTwiceError());
         return;
       }
-      this.unpacked = true;
+      this.hasOutput = true;
       try {
-        this.onOutput(piece);
+        this.onOutput(chunk);
       } catch (error) {
         this.fail(error as Error);
       }
@@ -139,10 +144,10 @@ export class Gunzip {
     }
   }
 
-  private explain(cause: NodeJS.ErrnoException): Error {
+  private toSnapshotError(cause: NodeJS.ErrnoException): Error {
     const isHeader = /^(incorrect header check|unknown)/.test(cause.message);
-    if (isHeader && this.unpacked) return trailing();
-    if (this.probing) return this.truncated(cause);
+    if (isHeader && this.hasOutput) return trailingDataError();
+    if (this.probing) return this.truncatedError(cause);
     if (isHeader) {
       return snapshotErrors.notGzip({
         message: 'This is not a gzip file, so it is not a snapshot.',
@@ -155,27 +160,27 @@ export class Gunzip {
     });
   }
 
-  private truncated(cause?: Error): Error {
+  private truncatedError(cause?: Error): Error {
     return snapshotErrors.truncated({
-      message: `The snapshot is cut off after ${this.taken} bytes.`,
+      message: `The snapshot is cut off after ${this.receivedBytes} bytes.`,
       cause,
     });
   }
 }
 
-function trailing() {
+function trailingDataError() {
   return snapshotErrors.trailingData({
     message: 'There is extra data after the end of the gzip stream.',
   });
 }
 
-function withoutContent() {
+function emptyInputError() {
   return snapshotErrors.badGzip({
     message: `The compressed data is damaged: more than ${MAX_EMPTY_BYTES >> 20} MiB of it contain nothing.`,
   });
 }
 
-function packedTwice() {
+function compressedTwiceError() {
   return snapshotErrors.notGzip({
     message: 'This file is compressed with gzip twice: once by Consul, and again afterwards.',
     next: 'Decompress it once (gunzip, or gzip -dc FILE > backup.snap) and use the result.',

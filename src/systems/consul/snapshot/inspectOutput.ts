@@ -20,7 +20,7 @@ export interface Inspection {
  */
 export function goJsonString(bytes: string): string {
   let text = '"';
-  for (const rune of goRunes(bytes)) text += ESCAPES.get(rune) ?? escaped(rune);
+  for (const rune of goRunes(bytes)) text += ESCAPES.get(rune) ?? escapeRune(rune);
   return `${text}"`;
 }
 
@@ -32,21 +32,21 @@ const ESCAPES = new Map([
   ['\t', '\\t'],
 ]);
 
-function escaped(rune: string): string {
-  if (rune === INVALID) return '\\ufffd';
+function escapeRune(rune: string): string {
+  if (rune === INVALID_RUNE) return '\\ufffd';
   const isEscaped = rune < ' ' || /^[<>&\u2028\u2029]$/.test(rune);
   return isEscaped ? `\\u${rune.charCodeAt(0).toString(16).padStart(4, '0')}` : rune;
 }
 
 /** Marks an invalid UTF-8 byte. It is a lone surrogate, which valid text never contains. */
-const INVALID = '\ud800';
+const INVALID_RUNE = '\ud800';
 
 /** Decodes UTF-8 like Go: each invalid byte counts as one character. */
 function* goRunes(bytes: string): Generator<string> {
   const buffer = Buffer.from(bytes, 'latin1');
   for (let at = 0; at < buffer.length;) {
     const length = runeLength(buffer, at);
-    yield length === 0 ? INVALID : buffer.toString('utf8', at, at + length);
+    yield length === 0 ? INVALID_RUNE : buffer.toString('utf8', at, at + length);
     at += Math.max(1, length);
   }
 }
@@ -82,13 +82,13 @@ export function goByteSize(bytes: number): string {
 export function alignColumns(text: string, minWidth: number, padding: number): string {
   const lines = text.split('\n').map((line) => line.split('\t'));
   const widths = lines.map((cells) => cells.slice(0, -1).map(() => 0));
-  const columns = widths.reduce((most, row) => Math.max(most, row.length), 0);
+  const columns = widths.reduce((max, row) => Math.max(max, row.length), 0);
   for (let column = 0; column < columns; column++) {
     for (let from = 0; from < lines.length; from++) {
       let to = from;
       let width = minWidth;
       for (; (widths[to]?.length ?? 0) > column; to++) {
-        width = Math.max(width, runes(lines[to]?.[column] ?? '') + padding);
+        width = Math.max(width, countRunes(lines[to]?.[column] ?? '') + padding);
       }
       widths.slice(from, to).forEach((row) => (row[column] = width));
       from = Math.max(from, to - 1);
@@ -99,7 +99,7 @@ export function alignColumns(text: string, minWidth: number, padding: number): s
       cells
         .map((cell, column) => {
           const width = widths[line]?.[column];
-          return width === undefined ? cell : cell + ' '.repeat(width - runes(cell));
+          return width === undefined ? cell : cell + ' '.repeat(width - countRunes(cell));
         })
         .join(''),
     )
@@ -107,7 +107,7 @@ export function alignColumns(text: string, minWidth: number, padding: number): s
 }
 
 /** Counts code points like Go, regardless of their width on screen. */
-function runes(text: string): number {
+function countRunes(text: string): number {
   return Array.from(text).length;
 }
 
@@ -126,12 +126,12 @@ const INDENT = '   ';
  * unreadable.
  */
 export function toInspectJson(inspection: Inspection): string {
-  const { id, size, index, term, version } = metaOf(inspection);
+  const { id, size, index, term, version } = requireMeta(inspection);
   const { report, keys } = inspection;
-  return object(0, [
+  return jsonObject(0, [
     [
       'Meta',
-      object(1, [
+      jsonObject(1, [
         ['ID', goJsonString(bytesOf(id))],
         ['Size', String(size)],
         ['Index', String(index)],
@@ -139,8 +139,8 @@ export function toInspectJson(inspection: Inspection): string {
         ['Version', String(version)],
       ]),
     ],
-    ['Stats', table(report.stats.map((row) => ({ ...row, bytes: row.name })))],
-    ['StatsKV', keys === undefined || keys.rows.length === 0 ? 'null' : table(keys.rows)],
+    ['Stats', jsonTable(report.stats.map((row) => ({ ...row, bytes: row.name })))],
+    ['StatsKV', keys === undefined || keys.rows.length === 0 ? 'null' : jsonTable(keys.rows)],
     ['TotalSize', String(report.totalSize)],
     ['TotalSizeKV', String(keys?.totalSum ?? 0)],
   ]);
@@ -151,9 +151,9 @@ export function toInspectJson(inspection: Inspection): string {
  * `\xNN`, so that a key can't control the terminal. Throws `snapshot.badMeta` like `toInspectJson`.
  */
 export function toInspectPretty(inspection: Inspection): string {
-  const { id, size, index, term, version } = metaOf(inspection);
+  const { id, size, index, term, version } = requireMeta(inspection);
   const { report, keys } = inspection;
-  let text = ` ID\t${printable(bytesOf(id))}\n Size\t${size}\n Index\t${index}\n Term\t${term}\n Version\t${version}`;
+  let text = ` ID\t${escapeControlCharacters(bytesOf(id))}\n Size\t${size}\n Index\t${index}\n Term\t${term}\n Version\t${version}`;
   text += `\n\n Type\tCount\tSize\n`;
   text += prettyTable(
     report.stats.map((row) => ({ ...row, bytes: row.name })),
@@ -165,16 +165,16 @@ export function toInspectPretty(inspection: Inspection): string {
   return alignColumns(text, 8, 6);
 }
 
-function metaOf(inspection: Inspection): RaftMeta {
+function requireMeta(inspection: Inspection): RaftMeta {
   if (inspection.meta) return inspection.meta;
   throw snapshotErrors.badMeta({ message: 'The snapshot has no meta.json that can be read.' });
 }
 
-function table(rows: readonly Row[]): string {
+function jsonTable(rows: readonly Row[]): string {
   if (rows.length === 0) return '[]';
   const indent = INDENT.repeat(2);
   const objects = rows.map(({ bytes, sum, count }) =>
-    object(2, [
+    jsonObject(2, [
       ['Name', goJsonString(bytes)],
       ['Sum', String(sum)],
       ['Count', String(count)],
@@ -184,7 +184,7 @@ function table(rows: readonly Row[]): string {
 }
 
 /** Formats an object like Go's json.MarshalIndent. @param level the nesting depth */
-function object(level: number, members: readonly [string, string][]): string {
+function jsonObject(level: number, members: readonly [string, string][]): string {
   const indent = INDENT.repeat(level + 1);
   const lines = members.map(([name, value]) => `${indent}"${name}": ${value}`);
   return `{\n${lines.join(',\n')}\n${INDENT.repeat(level)}}`;
@@ -193,7 +193,7 @@ function object(level: number, members: readonly [string, string][]): string {
 function prettyTable(rows: readonly Row[], total: number): string {
   const rule = ' ----\t----\t----';
   const lines = rows.map(
-    ({ bytes, count, sum }) => ` ${printable(bytes)}\t${count}\t${goByteSize(sum)}`,
+    ({ bytes, count, sum }) => ` ${escapeControlCharacters(bytes)}\t${count}\t${goByteSize(sum)}`,
   );
   return [rule, ...lines, rule, ` Total\t\t${goByteSize(total)}`].join('\n');
 }
@@ -202,7 +202,7 @@ function bytesOf(text: string): string {
   return Buffer.from(text).toString('latin1');
 }
 
-function printable(bytes: string): string {
+function escapeControlCharacters(bytes: string): string {
   return Buffer.from(bytes, 'latin1')
     .toString('utf8')
     .replace(/\p{Cc}/gu, (c) => `\\x${c.charCodeAt(0).toString(16).padStart(2, '0')}`);

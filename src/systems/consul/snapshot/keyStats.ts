@@ -32,7 +32,7 @@ export class KeyStats {
   private totalCount = 0;
   private totalSum = 0;
   /** Keys are sorted, so the next key usually has the same bucket. */
-  private last: { count: number; sum: number } | undefined;
+  private lastBucket: { count: number; sum: number } | undefined;
   private lastPrefix = Buffer.alloc(256);
   private lastLength = 0;
 
@@ -47,7 +47,7 @@ export class KeyStats {
     if (filter.length > 0 && !startsWith(buffer, start, end, filter, filter.length)) return;
     const prefixEnd = this.prefixEnd(buffer, start, end);
     const length = prefixEnd - start;
-    let bucket = this.last;
+    let bucket = this.lastBucket;
     const same =
       bucket !== undefined &&
       length === this.lastLength &&
@@ -93,7 +93,7 @@ export class KeyStats {
     if (length > this.lastPrefix.length) this.lastPrefix = Buffer.alloc(length * 2);
     buffer.copy(this.lastPrefix, 0, start, end);
     this.lastLength = length;
-    this.last = bucket;
+    this.lastBucket = bucket;
     return bucket;
   }
 }

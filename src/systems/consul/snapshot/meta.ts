@@ -47,7 +47,7 @@ export interface RaftMeta {
 export function parseMeta(bytes: Buffer): RaftMeta {
   let raw: unknown;
   try {
-    raw = JSON.parse(keepBigNumbers(bytes.toString('utf8')));
+    raw = JSON.parse(quoteBigNumbers(bytes.toString('utf8')));
   } catch (cause) {
     throw snapshotErrors.badMeta({ message: 'meta.json of the snapshot is not JSON.', cause });
   }
@@ -71,19 +71,19 @@ export function parseMeta(bytes: Buffer): RaftMeta {
       address: Address,
       voter: Suffrage === 0,
     })),
-    time: timeOf(meta.ID),
+    time: timeFromSnapshotId(meta.ID),
     crc: meta.CRC ?? undefined,
   };
 }
 
 /** Snapshot ids are `<term>-<index>-<Unix ms>` (hashicorp/raft file_snapshot.go, snapshotName). */
-function timeOf(id: string): Date | undefined {
+function timeFromSnapshotId(id: string): Date | undefined {
   const ms = /^\d+-\d+-(\d{1,13})$/.exec(id)?.[1];
   return ms === undefined ? undefined : new Date(Number(ms));
 }
 
 /** Integers too long for a JavaScript number become strings, so that no digit is lost. */
-function keepBigNumbers(json: string): string {
+function quoteBigNumbers(json: string): string {
   return json.replace(/"(?:[^"\\]|\\.)*"|\d{16,}(?![\d.eE])/g, (token) =>
     token.startsWith('"') ? token : `"${token}"`,
   );

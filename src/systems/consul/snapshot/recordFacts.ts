@@ -11,7 +11,7 @@ import {
   type ValueKind,
 } from './recordTypes';
 import { snapshotErrors } from '../../shared/snapshotErrors';
-import { keptName, SmallRecords } from './smallRecords';
+import { truncatedName, SmallRecords } from './smallRecords';
 
 /** Called for each key. `buffer[start, end)` is valid only during the call. @param size bytes of the whole record */
 export type KeyListener = (buffer: Buffer, start: number, end: number, size: number) => void;
@@ -22,7 +22,7 @@ const MAX_LISTED = 10_000;
 const MAX_KEY_BYTES = 4096;
 /** Exactly the nodes that have an agent have this check. */
 const AGENT_CHECK = 'serfHealth';
-const NOTHING = Buffer.alloc(0);
+const EMPTY = Buffer.alloc(0);
 
 const Field = {
   Key: 1,
@@ -78,10 +78,10 @@ export class RecordFacts implements RecordSink {
 
   // State of the current node. Its records are adjacent, with the checks last.
   private nodeName = '';
-  private servicesHere: string[] = [];
+  private nodeServices: string[] = [];
 
   // State of the current record.
-  private keyBuffer: Buffer = NOTHING;
+  private keyBuffer: Buffer = EMPTY;
   private keyStart = 0;
   private keyEnd = -1;
   private session = '';
@@ -89,7 +89,7 @@ export class RecordFacts implements RecordSink {
   private nodeId = '';
   private hasService = false;
   private serviceName = '';
-  private checksHere = 0;
+  private recordChecks = 0;
   private checkId = '';
   private peer = false;
 
@@ -108,25 +108,25 @@ export class RecordFacts implements RecordSink {
         this.keyEnd = end;
         return;
       case Field.Session:
-        if (end > start) this.session = keptName(buffer, start, end);
+        if (end > start) this.session = truncatedName(buffer, start, end);
         return;
       case Field.Node:
-        this.node = keptName(buffer, start, end);
+        this.node = truncatedName(buffer, start, end);
         return;
       case Field.NodeId:
-        this.nodeId = keptName(buffer, start, end);
+        this.nodeId = truncatedName(buffer, start, end);
         return;
       case Field.ServiceName:
-        this.serviceName = keptName(buffer, start, end);
+        this.serviceName = truncatedName(buffer, start, end);
         return;
       case Field.CheckId:
-        this.checkId = keptName(buffer, start, end);
+        this.checkId = truncatedName(buffer, start, end);
         return;
       case Field.PeerName:
         this.peer = end > start;
         return;
       case Field.Datacenter:
-        if (this.datacenter === '') this.datacenter = keptName(buffer, start, end);
+        if (this.datacenter === '') this.datacenter = truncatedName(buffer, start, end);
         return;
       default:
         this.small.raw(field, buffer, start, end);
@@ -135,16 +135,16 @@ export class RecordFacts implements RecordSink {
 
   other(field: number, kind: ValueKind, count: number): void {
     if (field === Field.Service) this.hasService = kind === 'map';
-    else if (field === Field.Check && kind === 'map') this.checksHere += 1;
-    else if (field === Field.Checks && kind === 'array') this.checksHere += count;
+    else if (field === Field.Check && kind === 'map') this.recordChecks += 1;
+    else if (field === Field.Checks && kind === 'array') this.recordChecks += count;
     else this.small.other(field, kind);
   }
 
   record(type: number, size: number): void {
     this.counts[type] = (this.counts[type] as number) + 1;
     this.sums[type] = (this.sums[type] as number) + size;
-    if (type === KVS) this.key(size);
-    else if (type === REGISTER) this.registration();
+    if (type === KVS) this.addKey(size);
+    else if (type === REGISTER) this.addRegistration();
     else this.small.record(type);
   }
 
@@ -190,59 +190,59 @@ export class RecordFacts implements RecordSink {
     };
   }
 
-  private key(size: number): void {
-    if (this.keyEnd < 0) throw lacking('A KVS record', 'Key');
+  private addKey(size: number): void {
+    if (this.keyEnd < 0) throw missingFieldError('A KVS record', 'Key');
     this.onKey?.(this.keyBuffer, this.keyStart, this.keyEnd, size);
     if (this.session !== '') {
       if (this.locks.length < MAX_LISTED) {
-        const key = keptName(this.keyBuffer, this.keyStart, this.keyEnd, MAX_KEY_BYTES);
+        const key = truncatedName(this.keyBuffer, this.keyStart, this.keyEnd, MAX_KEY_BYTES);
         this.locks.push(`${this.session} ${key}`);
       }
       this.session = '';
     }
     this.keyEnd = -1;
-    this.keyBuffer = NOTHING;
+    this.keyBuffer = EMPTY;
   }
 
   /** Consul writes one record for each node, service and check (fsm/snapshot_ce.go, persistNodes). */
-  private registration(): void {
-    if (this.node === undefined) throw lacking('A Register record', 'Node');
+  private addRegistration(): void {
+    if (this.node === undefined) throw missingFieldError('A Register record', 'Node');
     if (this.peer) this.imported++;
     else {
-      if (this.node !== this.nodeName) this.servicesHere = [];
+      if (this.node !== this.nodeName) this.nodeServices = [];
       this.nodeName = this.node;
-      if (this.hasService) this.service();
-      else if (this.checksHere > 0) this.check();
-      else this.ownNode();
+      if (this.hasService) this.addService();
+      else if (this.recordChecks > 0) this.addCheck();
+      else this.addNode();
     }
     this.node = undefined;
     this.hasService = this.peer = false;
     this.nodeId = this.serviceName = this.checkId = '';
-    this.checksHere = 0;
+    this.recordChecks = 0;
   }
 
-  private ownNode(): void {
+  private addNode(): void {
     this.nodes++;
     if (this.nodeId !== '' && this.nodeIds.length < MAX_LISTED) {
       this.nodeIds.push(`${this.nodeId} ${this.nodeName}`);
     }
   }
 
-  private service(): void {
+  private addService(): void {
     this.services++;
     if (this.serviceNames.size < MAX_NAMES) this.serviceNames.add(this.serviceName);
-    if (this.servicesHere.length < MAX_LISTED) this.servicesHere.push(this.serviceName);
+    if (this.nodeServices.length < MAX_LISTED) this.nodeServices.push(this.serviceName);
   }
 
-  private check(): void {
-    this.checks += this.checksHere;
+  private addCheck(): void {
+    this.checks += this.recordChecks;
     if (this.checkId !== AGENT_CHECK) return;
-    for (const name of this.servicesHere.splice(0)) {
+    for (const name of this.nodeServices.splice(0)) {
       if (this.agentServices.size < MAX_LISTED) this.agentServices.add(name);
     }
   }
 }
 
-function lacking(what: string, field: string) {
+function missingFieldError(what: string, field: string) {
   return snapshotErrors.badRecord({ message: `${what} of state.bin has no ${field}.` });
 }

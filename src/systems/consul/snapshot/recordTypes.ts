@@ -137,7 +137,7 @@ export function isEnterpriseType(name: string): boolean {
  * @param version the target version, e.g. `1.8.7`, or `v1.16.4+ent` for Enterprise
  * @param names the printed names of the record types in the snapshot
  */
-export function typesUnknownTo(version: string, names: Iterable<string>): string[] {
+export function unsupportedRecordTypes(version: string, names: Iterable<string>): string[] {
   const enterprise = /[+-]ent\b/.test(version);
   return [...names].filter((name) => {
     const type = byName.get(name);
@@ -149,11 +149,11 @@ export function typesUnknownTo(version: string, names: Iterable<string>): string
 
 /** Compares major and minor versions only, because patch releases add no record types. */
 function compareVersions(a: string, b: string): number {
-  const [aMajor = 0, aMinor = 0] = numbersOf(a);
-  const [bMajor = 0, bMinor = 0] = numbersOf(b);
+  const [aMajor = 0, aMinor = 0] = majorAndMinor(a);
+  const [bMajor = 0, bMinor = 0] = majorAndMinor(b);
   return aMajor - bMajor || aMinor - bMinor;
 }
 
-function numbersOf(version: string): number[] {
+function majorAndMinor(version: string): number[] {
   return (version.match(/\d+/g) ?? []).slice(0, 2).map(Number);
 }

@@ -22,24 +22,24 @@ export class RecordWalker {
   walked = 0;
 
   /** True if the next byte is a type byte. */
-  private between = false;
+  private isBetweenRecords = false;
   private type = HEADER;
   /** The number of bytes before the current chunk. */
   private base = 0;
   private depth = 0;
   /** For each open container, the number of values remaining. Keys and values of a map both count. */
-  private readonly left = new Float64Array(MAX_DEPTH);
+  private readonly remainingValues = new Float64Array(MAX_DEPTH);
   private readonly isMap = new Uint8Array(MAX_DEPTH);
   private readonly tables: (FieldTable | undefined)[] = [];
   private readonly fields = new Int32Array(MAX_DEPTH + 1);
   /** The requested fields of the innermost container. */
   private table: FieldTable | undefined;
   /** Bytes of the current value that are in later chunks. */
-  private skip = 0;
+  private pendingBytes = 0;
   private captured: Buffer | undefined;
   /** The current value: its first byte, the unread bytes of its length, and its length. */
   private tag = 0;
-  private missing = 0;
+  private missingLengthBytes = 0;
   private length = 0;
 
   /** @param size bytes of the whole state.bin, which no value may exceed */
@@ -47,7 +47,7 @@ export class RecordWalker {
     private readonly sink: RecordSink,
     private readonly size: number,
   ) {
-    this.begin(HEADER);
+    this.beginRecord(HEADER);
   }
 
   /** Reads the next chunk, `buffer[start, end)`. Throws `snapshot.badRecord`. */
@@ -56,13 +56,13 @@ export class RecordWalker {
     const offset = this.base - start;
     let at = start;
     while (at < end) {
-      if (this.skip > 0) at = this.resume(buffer, at, end, offset);
-      else if (this.between) this.begin(buffer[at++] as number);
+      if (this.pendingBytes > 0) at = this.resumeValue(buffer, at, end, offset);
+      else if (this.isBetweenRecords) this.beginRecord(buffer[at++] as number);
       else {
-        if (this.table === undefined && this.missing === 0 && this.depth > 0) {
-          at = this.passOver(buffer, at, end);
+        if (this.table === undefined && this.missingLengthBytes === 0 && this.depth > 0) {
+          at = this.skipSmallValues(buffer, at, end);
         }
-        if (at < end) at = this.value(buffer, at, end, offset);
+        if (at < end) at = this.readValue(buffer, at, end, offset);
       }
     }
     this.base += end - start;
@@ -70,28 +70,28 @@ export class RecordWalker {
 
   /** Ends the input. Throws `snapshot.badRecord` if a record is incomplete. */
   finish(): void {
-    if (!this.between) throw this.bad('is cut off', this.base);
+    if (!this.isBetweenRecords) throw this.badRecordError('is cut off', this.base);
   }
 
-  private begin(type: number): void {
+  private beginRecord(type: number): void {
     this.type = type;
-    this.between = false;
+    this.isBetweenRecords = false;
     this.table = undefined;
     this.tables[0] = this.sink.fieldsOf(type);
     this.fields[0] = 0;
   }
 
   /** Continues a value from an earlier chunk. Like the next two methods, it returns the position where it stopped. */
-  private resume(buffer: Buffer, at: number, end: number, offset: number): number {
-    const n = Math.min(this.skip, end - at);
+  private resumeValue(buffer: Buffer, at: number, end: number, offset: number): number {
+    const n = Math.min(this.pendingBytes, end - at);
     if (this.captured !== undefined) {
-      buffer.copy(this.captured, this.captured.length - this.skip, at, at + n);
+      buffer.copy(this.captured, this.captured.length - this.pendingBytes, at, at + n);
     }
-    this.skip -= n;
-    if (this.skip > 0) return end;
+    this.pendingBytes -= n;
+    if (this.pendingBytes > 0) return end;
     const text = this.captured;
     this.captured = undefined;
-    if (text !== undefined) this.text(text, 0, text.length);
+    if (text !== undefined) this.handleText(text, 0, text.length);
     this.valueDone(at + n + offset);
     return at + n;
   }
@@ -100,59 +100,59 @@ export class RecordWalker {
    * The fast path for most of a snapshot: skips the small values of a container without requested fields, except its
    * last value.
    */
-  private passOver(buffer: Buffer, at: number, end: number): number {
+  private skipSmallValues(buffer: Buffer, at: number, end: number): number {
     const top = this.depth - 1;
-    let left = this.left[top] as number;
+    let left = this.remainingValues[top] as number;
     while (left > 1 && at < end) {
       const size = SMALL_BYTES[buffer[at] as number] as number;
       if (size === 0 || at + size > end) break;
       at += size;
       left--;
     }
-    this.left[top] = left;
+    this.remainingValues[top] = left;
     return at;
   }
 
   /** Reads the first byte and the length of a value, which may span chunks. */
-  private value(buffer: Buffer, at: number, end: number, offset: number): number {
-    if (this.missing === 0) {
+  private readValue(buffer: Buffer, at: number, end: number, offset: number): number {
+    if (this.missingLengthBytes === 0) {
       const tag = buffer[at++] as number;
       this.tag = tag;
-      this.missing = LENGTH_BYTES[tag] as number;
-      this.length = this.missing > 0 ? 0 : tag >= 0xa0 ? tag & 0x1f : tag & 0x0f;
+      this.missingLengthBytes = LENGTH_BYTES[tag] as number;
+      this.length = this.missingLengthBytes > 0 ? 0 : tag >= 0xa0 ? tag & 0x1f : tag & 0x0f;
     }
-    for (; this.missing > 0; this.missing--) {
+    for (; this.missingLengthBytes > 0; this.missingLengthBytes--) {
       if (at === end) return at;
       this.length = this.length * 256 + (buffer[at++] as number);
     }
-    return this.content(buffer, at, end, offset);
+    return this.readContent(buffer, at, end, offset);
   }
 
-  private content(buffer: Buffer, at: number, end: number, offset: number): number {
+  private readContent(buffer: Buffer, at: number, end: number, offset: number): number {
     const { tag, length } = this;
     switch (FORMS[tag]) {
       case RAW: {
         const wanted = this.table !== undefined && this.wantsText();
         if (wanted && !this.atKey() && this.fields[this.depth] === this.table?.measured) {
           this.other('text', length);
-          return this.payload(length, false, buffer, at, end, offset);
+          return this.readPayload(length, false, buffer, at, end, offset);
         }
-        return this.payload(length, wanted, buffer, at, end, offset);
+        return this.readPayload(length, wanted, buffer, at, end, offset);
       }
       case MAP:
-        this.open(length, true, at + offset);
+        this.openContainer(length, true, at + offset);
         return at;
       case ARRAY:
-        this.open(length, false, at + offset);
+        this.openContainer(length, false, at + offset);
         return at;
       case SCALAR:
-        this.scalar(kindOf(tag));
-        return this.payload(SCALAR_BYTES[tag] as number, false, buffer, at, end, offset);
+        this.handleScalar(kindOf(tag));
+        return this.readPayload(SCALAR_BYTES[tag] as number, false, buffer, at, end, offset);
       case EXT:
-        this.scalar('number');
-        return this.payload(length + 1, false, buffer, at, end, offset);
+        this.handleScalar('number');
+        return this.readPayload(length + 1, false, buffer, at, end, offset);
       default:
-        throw this.bad(
+        throw this.badRecordError(
           `holds the byte 0x${tag.toString(16)}, which can't start a value`,
           at + offset,
         );
@@ -160,7 +160,7 @@ export class RecordWalker {
   }
 
   /** Consumes the bytes of a value that are in this chunk. */
-  private payload(
+  private readPayload(
     length: number,
     wanted: boolean,
     buffer: Buffer,
@@ -168,15 +168,16 @@ export class RecordWalker {
     end: number,
     offset: number,
   ): number {
-    if (at + offset + length > this.size) throw this.beyond(length, at + offset);
+    if (at + offset + length > this.size) throw this.overrunError(length, at + offset);
     if (length <= end - at) {
-      if (wanted) this.text(buffer, at, at + length);
+      if (wanted) this.handleText(buffer, at, at + length);
       this.valueDone(at + length + offset);
       return at + length;
     }
-    this.skip = length;
+    this.pendingBytes = length;
     if (wanted) {
-      if (length > MAX_CAPTURE_BYTES) throw this.bad('has a name over 1 MB long', at + offset);
+      if (length > MAX_CAPTURE_BYTES)
+        throw this.badRecordError('has a name over 1 MB long', at + offset);
       this.captured = Buffer.allocUnsafe(length);
     }
     return at;
@@ -186,8 +187,8 @@ export class RecordWalker {
   private valueDone(position: number): void {
     let depth = this.depth;
     while (depth > 0) {
-      const left = (this.left[depth - 1] as number) - 1;
-      this.left[depth - 1] = left;
+      const left = (this.remainingValues[depth - 1] as number) - 1;
+      this.remainingValues[depth - 1] = left;
       if (left > 0) break;
       depth--;
     }
@@ -196,7 +197,7 @@ export class RecordWalker {
       this.table = depth > 0 ? this.tables[depth] : undefined;
     }
     if (depth > 0) return;
-    this.between = true;
+    this.isBetweenRecords = true;
     if (this.type === HEADER) return;
     const size = position - this.walked;
     this.walked = position;
@@ -204,18 +205,19 @@ export class RecordWalker {
     this.sink.record(this.type, size);
   }
 
-  private open(count: number, isMap: boolean, position: number): void {
-    const nested = this.container(isMap ? 'map' : 'array', count);
+  private openContainer(count: number, isMap: boolean, position: number): void {
+    const nested = this.enterContainer(isMap ? 'map' : 'array', count);
     const values = isMap ? count * 2 : count;
     // Every value has at least one byte.
-    if (position + values > this.size) throw this.beyond(values, position);
+    if (position + values > this.size) throw this.overrunError(values, position);
     if (values === 0) {
       this.valueDone(position);
       return;
     }
     const depth = this.depth;
-    if (depth === MAX_DEPTH) throw this.bad(`is nested over ${MAX_DEPTH} levels deep`, position);
-    this.left[depth] = values;
+    if (depth === MAX_DEPTH)
+      throw this.badRecordError(`is nested over ${MAX_DEPTH} levels deep`, position);
+    this.remainingValues[depth] = values;
     this.isMap[depth] = isMap ? 1 : 0;
     this.depth = depth + 1;
     this.table = isMap ? nested : undefined;
@@ -224,7 +226,7 @@ export class RecordWalker {
   }
 
   /** Reports the start of a container, and returns the fields to extract from it. */
-  private container(kind: ValueKind, count: number): FieldTable | undefined {
+  private enterContainer(kind: ValueKind, count: number): FieldTable | undefined {
     if (this.depth === 0) return this.tables[0];
     if (this.table === undefined) return undefined;
     if (this.atKey()) {
@@ -237,18 +239,18 @@ export class RecordWalker {
 
   private atKey(): boolean {
     const top = this.depth - 1;
-    return this.isMap[top] === 1 && ((this.left[top] as number) & 1) === 0;
+    return this.isMap[top] === 1 && ((this.remainingValues[top] as number) & 1) === 0;
   }
 
   private wantsText(): boolean {
     return this.atKey() || this.fields[this.depth] !== 0;
   }
 
-  private text(buffer: Buffer, start: number, end: number): void {
+  private handleText(buffer: Buffer, start: number, end: number): void {
     const table = this.table;
     if (table === undefined) return;
     if (this.atKey()) {
-      this.fields[this.depth] = fieldNamed(table, buffer, start, end);
+      this.fields[this.depth] = findFieldId(table, buffer, start, end);
     } else {
       const field = this.fields[this.depth] as number;
       if (field === 0) return;
@@ -258,7 +260,7 @@ export class RecordWalker {
     }
   }
 
-  private scalar(kind: ValueKind): void {
+  private handleScalar(kind: ValueKind): void {
     if (this.table === undefined) return;
     if (this.atKey()) this.fields[this.depth] = 0;
     else this.other(kind, 0);
@@ -269,16 +271,16 @@ export class RecordWalker {
     if (field !== 0) this.sink.other(field, kind, count);
   }
 
-  private beyond(length: number, position: number) {
-    return this.bad(
+  private overrunError(length: number, position: number) {
+    return this.badRecordError(
       `states ${length} bytes where only ${Math.max(0, this.size - position)} are left`,
       position,
     );
   }
 
-  private bad(what: string, position: number) {
+  private badRecordError(what: string, position: number) {
     const name = this.type === HEADER ? '' : `Record ${this.records + 1}`;
-    const kind = this.between ? '' : ` (${recordTypeName(this.type)})`;
+    const kind = this.isBetweenRecords ? '' : ` (${recordTypeName(this.type)})`;
     return snapshotErrors.badRecord({
       message: `${name === '' ? "The snapshot's header" : name + kind} ${what}, at byte ${position} of state.bin.`,
     });
@@ -289,7 +291,7 @@ function kindOf(tag: number): ValueKind {
   return tag === 0xc0 ? 'nil' : tag === 0xc2 ? 'false' : tag === 0xc3 ? 'true' : 'number';
 }
 
-function fieldNamed(table: FieldTable, buffer: Buffer, start: number, end: number): number {
+function findFieldId(table: FieldTable, buffer: Buffer, start: number, end: number): number {
   const length = end - start;
   next: for (const { name, id } of table.names) {
     if (name.length !== length) continue;

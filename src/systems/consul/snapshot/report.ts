@@ -1,5 +1,5 @@
 import type { SnapshotReport } from '../../../core/ports';
-import { someText } from '../../../text/figures';
+import { truncatedListText } from '../../../text/figures';
 import type { RaftMeta } from './meta';
 import type { RecordFacts } from './recordFacts';
 
@@ -14,11 +14,11 @@ interface SnapshotRemark {
 /** Returns what a snapshot lacks or what may go wrong with it. Shown for backups, inspections and restores. */
 export function snapshotRemarks({ facts }: Pick<SnapshotReport, 'facts'>): SnapshotRemark[] {
   const remarks: SnapshotRemark[] = [];
-  const methods = listOf(facts, 'missingAuthMethods');
+  const methods = listFact(facts, 'missingAuthMethods');
   if (methods.length > 0) {
     remarks.push({
       code: 'consul.loginMethods',
-      title: `Login methods are missing in the snapshot: ${someText(methods)}`,
+      title: `Login methods are missing in the snapshot: ${truncatedListText(methods)}`,
       // hashicorp/consul#9784, fixed by #10025.
       detail:
         'Its binding rules name them. Consul before 1.8.10 and 1.9.5 saves only one method of each type. ' +
@@ -44,7 +44,7 @@ export function remarkText({ title, detail }: SnapshotRemark): string {
 }
 
 /** Returns a fact that is a list, or an empty list if it is missing. */
-export function listOf(facts: SnapshotReport['facts'], name: string): string[] {
+export function listFact(facts: SnapshotReport['facts'], name: string): string[] {
   const list = facts[name];
   return Array.isArray(list) ? list : [];
 }
@@ -55,7 +55,7 @@ export function listOf(facts: SnapshotReport['facts'], name: string): string[] {
  * @param walked bytes of state.bin whose records were read
  * @param contentBytes bytes of the file that were consumed
  */
-export function reportOf(
+export function buildSnapshotReport(
   meta: RaftMeta | undefined,
   facts: RecordFacts,
   walked: number,

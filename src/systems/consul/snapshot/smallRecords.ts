@@ -5,13 +5,13 @@ const MAX_LISTED = 10_000;
 const MAX_NAME_BYTES = 512;
 
 /** Decodes a name or an ID for the report. Long ones are truncated, because thousands stay in memory. */
-export function keptName(
+export function truncatedName(
   buffer: Buffer,
   start: number,
   end: number,
-  most = MAX_NAME_BYTES,
+  maxBytes = MAX_NAME_BYTES,
 ): string {
-  return buffer.toString('utf8', start, Math.min(end, start + most));
+  return buffer.toString('utf8', start, Math.min(end, start + maxBytes));
 }
 
 /** The fields to extract, by record type. Their IDs are above those used for keys and registrations. */
@@ -24,10 +24,10 @@ const FIELDS: Readonly<Record<number, readonly string[]>> = {
   27: ['Name'],
 };
 const NAMES = [...new Set(Object.values(FIELDS).flat())];
-const FIRST = 100;
+const FIRST_FIELD_ID = 100;
 const TABLES = Object.entries(FIELDS).reduce<(FieldTable | undefined)[]>(
   (tables, [type, names]) => {
-    const numbers = names.map((name) => [name, FIRST + NAMES.indexOf(name)]);
+    const numbers = names.map((name) => [name, FIRST_FIELD_ID + NAMES.indexOf(name)]);
     tables[Number(type)] = fieldTable(Object.fromEntries(numbers) as Record<string, number>);
     return tables;
   },
@@ -36,7 +36,7 @@ const TABLES = Object.entries(FIELDS).reduce<(FieldTable | undefined)[]>(
 
 /** Collects facts from the record types of which a cluster has few: sessions, the CA and ACLs. */
 export class SmallRecords {
-  private now: Record<string, string> = {};
+  private currentFields: Record<string, string> = {};
   private clusterId = '';
   private provider = '';
   private readonly roots: string[] = [];
@@ -46,7 +46,7 @@ export class SmallRecords {
   private withoutAccessor = 0;
   /** Sessions without a TTL, which end only with their node or by hand. */
   readonly endlessSessions = new Set<string>();
-  private readonly wantedMethods = new Set<string>();
+  private readonly referencedMethods = new Set<string>();
   private readonly methods = new Set<string>();
 
   fieldsOf(type: number): FieldTable | undefined {
@@ -54,46 +54,46 @@ export class SmallRecords {
   }
 
   raw(field: number, buffer: Buffer, start: number, end: number): void {
-    const name = NAMES[field - FIRST];
-    if (name !== undefined) this.now[name] = keptName(buffer, start, end);
+    const name = NAMES[field - FIRST_FIELD_ID];
+    if (name !== undefined) this.currentFields[name] = truncatedName(buffer, start, end);
   }
 
   other(field: number, kind: ValueKind): void {
-    const name = NAMES[field - FIRST];
-    if (name !== undefined && kind === 'true') this.now[name] = kind;
+    const name = NAMES[field - FIRST_FIELD_ID];
+    if (name !== undefined && kind === 'true') this.currentFields[name] = kind;
   }
 
   record(type: number): void {
     if (TABLES[type] === undefined) return;
-    const { now } = this;
-    this.now = {};
+    const { currentFields: fields } = this;
+    this.currentFields = {};
     switch (type) {
       case 3:
-        if (this.endlessSessions.size < MAX_NAMES && !now['TTL']) {
-          this.endlessSessions.add(now['ID'] ?? '');
+        if (this.endlessSessions.size < MAX_NAMES && !fields['TTL']) {
+          this.endlessSessions.add(fields['ID'] ?? '');
         }
         return;
       case 13:
-        keep(this.roots, now['ID'], MAX_NAMES);
-        if (now['Active'] === undefined) return;
-        this.activeRoot = now['ID'] ?? '';
-        this.trustDomain = now['ExternalTrustDomain'] ?? '';
+        pushIfRoom(this.roots, fields['ID'], MAX_NAMES);
+        if (fields['Active'] === undefined) return;
+        this.activeRoot = fields['ID'] ?? '';
+        this.trustDomain = fields['ExternalTrustDomain'] ?? '';
         return;
       case 15:
-        this.clusterId = now['ClusterID'] ?? '';
-        this.provider = now['Provider'] ?? '';
+        this.clusterId = fields['ClusterID'] ?? '';
+        this.provider = fields['Provider'] ?? '';
         return;
       case 17:
-        if ((now['AccessorID'] ?? '') === '') this.withoutAccessor++;
-        keep(this.accessors, now['AccessorID'], MAX_LISTED);
+        if ((fields['AccessorID'] ?? '') === '') this.withoutAccessor++;
+        pushIfRoom(this.accessors, fields['AccessorID'], MAX_LISTED);
         return;
       case 25:
-        if (now['AuthMethod'] !== undefined && this.wantedMethods.size < MAX_LISTED)
-          this.wantedMethods.add(now['AuthMethod']);
+        if (fields['AuthMethod'] !== undefined && this.referencedMethods.size < MAX_LISTED)
+          this.referencedMethods.add(fields['AuthMethod']);
         return;
       case 27:
-        if (now['Name'] !== undefined && this.methods.size < MAX_NAMES)
-          this.methods.add(now['Name']);
+        if (fields['Name'] !== undefined && this.methods.size < MAX_NAMES)
+          this.methods.add(fields['Name']);
         return;
       default:
     }
@@ -102,7 +102,7 @@ export class SmallRecords {
   facts(): Record<string, string | number | string[]> {
     // Snapshots of Consul 1.2 have the roots and a blank configuration, or none (hashicorp/consul#4535).
     const clusterId = this.clusterId || this.trustDomain;
-    const missing = [...this.wantedMethods].filter((name) => !this.methods.has(name));
+    const missing = [...this.referencedMethods].filter((name) => !this.methods.has(name));
     return {
       ...(clusterId !== '' && { caClusterId: clusterId }),
       ...(this.provider !== '' && { caProvider: this.provider }),
@@ -115,6 +115,6 @@ export class SmallRecords {
   }
 }
 
-function keep(list: string[], value: string | undefined, limit: number): void {
+function pushIfRoom(list: string[], value: string | undefined, limit: number): void {
   if (value !== undefined && value !== '' && list.length < limit) list.push(value);
 }

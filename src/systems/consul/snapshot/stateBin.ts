@@ -8,7 +8,7 @@ import { RaftChecker } from './checker';
 import type { RecordChecker } from './checker';
 import { MAX_META_BYTES, parseMeta, type RaftMeta } from './meta';
 import { RecordFacts, type KeyListener } from './recordFacts';
-import { reportOf } from './report';
+import { buildSnapshotReport } from './report';
 
 /**
  * CRC-64 with the reflected ECMA polynomial (CRC-64/XZ), as in Go's hash/crc64. It uses two 32-bit halves, because
@@ -71,7 +71,10 @@ export function isStateBin({ kind, path }: KnownFile): boolean {
  * @param onKey called for every key with the size of its record
  * @throws `snapshot.notRaftFolder`, `snapshot.badMeta`
  */
-export async function openRecords(file: KnownFile, onKey?: KeyListener): Promise<RecordChecker> {
+export async function openRecordChecker(
+  file: KnownFile,
+  onKey?: KeyListener,
+): Promise<RecordChecker> {
   if (!isStateBin(file)) return new RaftChecker(onKey);
   const folder = dirname(file.path ?? '');
   const [meta, size] = await Promise.all([
@@ -98,11 +101,11 @@ class StateBinChecker implements RecordChecker {
   }
 
   push(chunk: Uint8Array): Promise<void> {
-    const piece = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
-    this.taken += piece.length;
-    this.crc.update(piece);
+    const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
+    this.taken += bytes.length;
+    this.crc.update(bytes);
     try {
-      if (this.failure === undefined) this.state.push(piece, 0, piece.length);
+      if (this.failure === undefined) this.state.push(bytes, 0, bytes.length);
     } catch (error) {
       // Reported at the end, because a wrong CRC explains the failure better.
       this.failure = error as Error;
@@ -112,7 +115,7 @@ class StateBinChecker implements RecordChecker {
 
   finish(): Promise<SnapshotReport> {
     return new Promise((resolve) => {
-      this.compare();
+      this.assertMatchesMeta();
       if (this.failure) throw this.failure;
       this.state.finish();
       resolve(this.partial());
@@ -120,14 +123,14 @@ class StateBinChecker implements RecordChecker {
   }
 
   partial(): SnapshotReport {
-    return reportOf(this.meta, this.facts, this.state.walked, this.taken);
+    return buildSnapshotReport(this.meta, this.facts, this.state.walked, this.taken);
   }
 
   destroy(): void {
     // There is nothing to release.
   }
 
-  private compare(): void {
+  private assertMatchesMeta(): void {
     if (this.meta.size !== this.taken || this.size !== this.taken) {
       throw snapshotErrors.sizeMismatch({
         message: `meta.json states ${this.meta.size} bytes of records, state.bin contains ${this.taken}.`,

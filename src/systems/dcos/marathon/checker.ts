@@ -1,18 +1,18 @@
 import { defined } from '../../../core/defined';
 import { coreErrors } from '../../../core/errors';
 import type { SnapshotChecker, SnapshotFormat, SnapshotReport } from '../../../core/ports';
-import { detect } from '../../formats';
+import { detectFileKind } from '../../formats';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import { MARATHON_KINDS, marathonExportSchema } from './layout';
 import type { MarathonExport } from './layout';
-import { isTooDeep, listed, MAX_DEPTH, sumOf, treeText } from './tree';
+import { isTooDeep, walkTree, MAX_DEPTH, groupsChecksum, canonicalJson } from './tree';
 
 /** The text is parsed in memory. Thousands of apps take a few megabytes. */
 const MAX_BYTES = 64 * 1024 * 1024;
 /** A parsed value takes up to twenty times the memory of its text. An app has a few hundred values. */
 const MAX_VALUES = 2_000_000;
 
-const NAMES = [
+const KIND_TITLES = [
   [MARATHON_KINDS.group, 'Group'],
   [MARATHON_KINDS.app, 'App'],
   [MARATHON_KINDS.pod, 'Pod'],
@@ -28,16 +28,16 @@ export class MarathonChecker implements SnapshotChecker {
   document: MarathonExport | undefined;
 
   /** @param maxBytes maximum size of the export */
-  constructor(private readonly limit = MAX_BYTES) {}
+  constructor(private readonly maxBytes = MAX_BYTES) {}
 
   // eslint-disable-next-line @typescript-eslint/require-await -- what it throws has to reject
   async push(chunk: Uint8Array): Promise<void> {
-    if (this.isOver) throw stopped();
+    if (this.isOver) throw stoppedError();
     this.bytes += chunk.length;
-    if (this.bytes > this.limit) {
+    if (this.bytes > this.maxBytes) {
       this.chunks = [];
       throw snapshotErrors.tooLarge({
-        message: `The export has over ${this.limit} bytes, too many for a Marathon export.`,
+        message: `The export has over ${this.maxBytes} bytes, too many for a Marathon export.`,
       });
     }
     this.chunks.push(chunk);
@@ -45,17 +45,17 @@ export class MarathonChecker implements SnapshotChecker {
 
   // eslint-disable-next-line @typescript-eslint/require-await -- what it throws has to reject
   async finish(): Promise<SnapshotReport> {
-    if (this.isOver) throw stopped();
+    if (this.isOver) throw stoppedError();
     const bytes = Buffer.concat(this.chunks);
     this.chunks = [];
-    const document = read(bytes);
+    const document = verifyExport(bytes);
     this.document = document;
     this.report = reportOf(document, this.bytes);
     return this.report;
   }
 
   partial(): SnapshotReport {
-    return this.report ?? { ...EMPTY, contentBytes: this.bytes };
+    return this.report ?? { ...EMPTY_REPORT, contentBytes: this.bytes };
   }
 
   destroy(): void {
@@ -64,7 +64,7 @@ export class MarathonChecker implements SnapshotChecker {
   }
 }
 
-const EMPTY: Omit<SnapshotReport, 'contentBytes'> = {
+const EMPTY_REPORT: Omit<SnapshotReport, 'contentBytes'> = {
   format: 'marathon',
   identity: {},
   servers: [],
@@ -75,28 +75,28 @@ const EMPTY: Omit<SnapshotReport, 'contentBytes'> = {
 };
 
 /** @throws `snapshot.notMarathon`, `snapshot.truncated`, `snapshot.badExport`, `snapshot.badChecksum` */
-function read(bytes: Buffer): MarathonExport {
-  const { id, title } = detect(bytes);
+function verifyExport(bytes: Buffer): MarathonExport {
+  const { id, title } = detectFileKind(bytes);
   if (id !== 'marathon') {
     const what = bytes.length === 0 ? 'empty' : id === 'unknown' ? 'something else' : `a ${title}`;
     throw snapshotErrors.notMarathon({
       message: `The file is not a Marathon export: it is ${what}.`,
     });
   }
-  const value = parse(bytes);
-  if (isTooDeep(value)) throw bad(`it is nested deeper than ${MAX_DEPTH} levels`);
+  const value = parseExportJson(bytes);
+  if (isTooDeep(value)) throw badExportError(`it is nested deeper than ${MAX_DEPTH} levels`);
   const parsed = marathonExportSchema.safeParse(value);
   if (!parsed.success) {
     const [issue] = parsed.error.issues;
-    throw bad(`${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`, parsed.error);
+    throw badExportError(`${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`, parsed.error);
   }
   const { data } = parsed;
   const seen = new Set<string>();
-  for (const { id: of } of listed(data.groups)) {
-    if (seen.has(of)) throw bad(`${of} is in it twice`);
+  for (const { id: of } of walkTree(data.groups)) {
+    if (seen.has(of)) throw badExportError(`${of} is in it twice`);
     seen.add(of);
   }
-  if (sumOf(data.groups) !== data.sha256) {
+  if (groupsChecksum(data.groups) !== data.sha256) {
     throw snapshotErrors.badChecksum({
       message: 'The groups in the export do not match its SHA-256 checksum.',
     });
@@ -104,14 +104,14 @@ function read(bytes: Buffer): MarathonExport {
   return data;
 }
 
-function parse(bytes: Buffer): unknown {
+function parseExportJson(bytes: Buffer): unknown {
   let text: string;
   try {
     text = new TextDecoder('utf-8', { fatal: true }).decode(bytes);
   } catch (cause) {
-    throw bad('it is not UTF-8 text', cause);
+    throw badExportError('it is not UTF-8 text', cause);
   }
-  const { values, isCut } = outline(text);
+  const { values, isCut } = scanJson(text);
   if (values > MAX_VALUES) {
     throw snapshotErrors.tooLarge({
       message: `The export has over ${MAX_VALUES} values, too many for a Marathon export.`,
@@ -120,7 +120,7 @@ function parse(bytes: Buffer): unknown {
   try {
     return JSON.parse(text) as unknown;
   } catch (cause) {
-    if (!isCut) throw bad('it is not JSON', cause);
+    if (!isCut) throw badExportError('it is not JSON', cause);
     throw snapshotErrors.truncated({
       message: 'The export is cut off: its last bracket is missing.',
       cause,
@@ -129,7 +129,7 @@ function parse(bytes: Buffer): unknown {
 }
 
 /** Counts values by commas and brackets outside of quotes. The text is cut off if brackets are open at its end. */
-function outline(text: string): { values: number; isCut: boolean } {
+function scanJson(text: string): { values: number; isCut: boolean } {
   let values = 0;
   let depth = 0;
   let quoted = false;
@@ -150,19 +150,19 @@ function outline(text: string): { values: number; isCut: boolean } {
 
 function reportOf(document: MarathonExport, contentBytes: number): SnapshotReport {
   const { takenAt, address, dcosVersion, marathonVersion, groups } = document;
-  const all = [...listed(groups)];
-  const stats = NAMES.map(([kind, name]) => {
-    const own = all.filter((one) => one.kind === kind);
-    const sum = own.reduce((bytes, { object }) => {
+  const all = [...walkTree(groups)];
+  const stats = KIND_TITLES.map(([kind, name]) => {
+    const ofKind = all.filter((one) => one.kind === kind);
+    const sum = ofKind.reduce((bytes, { object }) => {
       // The children of a group are counted separately.
       const { apps: _apps, pods: _pods, groups: _groups, ...fields } = object;
-      return bytes + Buffer.byteLength(treeText(kind === 'marathonGroup' ? fields : object));
+      return bytes + Buffer.byteLength(canonicalJson(kind === 'marathonGroup' ? fields : object));
     }, 0);
-    return { name, count: own.length, sum };
+    return { name, count: ofKind.length, sum };
   }).filter(({ count }) => count > 0);
   const totalSize = stats.reduce((sum, row) => sum + row.sum, 0);
   return {
-    ...EMPTY,
+    ...EMPTY_REPORT,
     identity: { time: new Date(takenAt).toISOString(), size: totalSize },
     stats,
     totalSize,
@@ -172,11 +172,11 @@ function reportOf(document: MarathonExport, contentBytes: number): SnapshotRepor
   };
 }
 
-function bad(why: string, cause?: unknown) {
-  return snapshotErrors.badExport({ message: `The export can't be read: ${why}.`, cause });
+function badExportError(reason: string, cause?: unknown) {
+  return snapshotErrors.badExport({ message: `The export can't be read: ${reason}.`, cause });
 }
 
-function stopped() {
+function stoppedError() {
   return coreErrors.cancelled({ message: 'The check was stopped.' });
 }
 
@@ -185,7 +185,8 @@ export const marathonFormat: SnapshotFormat = {
   id: 'marathon',
   title: 'Marathon export',
   checker: () => new MarathonChecker(),
-  inspector: async () => (await import('./sheet')).openInspector(),
+  inspector: async () => (await import('./sheet')).createMarathonInspector(),
   texts: async () => new (await import('./sheet')).MarathonTexts(),
-  reader: async (scratch) => new (await import('./contentsReader')).MarathonContentsReader(scratch),
+  reader: async (tempFile) =>
+    new (await import('./contentsReader')).MarathonContentsReader(tempFile),
 };

@@ -1,19 +1,24 @@
-import { Notes, textNote } from '../../../core/contents/notes';
+import { ObjectRecords, textRecord } from '../../../core/contents/notes';
 import { pathName } from '../../../core/contents/pathName';
-import type { Contents, ContentsReader, Scratch, SnapshotReport } from '../../../core/ports';
+import type {
+  Contents,
+  ContentsReader,
+  EncryptedTempFile,
+  SnapshotReport,
+} from '../../../core/ports';
 import { MarathonChecker } from './checker';
-import { listed, treeText } from './tree';
+import { walkTree, canonicalJson } from './tree';
 
 /** Matches a variable whose name suggests a secret. */
-const SECRET = /"(?=[^"]*(?:pass|secret|token|credential))([^"]*)": "(?:[^"\\]|\\.)+"/gi;
+const SECRET_VARIABLE = /"(?=[^"]*(?:pass|secret|token|credential))([^"]*)": "(?:[^"\\]|\\.)+"/gi;
 
 /** Reads an export for browsing its groups, apps and pods. */
 export class MarathonContentsReader implements ContentsReader {
   private readonly checker = new MarathonChecker();
-  private readonly notes: Notes;
+  private readonly notes: ObjectRecords;
 
-  constructor(scratch: Scratch) {
-    this.notes = new Notes(scratch);
+  constructor(tempFile: EncryptedTempFile) {
+    this.notes = new ObjectRecords(tempFile);
   }
 
   push(chunk: Uint8Array): Promise<void> {
@@ -23,11 +28,16 @@ export class MarathonContentsReader implements ContentsReader {
   async finish(): Promise<SnapshotReport> {
     const report = await this.checker.finish();
     const { document } = this.checker;
-    for (const { kind, id, object } of document === undefined ? [] : listed(document.groups)) {
+    for (const { kind, id, object } of document === undefined ? [] : walkTree(document.groups)) {
       // The children of a group are separate entries.
-      const text = treeText({ ...object, apps: undefined, groups: undefined, pods: undefined });
-      const masked = text.replace(SECRET, '"$1": "********"');
-      this.notes.add(pathName(Buffer.from(id)), textNote(kind, text, masked));
+      const text = canonicalJson({
+        ...object,
+        apps: undefined,
+        groups: undefined,
+        pods: undefined,
+      });
+      const masked = text.replace(SECRET_VARIABLE, '"$1": "********"');
+      this.notes.add(pathName(Buffer.from(id)), textRecord(kind, text, masked));
     }
     return report;
   }

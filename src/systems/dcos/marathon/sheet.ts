@@ -6,22 +6,22 @@ import type {
   TextsReader,
 } from '../../../core/ports';
 import type { Sheet } from '../../../core/sheet';
-import { damaged, tableOf, verified } from '../../shared/sheetParts';
+import { damagedNotice, tableOf, verifiedNotice } from '../../shared/sheetParts';
 import { MarathonChecker } from './checker';
-import { exportText, listed, objectText } from './tree';
+import { exportText, walkTree, objectText } from './tree';
 
-export function openInspector(): Inspector {
+export function createMarathonInspector(): Inspector {
   const checker = new MarathonChecker();
   const describe = ({ error }: ReadBackup): Description => {
     const exported = error ? undefined : checker.document;
-    const objects = exported ? [...listed(exported.groups)] : [];
+    const objects = exported ? [...walkTree(exported.groups)] : [];
     const items = objects.map(({ id, kind, object }) => ({ id, kind, name: object.id }));
     const rows = items.map(({ id, kind, name }) => ({
       cells: [kind.replace('marathon', ''), name, id],
     }));
     const sheet: Sheet = {
       title: 'Marathon export, to view and compare; not a backup',
-      verdict: error ? damaged(error, 'nothing.') : verified('Its checksum matches.'),
+      verdict: error ? damagedNotice(error, 'nothing.') : verifiedNotice('Its checksum matches.'),
       facts: [
         ['Created', exported?.takenAt, { as: 'time' }],
         ['From', exported?.address],

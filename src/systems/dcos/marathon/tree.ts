@@ -7,7 +7,7 @@ import type { MarathonExport, MarathonKind, MarathonObject, MarathonTree } from 
 export const MAX_DEPTH = 100;
 
 /** A group, an app or a pod of a tree. */
-export interface Listed {
+export interface TreeEntry {
   kind: MarathonKind;
   /** `marathonApp//shop/web` */
   id: string;
@@ -15,27 +15,27 @@ export interface Listed {
 }
 
 /** Yields all objects: the root first, and each group before its children. */
-export function* listed(tree: MarathonTree): Generator<Listed> {
-  const one = (kind: MarathonKind, object: MarathonObject) => ({
+export function* walkTree(tree: MarathonTree): Generator<TreeEntry> {
+  const entryOf = (kind: MarathonKind, object: MarathonObject) => ({
     kind,
     id: `${kind}/${object.id}`,
     object,
   });
-  yield one(MARATHON_KINDS.group, tree);
-  for (const app of tree.apps ?? []) yield one(MARATHON_KINDS.app, app);
-  for (const pod of tree.pods ?? []) yield one(MARATHON_KINDS.pod, pod);
-  for (const group of tree.groups ?? []) yield* listed(group);
+  yield entryOf(MARATHON_KINDS.group, tree);
+  for (const app of tree.apps ?? []) yield entryOf(MARATHON_KINDS.app, app);
+  for (const pod of tree.pods ?? []) yield entryOf(MARATHON_KINDS.pod, pod);
+  for (const group of tree.groups ?? []) yield* walkTree(group);
 }
 
 /** Returns the JSON of an object, including a group's children, or undefined for an unknown ID. */
 export function objectText(tree: MarathonTree, id: string): string | undefined {
-  for (const one of listed(tree)) if (one.id === id) return treeText(one.object);
+  for (const one of walkTree(tree)) if (one.id === id) return canonicalJson(one.object);
   return undefined;
 }
 
 /** Returns JSON that is equal for equal objects: fields are sorted by name, and groups, apps and pods by ID. */
-export function treeText(tree: MarathonObject): string {
-  return toJson(sorted(tree));
+export function canonicalJson(tree: MarathonObject): string {
+  return toJson(sortDeep(tree));
 }
 
 /** Returns the content of an export file. */
@@ -49,14 +49,14 @@ export function exportText(
     version: MARATHON_VERSION,
     takenAt,
     ...defined({ address, dcosVersion, marathonVersion }),
-    sha256: sumOf(groups),
-    groups: sorted(groups),
+    sha256: groupsChecksum(groups),
+    groups: sortDeep(groups),
   });
 }
 
 /** Returns the SHA-256 (hex) of the groups' canonical JSON. */
-export function sumOf(groups: MarathonTree): string {
-  return createHash('sha256').update(treeText(groups)).digest('hex');
+export function groupsChecksum(groups: MarathonTree): string {
+  return createHash('sha256').update(canonicalJson(groups)).digest('hex');
 }
 
 /** Whether a value is nested deeper than `MAX_DEPTH`. Uses no recursion. */
@@ -71,22 +71,22 @@ export function isTooDeep(value: unknown): boolean {
   return false;
 }
 
-const BY_ID = ['apps', 'groups', 'pods'];
+const UNORDERED_FIELDS = ['apps', 'groups', 'pods'];
 
 function toJson(value: unknown): string {
   return `${JSON.stringify(value, undefined, 2)}\n`;
 }
 
-function sorted(value: unknown, field = ''): unknown {
+function sortDeep(value: unknown, field = ''): unknown {
   if (Array.isArray(value)) {
-    const items: unknown[] = value.map((one) => sorted(one));
+    const items: unknown[] = value.map((one) => sortDeep(one));
     // Marathon returns these lists in any order. In other lists the order matters.
-    return BY_ID.includes(field) && items.every(hasId) ? items.sort(byId) : items;
+    return UNORDERED_FIELDS.includes(field) && items.every(hasId) ? items.sort(byId) : items;
   }
   if (typeof value !== 'object' || value === null) return value;
   const fields = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
   // Not by assignment: a field may be called `__proto__`.
-  return Object.fromEntries(fields.map(([name, of]) => [name, sorted(of, name)]));
+  return Object.fromEntries(fields.map(([name, child]) => [name, sortDeep(child, name)]));
 }
 
 function hasId(value: unknown): value is { id: string } {

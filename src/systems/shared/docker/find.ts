@@ -1,10 +1,10 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { unlessInvalid } from '../../../core/failures';
+import { tryParse } from '../../../core/failures';
 import type { FoundCluster } from '../../../core/ports';
 import { readSmallFile } from '../../../vault/smallFile';
-import { configFolder } from './engine/target';
+import { dockerConfigFolder } from './engine/target';
 import type { Environment } from './engine/target';
 
 const metaSchema = z.object({
@@ -20,12 +20,12 @@ export async function findEngines(env: Environment): Promise<FoundCluster[]> {
     const choices = { Engine: 'Same as the docker command' };
     named.push({ label: `Docker at ${host}`, from: 'DOCKER_HOST', choices, fields: {} });
   }
-  const folder = join(configFolder(env), 'contexts', 'meta');
+  const folder = join(dockerConfigFolder(env), 'contexts', 'meta');
   const ids = await readdir(folder).catch(() => []);
   const contexts = await Promise.all(
     ids.sort().map(async (id): Promise<FoundCluster[]> => {
       const text = await readSmallFile(join(folder, id, 'meta.json')).then(String, () => '{}');
-      const meta = unlessInvalid(() => metaSchema.parse(JSON.parse(text)));
+      const meta = tryParse(() => metaSchema.parse(JSON.parse(text)));
       if (meta === undefined) return [];
       const { Name: context, Endpoints } = meta;
       const label = `Docker context ${context}`;

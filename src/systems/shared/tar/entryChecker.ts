@@ -12,7 +12,7 @@ export interface EntryLimits {
   devices?: boolean;
 }
 
-export const DEFAULT_LIMITS: EntryLimits = {
+export const DEFAULT_ENTRY_LIMITS: EntryLimits = {
   entries: 10_000_000,
   links: 1_000_000,
   holes: 64 * 2 ** 30,
@@ -25,7 +25,10 @@ export const INCOMPLETE_MARK = './THIS-VOLUME-IS-INCOMPLETE';
  * Whether a device gives anyone who can write to the volume access to the node's hardware, such as a disk or memory.
  * Safe devices are null, zero, full, random, urandom, terminals, and 0:0, which marks a deleted file in an overlay.
  */
-export function isHardware({ type, device = '' }: Pick<TarEntry, 'type' | 'device'>): boolean {
+export function isHardwareDevice({
+  type,
+  device = '',
+}: Pick<TarEntry, 'type' | 'device'>): boolean {
   return type === 'block' || (type === 'character' && !/^(0:0|1:[35789]|5:[02])$/.test(device));
 }
 
@@ -49,7 +52,7 @@ export class EntryChecker {
   /** @param what for messages: `volumes/node1/data` */
   constructor(
     private readonly what: string,
-    private readonly limits: EntryLimits = DEFAULT_LIMITS,
+    private readonly limits: EntryLimits = DEFAULT_ENTRY_LIMITS,
   ) {}
 
   /**
@@ -59,83 +62,86 @@ export class EntryChecker {
    */
   check(entry: TarEntry): string {
     if (++this.entries > this.limits.entries) {
-      throw this.bomb(`has over ${this.limits.entries} entries`);
+      throw this.bombError(`has over ${this.limits.entries} entries`);
     }
     this.holes += Math.max(0, entry.size - entry.stored);
     if (this.holes > this.limits.holes) {
-      throw this.bomb(`claims sparse files of ${this.holes} bytes that are not in the file`);
+      throw this.bombError(`claims sparse files of ${this.holes} bytes that are not in the file`);
     }
-    const path = this.inside(entry, entry.rawPath, 'its path');
+    const path = this.normalizeSafePath(entry, entry.rawPath, 'its path');
     if (this.links.has(path)) {
-      throw this.escapes(entry, 'it would overwrite a link of the same name');
+      throw this.escapesError(entry, 'it would overwrite a link of the same name');
     }
-    if ((isHardware(entry) && this.limits.devices !== true) || entry.path === INCOMPLETE_MARK) {
+    if (
+      (isHardwareDevice(entry) && this.limits.devices !== true) ||
+      entry.path === INCOMPLETE_MARK
+    ) {
       throw snapshotErrors.deviceNode({
-        message: `${this.what} contains the device ${shown(entry.path)}.`,
+        message: `${this.what} contains the device ${quotePath(entry.path)}.`,
       });
     }
-    if (entry.type === 'symlink') this.link(entry, path);
-    else if (entry.type === 'hardlink') this.hardLink(entry, path);
+    if (entry.type === 'symlink') this.checkSymlink(entry, path);
+    else if (entry.type === 'hardlink') this.checkHardLink(entry, path);
     return path;
   }
 
-  private link(entry: TarEntry, path: string): void {
+  private checkSymlink(entry: TarEntry, path: string): void {
     if (entry.rawLink === '' || entry.rawLink.length >= MAX_PATH_BYTES || hasNul(entry.rawLink)) {
-      throw this.badName(entry, 'leads to no possible name');
+      throw this.badNameError(entry, 'leads to no possible name');
     }
-    this.keep(path);
+    this.trackLink(path);
   }
 
-  private hardLink(entry: TarEntry, path: string): void {
-    const target = this.inside(entry, entry.rawLink, 'the file it is a hard link to');
-    if (target === '' || path === '') throw this.escapes(entry, 'a hard link to a folder');
+  private checkHardLink(entry: TarEntry, path: string): void {
+    const target = this.normalizeSafePath(entry, entry.rawLink, 'the file it is a hard link to');
+    if (target === '' || path === '') throw this.escapesError(entry, 'a hard link to a folder');
     // A hard link to a symbolic link is itself a symbolic link.
-    if (this.links.has(target)) this.keep(path);
+    if (this.links.has(target)) this.trackLink(path);
   }
 
-  private keep(path: string): void {
+  private trackLink(path: string): void {
     this.linkBytes += path.length;
     if (this.linkBytes > MAX_LINK_BYTES) {
-      throw this.bomb(`has links whose paths have over ${MAX_LINK_BYTES >> 20} MiB together`);
+      throw this.bombError(`has links whose paths have over ${MAX_LINK_BYTES >> 20} MiB together`);
     }
     this.links.add(path);
     if (this.links.size > this.limits.links) {
-      throw this.bomb(`has over ${this.limits.links} links`);
+      throw this.bombError(`has over ${this.limits.links} links`);
     }
   }
 
   /** Returns the path without empty parts and dots. Throws if it leaves the volume or goes through a link. */
-  private inside(entry: TarEntry, raw: string, which: string): string {
-    if (hasNul(raw)) throw this.badName(entry, `${which} contains a NUL character`);
-    if (raw.length > MAX_PATH_BYTES) throw this.badName(entry, `${which} is too long`);
-    if (raw.startsWith('/')) throw this.escapes(entry, `${which} is absolute`);
+  private normalizeSafePath(entry: TarEntry, raw: string, subject: string): string {
+    if (hasNul(raw)) throw this.badNameError(entry, `${subject} contains a NUL character`);
+    if (raw.length > MAX_PATH_BYTES) throw this.badNameError(entry, `${subject} is too long`);
+    if (raw.startsWith('/')) throw this.escapesError(entry, `${subject} is absolute`);
     let path = '';
     for (const part of raw.split('/')) {
       if (part === '' || part === '.') continue;
-      if (part === '..') throw this.escapes(entry, `${which} leads up with ".."`);
-      if (part.length > MAX_NAME_BYTES) throw this.badName(entry, `${which} is too long`);
+      if (part === '..') throw this.escapesError(entry, `${subject} leads up with ".."`);
+      if (part.length > MAX_NAME_BYTES) throw this.badNameError(entry, `${subject} is too long`);
       if (path !== '' && this.links.has(path)) {
-        throw this.escapes(entry, `${which} leads through the link ${shown(path)}`);
+        throw this.escapesError(entry, `${subject} leads through the link ${quotePath(path)}`);
       }
       path = path === '' ? part : `${path}/${part}`;
     }
     return path;
   }
 
-  private escapes(entry: TarEntry, why: string) {
+  private escapesError(entry: TarEntry, reason: string) {
     return snapshotErrors.escapes({
-      message: `${this.what} holds ${shown(entry.path)}: ${why}.`,
+      message: `${this.what} holds ${quotePath(entry.path)}: ${reason}.`,
     });
   }
 
-  private badName(entry: TarEntry, why: string) {
+  private badNameError(entry: TarEntry, reason: string) {
     return snapshotErrors.badName({
-      message: `${this.what} holds ${shown(entry.path)}: ${why}.`,
+      message: `${this.what} holds ${quotePath(entry.path)}: ${reason}.`,
     });
   }
 
-  private bomb(why: string) {
-    return snapshotErrors.bomb({ message: `${this.what} ${why}.` });
+  private bombError(reason: string) {
+    return snapshotErrors.bomb({ message: `${this.what} ${reason}.` });
   }
 }
 
@@ -143,6 +149,6 @@ function hasNul(raw: string): boolean {
   return raw.includes('\0');
 }
 
-function shown(path: string): string {
+function quotePath(path: string): string {
   return JSON.stringify(path.length > 200 ? `${path.slice(0, 200)}…` : path);
 }

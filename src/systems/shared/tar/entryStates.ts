@@ -25,15 +25,15 @@ export interface EntryState {
 }
 
 /** The year 2262, the latest time that Go can represent in nanoseconds. */
-const LAST_TIME = 9_223_372_036;
+const MAX_TIME_SECONDS = 9_223_372_036;
 
 /** Whether an engine can set this time. It replaces all others with 1 January 1970 (moby pkg/archive, chtimes). */
-export function isKeptTime(seconds: number): boolean {
-  return seconds >= 0 && seconds <= LAST_TIME;
+export function isRestorableTime(seconds: number): boolean {
+  return seconds >= 0 && seconds <= MAX_TIME_SECONDS;
 }
 
 /** Removes a leading `./` and a trailing slash from a raw entry path or hard link target. */
-export function plainPath(raw: string): string {
+export function normalizeEntryPath(raw: string): string {
   return raw.replace(/^(\.?\/)+|^\.$/, '').replace(/\/$/, '');
 }
 
@@ -45,18 +45,18 @@ interface Options {
 }
 
 /** Reads a streamed tar, and reports the `EntryState` of each entry. */
-export class EntryStates {
+export class EntryStateReader {
   private readonly reader: TarReader;
   private entry: { path: string; entry: TarEntry; hash: Hash | undefined } | undefined;
 
   constructor(
-    private readonly told: (path: string, state: EntryState) => void,
+    private readonly onEntry: (path: string, state: EntryState) => void,
     { what, isWanted = () => true }: Options,
   ) {
     this.reader = new TarReader(
       {
         entry: (entry) => {
-          const path = plainPath(entry.rawPath);
+          const path = normalizeEntryPath(entry.rawPath);
           const hash = entry.stored > 0 ? createHash('sha256') : undefined;
           this.entry = isWanted(path, entry) ? { path, entry, hash } : undefined;
         },
@@ -64,10 +64,10 @@ export class EntryStates {
         entryEnd: () => {
           if (this.entry === undefined) return;
           const { path, entry, hash } = this.entry;
-          this.told(path, stateOf(entry, hash?.digest('base64') ?? ''));
+          this.onEntry(path, stateOf(entry, hash?.digest('base64') ?? ''));
         },
       },
-      { what, filled: true },
+      { what, allowTrailingZeros: true },
     );
   }
 
@@ -85,8 +85,8 @@ function stateOf(entry: TarEntry, sum: string): EntryState {
   const { type, size, mode, uid, gid, mtime, rawLink, device = '', xattrs } = entry;
   return {
     ...{ type, size, sum, mode: mode & 0o7777, uid, gid, device },
-    ...(isKeptTime(mtime) ? { time: Math.floor(mtime) } : { time: 0, hasLostTime: true }),
-    link: type === 'hardlink' ? plainPath(rawLink) : rawLink,
+    ...(isRestorableTime(mtime) ? { time: Math.floor(mtime) } : { time: 0, hasLostTime: true }),
+    link: type === 'hardlink' ? normalizeEntryPath(rawLink) : rawLink,
     attributes: [...(xattrs ?? [])]
       .map(([name, value]) => `${name}=${value.toString('hex')}`)
       .sort()
@@ -105,14 +105,14 @@ const TYPES: Readonly<Record<TarEntryType, string>> = {
 };
 
 /** `a folder`. */
-export function typeText(type: TarEntryType): string {
+export function entryTypeText(type: TarEntryType): string {
   return TYPES[type];
 }
 
 const FIELDS = ['mode', 'uid', 'gid', 'time', 'link', 'device', 'attributes'] as const;
 
 /** Describes how an existing file differs from the one in the backup. */
-export function differingStates(saved: EntryState, now: EntryState): string[] {
+export function describeEntryDifferences(saved: EntryState, now: EntryState): string[] {
   if (saved.type !== now.type) {
     return [`type: ${TYPES[now.type]} now, ${TYPES[saved.type]} in the backup`];
   }

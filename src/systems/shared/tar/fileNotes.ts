@@ -1,15 +1,15 @@
 import { createHash, type Hash } from 'node:crypto';
-import type { Note } from '../../../core/contents/notes';
+import type { ObjectRecord } from '../../../core/contents/notes';
 import { pathName } from '../../../core/contents/pathName';
 import type { TarEntry } from './tarHeaders';
 import { TarReader } from './tarReader';
 
 /** Indexes each file of a streamed tar, with the offset of its content. */
-export class FileNotes {
+export class TarFileIndexer {
   private readonly reader: TarReader;
-  private pushed = 0;
+  private pushedBytes = 0;
   private entry: TarEntry | undefined;
-  private at: number | undefined;
+  private contentOffset: number | undefined;
   private hash: Hash = createHash('sha256');
   /** The most recent folder, until an entry inside it arrives. */
   private emptyFolder: TarEntry | undefined;
@@ -19,7 +19,7 @@ export class FileNotes {
    * @param folder the prefix for all paths, including its slash
    */
   constructor(
-    private readonly add: (path: string, note: Note) => void,
+    private readonly add: (path: string, note: ObjectRecord) => void,
     what: string,
     private readonly folder = '',
   ) {
@@ -27,28 +27,28 @@ export class FileNotes {
       {
         entry: (entry) => this.begin(entry),
         data: (buffer, start, end) => {
-          this.at ??= this.pushed + start;
+          this.contentOffset ??= this.pushedBytes + start;
           this.hash.update(buffer.subarray(start, end));
         },
         entryEnd: () => this.end(),
       },
-      { what, filled: true },
+      { what, allowTrailingZeros: true },
     );
   }
 
   push(bytes: Buffer): void {
     this.reader.push(bytes);
-    this.pushed += bytes.length;
+    this.pushedBytes += bytes.length;
   }
 
   finish(): void {
-    this.noteFolder(undefined);
+    this.indexEmptyFolder(undefined);
   }
 
   private begin(entry: TarEntry): void {
-    this.noteFolder(entry);
+    this.indexEmptyFolder(entry);
     this.entry = entry;
-    this.at = undefined;
+    this.contentOffset = undefined;
     this.hash = createHash('sha256');
     if (entry.type === 'directory') this.emptyFolder = entry;
   }
@@ -56,24 +56,24 @@ export class FileNotes {
   private end(): void {
     const { entry } = this;
     this.entry = undefined;
-    if (entry !== undefined && entry.type !== 'directory') this.note(entry);
+    if (entry !== undefined && entry.type !== 'directory') this.indexEntry(entry);
   }
 
   /** Only empty folders are indexed. Other folders are implied by their contents. */
-  private noteFolder(next: TarEntry | undefined): void {
+  private indexEmptyFolder(next: TarEntry | undefined): void {
     const folder = this.emptyFolder;
     this.emptyFolder = undefined;
     if (folder === undefined || next?.rawPath.startsWith(folder.rawPath)) return;
-    this.note(folder);
+    this.indexEntry(folder);
   }
 
-  private note(entry: TarEntry): void {
+  private indexEntry(entry: TarEntry): void {
     const { type, size, mode, uid, gid, mtime, linkname, sparse } = entry;
-    const sum = this.hash.digest('base64');
+    const checksum = this.hash.digest('base64');
     this.add(this.pathOf(entry.rawPath), {
       kind: type,
       size,
-      fingerprint: [type, sum, size, mode, uid, gid, linkname].join(' '),
+      fingerprint: [type, checksum, size, mode, uid, gid, linkname].join(' '),
       facts: {
         mode: (mode & 0o7777).toString(8).padStart(4, '0'),
         owner: `${uid}:${gid}`,
@@ -81,7 +81,7 @@ export class FileNotes {
         ...(linkname !== '' && { link: linkname }),
       },
       // The stored bytes of a sparse file differ from its content.
-      ...(this.at !== undefined && sparse !== true && { at: this.at }),
+      ...(this.contentOffset !== undefined && sparse !== true && { at: this.contentOffset }),
       ...(type === 'hardlink' && { sameAs: this.pathOf(entry.rawLink) }),
     });
   }

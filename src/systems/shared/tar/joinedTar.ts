@@ -2,14 +2,14 @@ import { buffer } from 'node:stream/consumers';
 import { pack } from 'tar-stream';
 import { snapshotErrors } from '../snapshotErrors';
 import { INCOMPLETE_MARK } from './entryChecker';
-import { BLOCK, type TarEntry } from './tarHeaders';
+import { TAR_BLOCK_BYTES, type TarEntry } from './tarHeaders';
 import { TarReader } from './tarReader';
 
 const ZEROS = Buffer.alloc(1 << 20);
 const SLASH = 0x2f;
 
 /** The entry at which the next attempt resumes. With `again`, that entry is included. */
-interface Place {
+interface ResumePoint {
   path: string;
   again: boolean;
 }
@@ -22,13 +22,13 @@ interface Place {
  */
 export class JoinedTar {
   /** Files that were truncated and missing in the next attempt. They end in zeros. */
-  readonly torn = new Set<string>();
+  readonly truncatedFiles = new Set<string>();
   private reader: TarReader;
-  private from: Place | undefined;
-  private entry: (Place & { start: number; passes: boolean; waits: boolean }) | undefined;
+  private resumePoint: ResumePoint | undefined;
+  private entry: (ResumePoint & { start: number; passes: boolean; waits: boolean }) | undefined;
   /** Bytes of this attempt that are not yet output, and their offset. */
-  private held: Buffer[] = [];
-  private heldFrom = 0;
+  private pending: Buffer[] = [];
+  private pendingOffset = 0;
   private out: Buffer[] = [];
   private isInOrder = true;
 
@@ -38,8 +38,10 @@ export class JoinedTar {
   }
 
   /** Identifies where the next attempt would resume. A changed value means progress. */
-  get place(): string {
-    return this.from === undefined ? '' : `${this.from.again} ${this.from.path}`;
+  get resumeKey(): string {
+    return this.resumePoint === undefined
+      ? ''
+      : `${this.resumePoint.again} ${this.resumePoint.path}`;
   }
 
   /**
@@ -49,36 +51,36 @@ export class JoinedTar {
    *   previous one
    */
   push(chunk: Buffer): Buffer[] {
-    this.held.push(chunk);
+    this.pending.push(chunk);
     this.reader.push(chunk);
-    return this.passed();
+    return this.takeOutput();
   }
 
   /** Ends a successful attempt. @throws `snapshot.truncated` if the tar is incomplete */
   end(): Buffer[] {
     this.reader.finish();
     // The end marker was skipped together with the last entry.
-    return this.entry?.passes === false ? [Buffer.alloc(2 * BLOCK)] : [];
+    return this.entry?.passes === false ? [Buffer.alloc(2 * TAR_BLOCK_BYTES)] : [];
   }
 
   /** Ends an aborted attempt, and yields the padding for the current file. The next chunk starts a new attempt. */
-  *cut(): Generator<Buffer> {
-    yield* this.passed();
+  *abortAttempt(): Generator<Buffer> {
+    yield* this.takeOutput();
     const { entry, reader } = this;
     if (entry?.passes === true) {
       const { path, waits } = entry;
-      this.from = { path, again: waits || reader.missing > 0 };
-      if (!waits && reader.missing > 0) {
-        this.torn.add(path);
-        for (let left = reader.missing; left > 0; left -= ZEROS.length) {
+      this.resumePoint = { path, again: waits || reader.missingBytes > 0 };
+      if (!waits && reader.missingBytes > 0) {
+        this.truncatedFiles.add(path);
+        for (let left = reader.missingBytes; left > 0; left -= ZEROS.length) {
           yield ZEROS.subarray(0, left);
         }
       }
     }
     this.reader = this.newReader();
     this.entry = undefined;
-    this.held = [];
-    this.heldFrom = 0;
+    this.pending = [];
+    this.pendingOffset = 0;
   }
 
   /** Returns the end of a tar that can't be completed, with an entry that marks it as incomplete. */
@@ -96,66 +98,70 @@ export class JoinedTar {
         if (this.entry !== undefined) this.entry.waits = false;
       },
     };
-    return new TarReader(listener, { what: this.what, filled: true });
+    return new TarReader(listener, { what: this.what, allowTrailingZeros: true });
   }
 
   private begin({ rawPath, rawLink, type, stored }: TarEntry): void {
     const start = this.reader.entryStart;
     this.release(start);
-    const path = plain(rawPath);
-    if (this.entry !== undefined && order(path, this.entry.path) <= 0) this.isInOrder = false;
-    const passes = this.from === undefined || isBehind(path, this.from);
-    if (this.from !== undefined) {
+    const path = normalizePath(rawPath);
+    if (this.entry !== undefined && compareWalkOrder(path, this.entry.path) <= 0)
+      this.isInOrder = false;
+    const passes = this.resumePoint === undefined || isAfterResumePoint(path, this.resumePoint);
+    if (this.resumePoint !== undefined) {
       // It is unknown whether an earlier attempt included the target of this hard link.
-      const isLost = passes && type === 'hardlink' && !isBehind(plain(rawLink), this.from);
-      if (isLost || !this.isInOrder) throw this.apart(isLost);
+      const isLost =
+        passes &&
+        type === 'hardlink' &&
+        !isAfterResumePoint(normalizePath(rawLink), this.resumePoint);
+      if (isLost || !this.isInOrder) throw this.cannotResumeError(isLost);
     }
-    if (passes) this.torn.delete(path);
+    if (passes) this.truncatedFiles.delete(path);
     // The header waits for the first content byte, so that a file that disappears before that leaves no entry.
     this.entry = { path, again: false, start, passes, waits: stored > 0 };
   }
 
-  private passed(): Buffer[] {
+  private takeOutput(): Buffer[] {
     const { entry, reader } = this;
-    this.release(entry?.waits === true ? entry.start : reader.settled);
+    this.release(entry?.waits === true ? entry.start : reader.settledOffset);
     const { out } = this;
     this.out = [];
     return out;
   }
 
   private release(end: number): void {
-    while (this.heldFrom < end) {
-      const [first] = this.held;
+    while (this.pendingOffset < end) {
+      const [first] = this.pending;
       if (first === undefined) return;
-      const bytes = first.subarray(0, end - this.heldFrom);
-      this.heldFrom += bytes.length;
-      if (bytes.length === first.length) this.held.shift();
-      else this.held[0] = first.subarray(bytes.length);
+      const bytes = first.subarray(0, end - this.pendingOffset);
+      this.pendingOffset += bytes.length;
+      if (bytes.length === first.length) this.pending.shift();
+      else this.pending[0] = first.subarray(bytes.length);
       if (this.entry?.passes !== false) this.out.push(bytes);
     }
   }
 
-  private apart(isLost: boolean) {
-    const why = isLost
+  private cannotResumeError(isLost: boolean) {
+    const reason = isLost
       ? 'it has hard links to files that were read before'
       : 'its files are not in a fixed order';
     return snapshotErrors.truncated({
-      message: `${this.what} was interrupted and can't be continued: ${why}.`,
+      message: `${this.what} was interrupted and can't be continued: ${reason}.`,
     });
   }
 }
 
-function plain(path: string): string {
+function normalizePath(path: string): string {
   return path.replace(/^\.\/?/, '').replace(/\/$/, '');
 }
 
-function isBehind(path: string, from: Place): boolean {
-  const found = order(path, from.path);
+function isAfterResumePoint(path: string, from: ResumePoint): boolean {
+  const found = compareWalkOrder(path, from.path);
   return found > 0 || (found === 0 && from.again);
 }
 
 /** Compares paths in the order of a sorted folder walk: the contents of a folder come before longer sibling names. */
-function order(one: string, other: string): number {
+function compareWalkOrder(one: string, other: string): number {
   const length = Math.min(one.length, other.length);
   for (let i = 0; i < length; i++) {
     const [a, b] = [one.charCodeAt(i), other.charCodeAt(i)];

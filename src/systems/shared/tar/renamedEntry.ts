@@ -1,4 +1,11 @@
-import { BLOCK, numberField, paddingOf, paxRecords, sign, textField } from './tarHeaders';
+import {
+  TAR_BLOCK_BYTES,
+  numberField,
+  paddingOf,
+  parsePaxRecords,
+  writeHeaderChecksum,
+  textField,
+} from './tarHeaders';
 
 /** New names for a tar entry, with one character for each byte. */
 export interface EntryNames {
@@ -8,33 +15,33 @@ export interface EntryNames {
 }
 
 /** Maps the pax keys for names to the equivalent GNU header types. */
-const NAMES = { path: 'L', linkpath: 'K' } as const;
+const GNU_NAME_TYPES = { path: 'L', linkpath: 'K' } as const;
 
 /**
  * Returns the headers of an entry with new names and everything else unchanged.
  *
  * @param head all headers of the entry: the extended ones with their contents, then the main header
  */
-export function renamedEntry(head: Buffer, { path, link }: EntryNames): Buffer {
+export function renameTarEntry(head: Buffer, { path, link }: EntryNames): Buffer {
   const records = new Map<string, Buffer>();
-  const own = head.subarray(head.length - BLOCK);
-  for (let at = 0; at < head.length - BLOCK;) {
-    const size = numberField(head.subarray(at, at + BLOCK), 124, 12) ?? 0;
+  const mainHeader = head.subarray(head.length - TAR_BLOCK_BYTES);
+  for (let at = 0; at < head.length - TAR_BLOCK_BYTES;) {
+    const size = numberField(head.subarray(at, at + TAR_BLOCK_BYTES), 124, 12) ?? 0;
     const type = String.fromCharCode(head[at + 156] ?? 0);
-    const content = head.subarray(at + BLOCK, at + BLOCK + size);
+    const content = head.subarray(at + TAR_BLOCK_BYTES, at + TAR_BLOCK_BYTES + size);
     if (type === 'x') {
-      for (const { key, value } of paxRecords(content) ?? []) records.set(key, value);
+      for (const { key, value } of parsePaxRecords(content) ?? []) records.set(key, value);
     }
-    for (const [key, long] of Object.entries(NAMES)) {
+    for (const [key, long] of Object.entries(GNU_NAME_TYPES)) {
       if (type === long) records.set(key, Buffer.from(textField(content, 0, size), 'latin1'));
     }
-    at += BLOCK + size + paddingOf(size);
+    at += TAR_BLOCK_BYTES + size + paddingOf(size);
   }
   if (path !== undefined) records.set('path', Buffer.from(path, 'latin1'));
   if (link !== undefined) records.set('linkpath', Buffer.from(link, 'latin1'));
   const content = Buffer.concat([...records].map(([key, value]) => paxRecord(key, value)));
   const padding = Buffer.alloc(paddingOf(content.length));
-  return Buffer.concat([paxHeader(content.length), content, padding, own]);
+  return Buffer.concat([paxHeader(content.length), content, padding, mainHeader]);
 }
 
 /** Builds `<length> <key>=<value>\n`. The length includes its own digits. */
@@ -46,7 +53,7 @@ function paxRecord(key: string, value: Buffer): Buffer {
 }
 
 function paxHeader(size: number): Buffer {
-  const block = Buffer.alloc(BLOCK);
+  const block = Buffer.alloc(TAR_BLOCK_BYTES);
   const octal = (value: number, digits: number) => value.toString(8).padStart(digits, '0');
   block.write('PaxHeaders.0/entry', 0, 'latin1');
   for (const [at, value] of [
@@ -60,6 +67,6 @@ function paxHeader(size: number): Buffer {
   block.write(octal(0, 11), 136, 'latin1');
   block.write('x', 156, 'latin1');
   block.write('ustar\x0000', 257, 'latin1');
-  sign(block);
+  writeHeaderChecksum(block);
   return block;
 }

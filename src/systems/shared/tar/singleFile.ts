@@ -13,7 +13,7 @@ interface SingleFile {
   stream: Readable;
 }
 
-const AHEAD = 256 * 1024;
+const READ_AHEAD_BYTES = 256 * 1024;
 
 /**
  * Streams the only file in a tar, which is what an engine returns for the path of a file.
@@ -23,31 +23,31 @@ const AHEAD = 256 * 1024;
  * @throws `snapshot.badTar`, `snapshot.truncated`, the error of the stream, or `snapshot.unexpectedMember` unless the
  *   tar contains exactly one file
  */
-export async function singleFile(tar: Readable, what: string): Promise<SingleFile> {
-  const pieces: Buffer[] = [];
+export async function extractSingleFile(tar: Readable, what: string): Promise<SingleFile> {
+  const chunks: Buffer[] = [];
   let found: TarEntry | undefined;
-  const strange = (said: string) =>
+  const notOneFileError = (reason: string) =>
     snapshotErrors.unexpectedMember({
-      message: `${what} does not contain exactly one file: ${said}.`,
+      message: `${what} does not contain exactly one file: ${reason}.`,
     });
   const reader = new TarReader(
     {
       entry: (entry) => {
-        if (found !== undefined) throw strange('there are several entries');
-        if (entry.type !== 'file') throw strange(`it contains a ${entry.type}`);
-        if (entry.sparse) throw strange('it contains a sparse file');
+        if (found !== undefined) throw notOneFileError('there are several entries');
+        if (entry.type !== 'file') throw notOneFileError(`it contains a ${entry.type}`);
+        if (entry.sparse) throw notOneFileError('it contains a sparse file');
         found = entry;
       },
-      data: (buffer, start, end) => void pieces.push(buffer.subarray(start, end)),
+      data: (buffer, start, end) => void chunks.push(buffer.subarray(start, end)),
     },
-    { what, filled: true },
+    { what, allowTrailingZeros: true },
   );
   const file = new Transform({
-    highWaterMark: AHEAD,
+    highWaterMark: READ_AHEAD_BYTES,
     transform(chunk: Buffer, _encoding, done) {
       try {
         reader.push(chunk);
-        for (const piece of pieces.splice(0)) this.push(piece);
+        for (const content of chunks.splice(0)) this.push(content);
         done();
       } catch (error) {
         done(error as Error);
@@ -56,7 +56,7 @@ export async function singleFile(tar: Readable, what: string): Promise<SingleFil
     flush(done) {
       try {
         reader.finish();
-        if (found === undefined) throw strange('it is empty');
+        if (found === undefined) throw notOneFileError('it is empty');
         done();
       } catch (error) {
         done(error as Error);

@@ -31,7 +31,7 @@ export interface TarEntry {
 }
 
 /** The size of a tar block. A header is one block, and contents are padded to whole blocks. */
-export const BLOCK = 512;
+export const TAR_BLOCK_BYTES = 512;
 
 /** Whether the bytes start with the header of a POSIX or GNU tar. */
 export function isTar(head: Buffer): boolean {
@@ -86,14 +86,14 @@ export function nameField(block: Buffer): string {
   return prefix === '' ? name : `${prefix}/${name}`;
 }
 
-export function isSound(block: Buffer): boolean {
+export function hasValidChecksum(block: Buffer): boolean {
   let sum = 8 * 0x20;
   for (let i = 0; i < 148; i++) sum += block[i] as number;
-  for (let i = 156; i < BLOCK; i++) sum += block[i] as number;
+  for (let i = 156; i < TAR_BLOCK_BYTES; i++) sum += block[i] as number;
   return sum === numberField(block, 148, 8);
 }
 
-export function sign(block: Buffer): void {
+export function writeHeaderChecksum(block: Buffer): void {
   block.fill(0x20, 148, 156);
   let sum = 0;
   for (const byte of block) sum += byte;
@@ -102,17 +102,17 @@ export function sign(block: Buffer): void {
 
 /** True for a block of zeros; two of them end an archive. */
 export function isEmptyBlock(block: Buffer): boolean {
-  for (let i = 0; i < BLOCK; i++) if (block[i] !== 0) return false;
+  for (let i = 0; i < TAR_BLOCK_BYTES; i++) if (block[i] !== 0) return false;
   return true;
 }
 
 /** Returns the number of bytes that pad a content to a whole block. */
 export function paddingOf(size: number): number {
-  return (BLOCK - (size % BLOCK)) % BLOCK;
+  return (TAR_BLOCK_BYTES - (size % TAR_BLOCK_BYTES)) % TAR_BLOCK_BYTES;
 }
 
 /** Decodes a string with one character for each byte as UTF-8. Invalid bytes become U+FFFD. */
-export function textOf(bytes: string): string {
+export function decodeRawName(bytes: string): string {
   // eslint-disable-next-line no-control-regex
   return /[^\x00-\x7f]/.test(bytes) ? Buffer.from(bytes, 'latin1').toString('utf8') : bytes;
 }
@@ -122,7 +122,7 @@ export function textOf(bytes: string): string {
  *
  * @returns undefined if they are malformed
  */
-export function paxRecords(bytes: Buffer): { key: string; value: Buffer }[] | undefined {
+export function parsePaxRecords(bytes: Buffer): { key: string; value: Buffer }[] | undefined {
   const records: { key: string; value: Buffer }[] = [];
   let at = 0;
   while (at < bytes.length) {
@@ -157,10 +157,10 @@ const TYPES: Readonly<Record<string, TarEntryType>> = {
 
 const XATTR = 'SCHILY.xattr.';
 /** Keys that a global header may set, because they do not affect the following entries. */
-const HARMLESS = /^(comment|mtime|atime|ctime|uname|gname)$/;
+const HARMLESS_GLOBAL_KEYS = /^(comment|mtime|atime|ctime|uname|gname)$/;
 
 /** The extended headers before an entry: pax records and GNU long names. */
-export class Extensions {
+export class ExtendedHeaders {
   /** The total size of their contents. */
   bytes = 0;
   private type = '';
@@ -192,11 +192,12 @@ export class Extensions {
     if (this.type === 'L') this.longName = textField(content, 0, content.length);
     else if (this.type === 'K') this.longLink = textField(content, 0, content.length);
     else {
-      const records = paxRecords(content);
+      const records = parsePaxRecords(content);
       if (records === undefined) return 'an extended header is malformed';
       for (const { key, value } of records) {
         if (this.type === 'x') this.records.set(key, value);
-        else if (!HARMLESS.test(key)) return `a global header sets ${JSON.stringify(key)}`;
+        else if (!HARMLESS_GLOBAL_KEYS.test(key))
+          return `a global header sets ${JSON.stringify(key)}`;
       }
     }
     return undefined;
@@ -232,14 +233,14 @@ export class Extensions {
     let found: Map<string, Buffer> | undefined;
     for (const [key, value] of this.records) {
       if (!key.startsWith(XATTR)) continue;
-      (found ??= new Map<string, Buffer>()).set(textOf(key.slice(XATTR.length)), value);
+      (found ??= new Map<string, Buffer>()).set(decodeRawName(key.slice(XATTR.length)), value);
     }
     return found;
   }
 }
 
 /** Parses an entry from its header and extended headers. Returns a description of the problem if they are invalid. */
-export function entryOf(block: Buffer, extensions: Extensions): TarEntry | string {
+export function parseTarEntry(block: Buffer, extensions: ExtendedHeaders): TarEntry | string {
   const flag = String.fromCharCode(block[156] ?? 0);
   const kind = TYPES[flag];
   if (kind === undefined) return `an entry of the unknown type ${JSON.stringify(flag)}`;
@@ -251,11 +252,11 @@ export function entryOf(block: Buffer, extensions: Extensions): TarEntry | strin
   const stored = extensions.count('size') ?? numberField(block, 124, 12) ?? NaN;
   const numbers = {
     stored,
-    size: realSize(flag, block, extensions) ?? stored,
+    size: sparseFileSize(flag, block, extensions) ?? stored,
     mode: numberField(block, 100, 8) ?? NaN,
     uid: extensions.count('uid') ?? numberField(block, 108, 8) ?? NaN,
     gid: extensions.count('gid') ?? numberField(block, 116, 8) ?? NaN,
-    mtime: timeOf(extensions.text('mtime')) ?? numberField(block, 136, 12) ?? NaN,
+    mtime: parsePaxTime(extensions.text('mtime')) ?? numberField(block, 136, 12) ?? NaN,
   };
   if (Object.values(numbers).some((n) => Number.isNaN(n)) || numbers.size < 0 || stored < 0) {
     return 'a header contains an invalid number';
@@ -271,11 +272,11 @@ export function entryOf(block: Buffer, extensions: Extensions): TarEntry | strin
   const isDevice = type === 'character' || type === 'block';
   const device = isDevice ? `${numberField(block, 329, 8)}:${numberField(block, 337, 8)}` : '';
   return {
-    path: textOf(rawPath),
+    path: decodeRawName(rawPath),
     rawPath,
     type,
     ...numbers,
-    linkname: textOf(rawLink),
+    linkname: decodeRawName(rawLink),
     rawLink,
     ...(isSparse && { sparse: true }),
     ...(isDevice && { device }),
@@ -284,12 +285,16 @@ export function entryOf(block: Buffer, extensions: Extensions): TarEntry | strin
 }
 
 /** Returns the full size of a sparse file, in GNU's old and new formats. */
-function realSize(flag: string, block: Buffer, extensions: Extensions): number | undefined {
+function sparseFileSize(
+  flag: string,
+  block: Buffer,
+  extensions: ExtendedHeaders,
+): number | undefined {
   if (flag === 'S') return numberField(block, 483, 12) ?? NaN;
   return extensions.count('GNU.sparse.realsize') ?? extensions.count('GNU.sparse.size');
 }
 
-function timeOf(text: string | undefined): number | undefined {
+function parsePaxTime(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   return /^-?\d{1,15}(\.\d*)?$/.test(text) ? Number(text) : NaN;
 }

@@ -1,10 +1,10 @@
 import { snapshotErrors } from '../snapshotErrors';
 import {
-  BLOCK,
-  entryOf,
-  Extensions,
+  TAR_BLOCK_BYTES,
+  parseTarEntry,
+  ExtendedHeaders,
   isEmptyBlock,
-  isSound,
+  hasValidChecksum,
   numberField,
   paddingOf,
   type TarEntry,
@@ -26,7 +26,7 @@ interface TarReaderOptions {
   /** For messages: "The archive", "The tar of volumes/node1/data". */
   what: string;
   /** Allows empty blocks after the end, which tools write to fill a whole record. */
-  filled?: boolean;
+  allowTrailingZeros?: boolean;
 }
 
 /** The limit for all names and attributes of an entry, far above what any file system allows. */
@@ -52,13 +52,13 @@ const enum Part {
  * numbers, all of which verification must detect.
  */
 export class TarReader {
-  private readonly block = Buffer.alloc(BLOCK);
+  private readonly block = Buffer.alloc(TAR_BLOCK_BYTES);
   private fill = 0;
   private part = Part.Header;
   /** The remaining bytes of the current part. */
-  private left = 0;
+  private remainingBytes = 0;
   private padding = 0;
-  private extensions = new Extensions();
+  private extensions = new ExtendedHeaders();
   private extension = Buffer.alloc(0);
   private emptyBlocks = 0;
   private offset = 0;
@@ -72,7 +72,7 @@ export class TarReader {
   ) {}
 
   /** The offset up to which all bytes belong to entries that the listener has received. */
-  get settled(): number {
+  get settledOffset(): number {
     const isHead = this.part === Part.Header ? this.fill > 0 || !this.extensions.isEmpty : false;
     const isExtension = this.part === Part.Extension || this.part === Part.ExtensionPadding;
     return isHead || isExtension ? this.headStart : this.offset;
@@ -89,9 +89,9 @@ export class TarReader {
   }
 
   /** The bytes of the current entry that have not arrived yet, including padding. */
-  get missing(): number {
-    if (this.part === Part.Content) return this.left + this.padding;
-    return this.part === Part.Padding ? this.left : 0;
+  get missingBytes(): number {
+    if (this.part === Part.Content) return this.remainingBytes + this.padding;
+    return this.part === Part.Padding ? this.remainingBytes : 0;
   }
 
   /** True once the two empty blocks that end an archive were read. */
@@ -104,124 +104,128 @@ export class TarReader {
     let at = 0;
     const base = this.offset;
     while (at < buffer.length) {
-      if (this.ended && !this.options.filled) throw this.trailing();
-      at = this.take(buffer, at);
+      if (this.ended && !this.options.allowTrailingZeros) throw this.trailingDataError();
+      at = this.readPart(buffer, at);
       this.offset = base + at;
     }
   }
 
   /** Ends the input. Throws `snapshot.truncated` if the archive is incomplete. */
   finish(): void {
-    if (this.ended && this.fill > 0) throw this.trailing();
+    if (this.ended && this.fill > 0) throw this.trailingDataError();
     if (this.ended) return;
     throw snapshotErrors.truncated({
       message: `${this.options.what} is cut off: ${
         this.part === Part.Content
-          ? `${this.left} bytes of an entry`
+          ? `${this.remainingBytes} bytes of an entry`
           : 'the end marks of the archive'
       } are missing.`,
     });
   }
 
-  private take(buffer: Buffer, at: number): number {
-    const end = at + Math.min(this.left, buffer.length - at);
+  private readPart(buffer: Buffer, at: number): number {
+    const end = at + Math.min(this.remainingBytes, buffer.length - at);
     switch (this.part) {
       case Part.Content:
-        this.left -= end - at;
+        this.remainingBytes -= end - at;
         this.listener.data?.(buffer, at, end);
-        if (this.left === 0) this.contentEnd();
+        if (this.remainingBytes === 0) this.contentEnd();
         return end;
       case Part.Padding:
       case Part.ExtensionPadding:
-        this.left -= end - at;
-        if (this.left === 0) this.part = Part.Header;
+        this.remainingBytes -= end - at;
+        if (this.remainingBytes === 0) this.part = Part.Header;
         return end;
       case Part.Extension:
-        buffer.copy(this.extension, this.extension.length - this.left, at, end);
-        this.left -= end - at;
-        if (this.left === 0) this.extensionEnd();
+        buffer.copy(this.extension, this.extension.length - this.remainingBytes, at, end);
+        this.remainingBytes -= end - at;
+        if (this.remainingBytes === 0) this.extensionEnd();
         return end;
       default:
-        return this.takeBlock(buffer, at);
+        return this.readBlock(buffer, at);
     }
   }
 
-  private takeBlock(buffer: Buffer, at: number): number {
+  private readBlock(buffer: Buffer, at: number): number {
     const begins = this.part === Part.Header && this.fill === 0 && this.extensions.isEmpty;
     if (begins) this.headStart = this.offset;
     const n = buffer.copy(this.block, this.fill, at);
     this.fill += n;
-    if (this.fill === BLOCK) {
+    if (this.fill === TAR_BLOCK_BYTES) {
       this.fill = 0;
       this.lastHeadEnd = this.offset + n;
       if (this.lastHeadEnd - this.headStart > MAX_HEADER_BYTES) {
-        throw this.bad(`the headers of an entry have more than ${MAX_HEADER_BYTES >> 20} MiB`);
+        throw this.badTarError(
+          `the headers of an entry have more than ${MAX_HEADER_BYTES >> 20} MiB`,
+        );
       }
-      if (this.part === Part.SparseMap) this.sparseMap();
-      else this.header(this.block);
+      if (this.part === Part.SparseMap) this.readSparseMap();
+      else this.readHeader(this.block);
     }
     return at + n;
   }
 
-  private header(block: Buffer): void {
+  private readHeader(block: Buffer): void {
     if (isEmptyBlock(block)) {
-      if (!this.extensions.isEmpty) throw this.bad('an extended header belongs to no entry');
-      if (++this.emptyBlocks * BLOCK > MAX_FILL_BYTES) throw this.trailing();
+      if (!this.extensions.isEmpty)
+        throw this.badTarError('an extended header belongs to no entry');
+      if (++this.emptyBlocks * TAR_BLOCK_BYTES > MAX_FILL_BYTES) throw this.trailingDataError();
       return;
     }
-    if (this.emptyBlocks > 0) throw this.trailing();
-    if (!isSound(block)) throw this.bad('a header does not match its own checksum');
+    if (this.emptyBlocks > 0) throw this.trailingDataError();
+    if (!hasValidChecksum(block))
+      throw this.badTarError('a header does not match its own checksum');
     const type = String.fromCharCode(block[156] ?? 0);
-    if (Extensions.isExtension(type)) {
+    if (ExtendedHeaders.isExtension(type)) {
       const size = numberField(block, 124, 12) ?? -1;
       if (size <= 0 || this.extensions.bytes + size > MAX_EXTENSION_BYTES) {
-        throw this.bad('an extended header has an absurd size');
+        throw this.badTarError('an extended header has an absurd size');
       }
       this.extension = Buffer.alloc(size);
       this.extensions.begin(type, size);
       this.part = Part.Extension;
-      this.left = size;
+      this.remainingBytes = size;
       return;
     }
-    const entry = entryOf(block, this.extensions);
-    if (typeof entry === 'string') throw this.bad(entry);
-    this.extensions = new Extensions();
+    const entry = parseTarEntry(block, this.extensions);
+    if (typeof entry === 'string') throw this.badTarError(entry);
+    this.extensions = new ExtendedHeaders();
     this.listener.entry(entry);
-    this.left = entry.stored;
+    this.remainingBytes = entry.stored;
     this.padding = paddingOf(entry.stored);
     if (type === 'S' && block[482] === 1) this.part = Part.SparseMap;
-    else this.content();
+    else this.beginContent();
   }
 
   /** GNU's old sparse format continues its map in blocks after the header. */
-  private sparseMap(): void {
-    if (this.block[504] !== 1) this.content();
+  private readSparseMap(): void {
+    if (this.block[504] !== 1) this.beginContent();
   }
 
-  private content(): void {
+  private beginContent(): void {
     this.part = Part.Content;
-    if (this.left === 0) this.contentEnd();
+    if (this.remainingBytes === 0) this.contentEnd();
   }
 
   private contentEnd(): void {
     this.listener.entryEnd?.();
-    this.left = this.padding;
+    this.remainingBytes = this.padding;
     this.part = this.padding > 0 ? Part.Padding : Part.Header;
   }
 
   private extensionEnd(): void {
     const problem = this.extensions.end(this.extension);
-    if (problem !== undefined) throw this.bad(problem);
+    if (problem !== undefined) throw this.badTarError(problem);
     if (this.extensions.isGlobal) this.listener.globalHeader?.();
-    this.left = paddingOf(this.extension.length);
-    this.part = this.left > 0 ? Part.ExtensionPadding : Part.Header;
+    this.remainingBytes = paddingOf(this.extension.length);
+    this.part = this.remainingBytes > 0 ? Part.ExtensionPadding : Part.Header;
   }
 
-  private bad(what: string) {
+  private badTarError(what: string) {
     return snapshotErrors.badTar({ message: `${this.options.what} is damaged: ${what}.` });
   }
 
-  private trailing() {
+  private trailingDataError() {
     return snapshotErrors.trailingData({
       message: `There is extra data after the end of ${this.options.what.replace(/^The/, 'the')}.`,
     });

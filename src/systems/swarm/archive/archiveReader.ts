@@ -2,7 +2,7 @@ import { createHash, type Hash } from 'node:crypto';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import type { TarEntry } from '../../shared/tar/tarHeaders';
 import { TarReader } from '../../shared/tar/tarReader';
-import { compareContent, ContentReader, type Sums } from './contentReader';
+import { assertContentMatches, ContentVerifier, type ChecksumMode } from './contentReader';
 import { HeadReader, type OnDefinition } from './headReader';
 import {
   contentFolders,
@@ -16,7 +16,14 @@ import {
   type SwarmManifest,
   type SwarmSummary,
 } from './layout';
-import { memberOf, mismatch, missing, outOfOrder, refuseMember, type Member } from './members';
+import {
+  parseMemberName,
+  countMismatchError,
+  missingMemberError,
+  memberOrderError,
+  forbiddenMemberError,
+  type Member,
+} from './members';
 
 /** Limits the list of members, which stays in memory. It is enough for about 250,000 definitions. */
 const MAX_SUMS_BYTES = 32 << 20;
@@ -45,7 +52,7 @@ export class ArchiveReader {
   readonly contents: ContentSummary[] = [];
   summary: SwarmSummary | undefined;
   /** The content that is being read. */
-  open: ContentReader | undefined;
+  open: ContentVerifier | undefined;
   private readonly tar: TarReader;
   private readonly names = new Set<string>();
   private readonly sums: string[] = [];
@@ -65,7 +72,7 @@ export class ArchiveReader {
 
   constructor(
     private readonly listener: ArchiveListener = {},
-    private readonly contentSums: Sums = 'taken',
+    private readonly contentSums: ChecksumMode = 'taken',
   ) {
     this.head = new HeadReader(listener.definition, (name, yaml) => listener.stack?.(name, yaml));
     this.tar = new TarReader(
@@ -91,25 +98,25 @@ export class ArchiveReader {
   finish(): SwarmSummary {
     this.tar.finish();
     if (this.manifest === undefined) this.head.end();
-    if (this.summary === undefined) throw missing(SUMMARY_MEMBER);
-    if (!this.isDone) throw missing(SUMS_MEMBER);
+    if (this.summary === undefined) throw missingMemberError(SUMMARY_MEMBER);
+    if (!this.isDone) throw missingMemberError(SUMS_MEMBER);
     return this.summary;
   }
 
   private begin(entry: TarEntry): void {
-    const found = entry.type === 'file' ? memberOf(entry.path) : undefined;
+    const found = entry.type === 'file' ? parseMemberName(entry.path) : undefined;
     this.isHole =
       found?.kind === 'piece' && entry.size === HOLE.length && entry.stored === HOLE_MAP.length;
     const member = this.isHole || entry.size === entry.stored ? found : undefined;
-    if (member === undefined || this.isDone) throw refuseMember(entry);
+    if (member === undefined || this.isDone) throw forbiddenMemberError(entry);
     this.name = entry.path;
     this.member = member;
-    if (this.isKnown(member)) {
+    if (this.isDuplicate(member)) {
       throw snapshotErrors.duplicateMember({ message: `The archive holds ${this.name} twice.` });
     }
     if (member.kind === 'piece') {
-      this.piece(member, entry.size);
-      if (this.isHole) this.expect(entry.stored);
+      this.beginPiece(member, entry.size);
+      if (this.isHole) this.allocateText(entry.stored);
       return;
     }
     this.hash = createHash('sha256');
@@ -125,32 +132,32 @@ export class ArchiveReader {
         message: `${this.name} has ${entry.stored} bytes, more than it may have.`,
       });
     }
-    this.expect(entry.stored);
+    this.allocateText(entry.stored);
   }
 
-  private expect(bytes: number): void {
+  private allocateText(bytes: number): void {
     this.text = Buffer.alloc(bytes);
     this.textFill = 0;
   }
 
-  private isKnown(member: Member): boolean {
+  private isDuplicate(member: Member): boolean {
     if (member.kind === 'summary') return this.summary !== undefined;
     return member.kind !== 'piece' && this.names.has(this.name);
   }
 
-  private piece(member: Member & { kind: 'piece' }, size: number): void {
-    if (this.summary !== undefined) throw outOfOrder(this.name);
+  private beginPiece(member: Member & { kind: 'piece' }, size: number): void {
+    if (this.summary !== undefined) throw memberOrderError(this.name);
     this.headEnd();
     if (this.open?.folder !== member.folder) {
-      if (this.closedFolders.has(member.folder)) throw outOfOrder(this.name);
+      if (this.closedFolders.has(member.folder)) throw memberOrderError(this.name);
       this.closeContent();
-      if (member.folder !== this.nextFolder()) throw this.otherFolder(member.folder);
-      this.open = new ContentReader(member.folder, this.contentSums, (entry) =>
+      if (member.folder !== this.nextFolder()) throw this.wrongFolderError(member.folder);
+      this.open = new ContentVerifier(member.folder, this.contentSums, (entry) =>
         this.listener.entry?.(entry),
       );
       this.listener.contentBegin?.(member.folder);
     }
-    this.open.piece(member.piece, size);
+    this.open.beginPiece(member.piece, size);
   }
 
   private data(buffer: Buffer, start: number, end: number): void {
@@ -174,7 +181,7 @@ export class ArchiveReader {
     const { member, name } = this;
     if (member === undefined) return;
     if (member.kind === 'sums') {
-      compareSums(this.text, this.sums);
+      assertChecksumsMatch(this.text, this.sums);
       this.isDone = true;
       return;
     }
@@ -196,19 +203,19 @@ export class ArchiveReader {
       });
     }
     if (member.kind === 'summary') this.readSummary();
-    else this.head.take(member, name, this.text);
+    else this.head.readMember(member, name, this.text);
   }
 
   /** Checks that everything is complete that must come before the summary or the checksums. */
   private enterEnd(kind: 'summary' | 'sums'): void {
     if (kind === 'sums') {
-      if (this.summary === undefined) throw missing(SUMMARY_MEMBER);
+      if (this.summary === undefined) throw missingMemberError(SUMMARY_MEMBER);
       return;
     }
     this.headEnd();
     this.closeContent();
     const next = this.nextFolder();
-    if (next !== undefined) throw missing(`${next}/`);
+    if (next !== undefined) throw missingMemberError(`${next}/`);
   }
 
   private headEnd(): void {
@@ -245,14 +252,14 @@ export class ArchiveReader {
     }
     const { contents } = parsed.data;
     if (contents.length !== this.contents.length) {
-      throw mismatch(
+      throw countMismatchError(
         `The summary states ${contents.length} contents, the archive holds ${this.contents.length}`,
       );
     }
     this.contents.forEach((found, i) => {
       const stated = contents[i] as ContentSummary;
       if (this.contentSums === 'believed') found.sha256 = stated.sha256;
-      compareContent(found, stated);
+      assertContentMatches(found, stated);
     });
     this.summary = parsed.data;
   }
@@ -261,8 +268,8 @@ export class ArchiveReader {
     return this.folders[this.contents.length];
   }
 
-  private otherFolder(folder: string) {
-    if (this.folders.includes(folder)) return missing(`${this.nextFolder() ?? ''}/`);
+  private wrongFolderError(folder: string) {
+    if (this.folders.includes(folder)) return missingMemberError(`${this.nextFolder() ?? ''}/`);
     return snapshotErrors.unexpectedMember({
       message: `The archive holds ${JSON.stringify(folder.slice(0, 200))}, which its manifest does not name.`,
     });
@@ -275,7 +282,7 @@ export class ArchiveReader {
  * @param lines `<hex>  <name>\n` for each of those members
  * @throws `snapshot.badSums`, `snapshot.badChecksum`
  */
-function compareSums(listed: Buffer, lines: readonly string[]): void {
+function assertChecksumsMatch(listed: Buffer, lines: readonly string[]): void {
   let at = 0;
   for (const line of lines) {
     const found = listed.toString('utf8', at, at + line.length);

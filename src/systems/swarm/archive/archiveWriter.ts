@@ -12,7 +12,7 @@ import { toJson } from './jsonValues';
 import {
   contentFolders,
   definitionMember,
-  FULL_EMPTY_PIECES,
+  MAX_FULL_ZERO_PIECES,
   HOLE,
   HOLE_MAP,
   isPlainContent,
@@ -35,7 +35,7 @@ import {
  * How far the writer may be ahead of the archive's consumer. Kept small: long-lived buffers cause full garbage
  * collections in V8, which took a third of a backup's time.
  */
-const AHEAD_BYTES = 1 << 18;
+const READ_AHEAD_BYTES = 1 << 18;
 
 /** Writes one content, such as a volume's tar, to an archive. */
 export interface ContentWriter {
@@ -87,20 +87,20 @@ export function createSwarmArchive(): SwarmArchiveWriter {
 export function streamArchive(
   context: RunContext,
   write: (archive: SwarmArchiveWriter, run: RunContext) => Promise<void>,
-): Pick<SwarmArchiveWriter, 'stream' | 'report'> & { over: Promise<void> } {
+): Pick<SwarmArchiveWriter, 'stream' | 'report'> & { done: Promise<void> } {
   const archive = createSwarmArchive();
-  const gone = new AbortController();
-  archive.stream.once('close', () => gone.abort());
+  const consumerClosed = new AbortController();
+  archive.stream.once('close', () => consumerClosed.abort());
   const cancelled = () => archive.fail(coreErrors.cancelled({ message: 'Cancelled.' }));
   context.signal.addEventListener('abort', cancelled, { once: true });
-  const signal = AbortSignal.any([context.signal, gone.signal]);
+  const signal = AbortSignal.any([context.signal, consumerClosed.signal]);
   const over = write(archive, { ...context, signal })
     .catch((error: unknown) => {
       archive.fail(asError(error));
     })
     .finally(() => context.signal.removeEventListener('abort', cancelled));
   if (context.signal.aborted) cancelled();
-  return { stream: archive.stream, report: () => archive.report(), over };
+  return { stream: archive.stream, report: () => archive.report(), done: over };
 }
 
 const STAGES = ['manifest', 'definitions', 'secrets', 'stacks', 'contents', 'done'] as const;
@@ -123,17 +123,20 @@ class ArchiveWriter implements SwarmArchiveWriter {
   private failure: Error | undefined;
   private readonly checker = new SwarmChecker();
   /** Called when more of the archive has been read, or reading has stopped. */
-  private wasRead = (): void => undefined;
+  private onRead = (): void => undefined;
 
   constructor() {
-    this.stream = Readable.from(this.read(), { objectMode: false, highWaterMark: AHEAD_BYTES });
+    this.stream = Readable.from(this.read(), {
+      objectMode: false,
+      highWaterMark: READ_AHEAD_BYTES,
+    });
     // The call that causes the error reports it.
     this.pack.on('error', () => undefined);
     this.stream.once('close', () => {
       if (this.pack.destroyed) return;
-      this.failure ??= gone();
+      this.failure ??= closedError();
       this.pack.destroy(this.failure);
-      this.wasRead();
+      this.onRead();
     });
   }
 
@@ -144,7 +147,7 @@ class ArchiveWriter implements SwarmArchiveWriter {
   private async *read(): AsyncGenerator<Uint8Array> {
     for await (const chunk of this.pack as AsyncIterable<Uint8Array>) {
       await this.checker.push(chunk);
-      this.wasRead();
+      this.onRead();
       yield chunk;
     }
   }
@@ -152,7 +155,7 @@ class ArchiveWriter implements SwarmArchiveWriter {
   /** Gets a content's checksum and counts from the verification of the archive, so they are computed only once. */
   private async readBack(folder: string, bytes: number): Promise<ContentSummary> {
     while (this.failure === undefined && this.checker.contentBytes < bytes) {
-      await new Promise<void>((resolve) => (this.wasRead = resolve));
+      await new Promise<void>((resolve) => (this.onRead = resolve));
     }
     if (this.failure !== undefined) throw this.failure;
     const summary = this.checker.closeContent();
@@ -229,7 +232,7 @@ class ArchiveWriter implements SwarmArchiveWriter {
 
   fail(error: Error): void {
     this.failure ??= error;
-    this.wasRead();
+    this.onRead();
     this.stage = 'done';
     this.pack.destroy(error);
     this.stream.destroy(error);
@@ -265,11 +268,12 @@ class ArchiveWriter implements SwarmArchiveWriter {
   /** Writes a piece. The engine fills the holes of sparse files with zeros, which are stored as sparse members. */
   private piece(name: string, chunks: Uint8Array[], size: number): Promise<void> {
     const isEmpty = size === PIECE_BYTES && chunks.every(isZeros);
-    if (!isEmpty || ++this.emptyPieces <= FULL_EMPTY_PIECES) return this.member(name, chunks, size);
+    if (!isEmpty || ++this.emptyPieces <= MAX_FULL_ZERO_PIECES)
+      return this.member(name, chunks, size);
     const at = name.lastIndexOf('/') + 1;
     // A tar without sparse support extracts the map under this other name, instead of a wrong piece.
-    const other = `${name.slice(0, at)}GNUSparseFile.0/${name.slice(at)}`;
-    return this.member(other, [HOLE_MAP], HOLE_MAP.length, {
+    const sparseName = `${name.slice(0, at)}GNUSparseFile.0/${name.slice(at)}`;
+    return this.member(sparseName, [HOLE_MAP], HOLE_MAP.length, {
       'GNU.sparse.major': '1',
       'GNU.sparse.minor': '0',
       'GNU.sparse.name': name,
@@ -298,7 +302,7 @@ class ArchiveWriter implements SwarmArchiveWriter {
         ...defined({ pax }),
       };
       const sink = this.pack.entry(header, (error) => {
-        if (error instanceof Error) reject(this.failure ?? gone());
+        if (error instanceof Error) reject(this.failure ?? closedError());
         else resolve();
       });
       sink.on('error', () => undefined);
@@ -312,12 +316,12 @@ function isZeros(chunk: Uint8Array): boolean {
   return HOLE.compare(chunk, 0, chunk.length, 0, chunk.length) === 0;
 }
 
-function gone(): Error {
+function closedError(): Error {
   return new Error('The archive is not read any more.');
 }
 
 /** Writes a member of known size, and resolves when it has been consumed. */
-type TakeMember = (name: string, chunks: Uint8Array[], size: number) => Promise<void>;
+type WriteMember = (name: string, chunks: Uint8Array[], size: number) => Promise<void>;
 
 /** Splits a content into pieces without copying. One piece is filled while the previous one is consumed. */
 class PieceWriter implements ContentWriter {
@@ -326,11 +330,11 @@ class PieceWriter implements ContentWriter {
   private fill = 0;
   private pieces = 0;
   private bytes = 0;
-  private underWay: Promise<void> = Promise.resolve();
+  private pendingWrite: Promise<void> = Promise.resolve();
 
   constructor(
     private readonly folder: string,
-    private readonly take: TakeMember,
+    private readonly take: WriteMember,
     private readonly done: (bytes: number, problem: string | undefined) => Promise<ContentSummary>,
   ) {
     this.tar = isPlainContent(folder) ? undefined : new InnerTar(folder);
@@ -354,7 +358,7 @@ class PieceWriter implements ContentWriter {
     // Every content needs a piece, so an empty file is stored as one line feed.
     if (this.bytes === 0) await this.write(Buffer.from('\n'));
     if (this.fill > 0) await this.piece();
-    await this.underWay;
+    await this.pendingWrite;
     return this.done(this.bytes, problem);
   }
 
@@ -363,9 +367,9 @@ class PieceWriter implements ContentWriter {
     this.chunks = [];
     this.fill = 0;
     this.pieces++;
-    await this.underWay;
-    this.underWay = this.take(pieceMember(this.folder, this.pieces), chunks, fill);
+    await this.pendingWrite;
+    this.pendingWrite = this.take(pieceMember(this.folder, this.pieces), chunks, fill);
     // The next call that awaits this promise reports the error.
-    this.underWay.catch(() => undefined);
+    this.pendingWrite.catch(() => undefined);
   }
 }

@@ -7,7 +7,7 @@ import type {
   SnapshotReport,
 } from '../../../core/ports';
 import { EntryChecker } from '../../shared/tar/entryChecker';
-import { isKeptTime } from '../../shared/tar/entryStates';
+import { isRestorableTime } from '../../shared/tar/entryStates';
 import type { TarEntry } from '../../shared/tar/tarHeaders';
 import { ArchiveReader, type ArchiveListener } from './archiveReader';
 import { valueAt } from './jsonValues';
@@ -19,9 +19,9 @@ import {
   type SwarmManifest,
   type SwarmSummary,
 } from './layout';
-import type { Sums } from './contentReader';
+import type { ChecksumMode } from './contentReader';
 
-const ROWS: readonly (readonly [string, DefinitionKind])[] = [
+const STAT_ROWS: readonly (readonly [string, DefinitionKind])[] = [
   ['Service', 'service'],
   ['Container', 'container'],
   ['Network', 'network'],
@@ -31,7 +31,7 @@ const ROWS: readonly (readonly [string, DefinitionKind])[] = [
 ];
 
 /** The prefix of the report line for a content that could not be read to its end. */
-export const INCOMPLETE = 'snapshot.incomplete:';
+export const INCOMPLETE_PREFIX = 'snapshot.incomplete:';
 
 /** Collects the facts for the report while an archive is read. */
 class ReportFacts {
@@ -70,24 +70,24 @@ class ReportFacts {
     const incomplete = reader.summary?.incomplete ?? [];
     const lost = new Set(incomplete.map(({ folder }) => folder));
     const imageFolders = new Set(manifest?.images?.map(({ folder }) => folder));
-    const isWhole = ({ folder }: { folder: string }) =>
+    const isComplete = ({ folder }: { folder: string }) =>
       folder !== manifest?.raft?.folder && !lost.has(folder);
-    const dumps = contents.filter((one) => isWhole(one) && isPlainContent(one.folder));
+    const dumps = contents.filter((one) => isComplete(one) && isPlainContent(one.folder));
     const isImage = ({ folder }: { folder: string }) => imageFolders.has(folder);
-    const images = contents.filter((one) => isWhole(one) && isImage(one));
+    const images = contents.filter((one) => isComplete(one) && isImage(one));
     const volumes = contents.filter(
-      (one) => isWhole(one) && !isPlainContent(one.folder) && !isImage(one),
+      (one) => isComplete(one) && !isPlainContent(one.folder) && !isImage(one),
     );
     // The marker that ends an incomplete content is not reported as a second reason.
     const reasons = [
       ...incomplete.map(
-        ({ folder, message }) => `${INCOMPLETE} ${folder} is not whole: ${message}`,
+        ({ folder, message }) => `${INCOMPLETE_PREFIX} ${folder} is not whole: ${message}`,
       ),
       ...[...this.reasons].flatMap(([folder, line]) => (lost.has(folder) ? [] : line)),
     ];
     const bytesOf = (of: { bytes: number }[]) => of.reduce((sum, { bytes }) => sum + bytes, 0);
     const stats: RecordStat[] = [
-      ...ROWS.map(([name, kind]) => {
+      ...STAT_ROWS.map(([name, kind]) => {
         const { count, bytes } = reader.head.counts.get(kind) ?? { count: 0, bytes: 0 };
         return { name, count, sum: bytes };
       }),
@@ -111,9 +111,9 @@ class ReportFacts {
       totalSize: stats.reduce((sum, row) => sum + row.sum, 0),
       counts: { ...Object.fromEntries(stats.map(({ name, count }) => [name, count])), File: files },
       facts: {
-        ...(manifest !== undefined && factsOf(manifest, incomplete)),
+        ...(manifest !== undefined && manifestFacts(manifest, incomplete)),
         ...defined({ headSha256: reader.head.sha256 }),
-        ...(reader.contents.length > 0 && { contents: reader.contents.map(sumOf) }),
+        ...(reader.contents.length > 0 && { contents: reader.contents.map(checksumLine) }),
         ...(reasons.length > 0 && { refused: reasons }),
         ...(this.lostTimes.size > 0 && {
           lostTimes: [...this.lostTimes].map(([folder, count]) => `${count} ${folder}`),
@@ -125,11 +125,11 @@ class ReportFacts {
 }
 
 /** Formats `<sha256> <bytes> <folder>`, which a restore compares a volume with. */
-function sumOf({ sha256, bytes, folder }: ContentSummary): string {
+function checksumLine({ sha256, bytes, folder }: ContentSummary): string {
   return `${sha256} ${bytes} ${folder}`;
 }
 
-function factsOf(
+function manifestFacts(
   manifest: SwarmManifest,
   incomplete: { folder: string; message: string }[],
 ): SnapshotReport['facts'] {
@@ -168,14 +168,14 @@ export class SwarmChecker implements SnapshotChecker {
   private entries: EntryChecker | undefined;
   private folder = '';
   private bytes = 0;
-  private isOver = false;
+  private isDestroyed = false;
 
   /** @param listener also receives what is read */
   constructor(
     private readonly listener: ArchiveListener = {},
-    sums: Sums = 'taken',
+    sums: ChecksumMode = 'taken',
   ) {
-    const own: ArchiveListener = {
+    const combinedListener: ArchiveListener = {
       ...listener,
       definition: (definition: Definition, text: Buffer) => {
         this.facts.definition(definition);
@@ -188,7 +188,7 @@ export class SwarmChecker implements SnapshotChecker {
       },
       entry: (entry) => this.entry(entry),
     };
-    this.reader = new ArchiveReader(own, sums);
+    this.reader = new ArchiveReader(combinedListener, sums);
   }
 
   get manifest(): SwarmManifest | undefined {
@@ -222,7 +222,7 @@ export class SwarmChecker implements SnapshotChecker {
   }
 
   push(chunk: Uint8Array): Promise<void> {
-    if (this.isOver) {
+    if (this.isDestroyed) {
       return Promise.reject(coreErrors.cancelled({ message: 'The check was stopped.' }));
     }
     this.bytes += chunk.length;
@@ -236,7 +236,7 @@ export class SwarmChecker implements SnapshotChecker {
 
   // eslint-disable-next-line @typescript-eslint/require-await -- what it throws has to reject
   async finish(): Promise<SnapshotReport> {
-    if (this.isOver) throw coreErrors.cancelled({ message: 'The check was stopped.' });
+    if (this.isDestroyed) throw coreErrors.cancelled({ message: 'The check was stopped.' });
     this.reader.finish();
     return this.partial();
   }
@@ -246,12 +246,12 @@ export class SwarmChecker implements SnapshotChecker {
   }
 
   destroy(): void {
-    this.isOver = true;
+    this.isDestroyed = true;
   }
 
   private entry(entry: TarEntry): void {
     this.listener.entry?.(entry);
-    if (!isKeptTime(entry.mtime)) this.facts.lostTime(this.folder);
+    if (!isRestorableTime(entry.mtime)) this.facts.lostTime(this.folder);
     try {
       this.entries?.check(entry);
     } catch (error) {
@@ -271,7 +271,7 @@ export const swarmFormat: SnapshotFormat = {
   checker: () => new SwarmChecker(),
   unchangedChecker: () => new SwarmChecker({}, 'believed'),
   inspector: async () => (await import('../sheet')).openInspector(),
-  texts: async () => new (await import('./texts')).SwarmTexts(),
-  reader: async (scratch, plain) =>
-    new (await import('../contents/reader')).SwarmContentsReader(scratch, plain),
+  texts: async () => new (await import('./texts')).SwarmTextsReader(),
+  reader: async (tempFile, plain) =>
+    new (await import('../contents/reader')).SwarmContentsReader(tempFile, plain),
 };

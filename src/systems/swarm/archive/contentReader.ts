@@ -3,7 +3,7 @@ import { snapshotErrors } from '../../shared/snapshotErrors';
 import type { TarEntry } from '../../shared/tar/tarHeaders';
 import { TarReader } from '../../shared/tar/tarReader';
 import { isPlainContent, PIECE_BYTES, type ContentSummary } from './layout';
-import { mismatch } from './members';
+import { countMismatchError } from './members';
 
 type ContentCounts = Pick<
   ContentSummary,
@@ -26,13 +26,13 @@ export class InnerTar {
   ) {
     this.reader = new TarReader(
       { entry: (entry) => this.count(entry) },
-      { what: `The tar of ${folder}`, filled: true },
+      { what: `The tar of ${folder}`, allowTrailingZeros: true },
     );
   }
 
   /** The number of leading bytes that belong to accepted entries. */
   get settled(): number {
-    return this.reader.settled;
+    return this.reader.settledOffset;
   }
 
   /** Throws `snapshot.badTar`, `snapshot.trailingData`, and what `onEntry` throws. */
@@ -58,14 +58,14 @@ export class InnerTar {
 }
 
 /** Whether the checksums of contents are computed and compared (`taken`), or copied from the archive (`believed`). */
-export type Sums = 'taken' | 'believed';
+export type ChecksumMode = 'taken' | 'believed';
 
 const ONE_FILE = { files: 1, directories: 0, links: 0, special: 0 };
 
 /**
  * Verifies one content: its pieces must be in sequence, all but the last must be full, and their tar must be intact.
  */
-export class ContentReader {
+export class ContentVerifier {
   /** Tar bytes so far. */
   bytes = 0;
   private pieces = 0;
@@ -77,7 +77,7 @@ export class ContentReader {
   /** @param sums with `believed`, no checksum is computed and the summary's is used */
   constructor(
     readonly folder: string,
-    sums: Sums,
+    sums: ChecksumMode,
     onEntry?: (entry: TarEntry) => void,
   ) {
     this.hash = sums === 'believed' ? undefined : createHash('sha256');
@@ -96,7 +96,7 @@ export class ContentReader {
   }
 
   /** Begins a piece. Throws `snapshot.missingMember`, `snapshot.tooLarge`. */
-  piece(piece: number, size: number): void {
+  beginPiece(piece: number, size: number): void {
     const isNext = piece === this.pieces + 1 && this.lastSize === PIECE_BYTES;
     if (!isNext) {
       throw snapshotErrors.missingMember({
@@ -126,7 +126,7 @@ export class ContentReader {
 }
 
 /** Throws `snapshot.badChecksum` or `snapshot.countMismatch` if a content does not match the summary. */
-export function compareContent(found: ContentSummary, stated: ContentSummary): void {
+export function assertContentMatches(found: ContentSummary, stated: ContentSummary): void {
   if (found.sha256 !== stated.sha256) {
     throw snapshotErrors.badChecksum({
       message: `${found.folder} does not match the SHA-256 checksum in the summary.`,
@@ -134,7 +134,7 @@ export function compareContent(found: ContentSummary, stated: ContentSummary): v
   }
   for (const [key, value] of Object.entries(found) as [keyof ContentSummary, unknown][]) {
     if (stated[key] === value) continue;
-    throw mismatch(
+    throw countMismatchError(
       `The summary states ${stated[key]} ${key} in ${found.folder}, it has ${String(value)}`,
     );
   }

@@ -33,11 +33,11 @@ export function listDefinitions(definitions: readonly Definition[]): ListedDefin
   for (const { kind, name, value } of definitions) {
     if (kind === 'network') networks.set(value['Id'] ?? value['ID'], name);
   }
-  return definitions.map(({ value, ...own }) => {
-    if (own.kind === 'service') return { ...own, service: serviceFacts(value, networks) };
-    if (own.kind === 'container') return { ...own, container: containerFacts(value) };
-    const detail = detailOf(own.kind, value);
-    return { ...own, ...(detail !== '' && { detail }) };
+  return definitions.map(({ value, ...summary }) => {
+    if (summary.kind === 'service') return { ...summary, service: serviceFacts(value, networks) };
+    if (summary.kind === 'container') return { ...summary, container: containerFacts(value) };
+    const detail = definitionDetail(summary.kind, value);
+    return { ...summary, ...(detail !== '' && { detail }) };
   });
 }
 
@@ -48,7 +48,7 @@ function serviceFacts(value: unknown, networkNames: Map<unknown, string>): Servi
   const mode = objectAt(spec, 'Mode');
   const replicas = numberAt(objectAt(mode, 'Replicated'), 'Replicas');
   const completions = numberAt(objectAt(mode, 'ReplicatedJob'), 'TotalCompletions');
-  const wanted = replicas ?? completions;
+  const desiredTasks = replicas ?? completions;
   const networks = [...listAt(task, 'Networks'), ...listAt(spec, 'Networks')];
   return {
     image: (textAt(container, 'Image') ?? '').replace(/@sha256:[0-9a-f]+$/, ''),
@@ -60,7 +60,7 @@ function serviceFacts(value: unknown, networkNames: Map<unknown, string>): Servi
           : 'Global' in mode
             ? 'global'
             : 'replicated',
-    ...defined({ replicas: wanted }),
+    ...defined({ replicas: desiredTasks }),
     mounts: listAt(container, 'Mounts').map(mountText),
     ports: listAt(spec, 'EndpointSpec', 'Ports').map(portText),
     networks: networks.map((network) => {
@@ -86,24 +86,28 @@ function portText(port: Json): string {
   return `${published === undefined ? 'chosen by the engine' : published} → ${target}`;
 }
 
-function detailOf(kind: DefinitionKind, value: unknown): string {
+function definitionDetail(kind: DefinitionKind, value: unknown): string {
   const spec = objectAt(value, 'Spec');
-  const words: (string | undefined)[] = [];
+  const details: (string | undefined)[] = [];
   if (kind === 'network') {
-    words.push(textAt(value, 'Driver'));
+    details.push(textAt(value, 'Driver'));
     for (const flag of ['Ingress', 'Attachable', 'Internal']) {
-      if (valueAt(value, flag) === true) words.push(flag.toLowerCase());
+      if (valueAt(value, flag) === true) details.push(flag.toLowerCase());
     }
-    if ('encrypted' in objectAt(value, 'Options')) words.push('encrypted');
-    for (const range of listAt(value, 'IPAM', 'Config')) words.push(textAt(range, 'Subnet'));
+    if ('encrypted' in objectAt(value, 'Options')) details.push('encrypted');
+    for (const range of listAt(value, 'IPAM', 'Config')) details.push(textAt(range, 'Subnet'));
   } else if (kind === 'node') {
-    words.push(textAt(spec, 'Role'), textAt(spec, 'Availability'), textAt(value, 'Status', 'Addr'));
-  } else if (kind === 'volume') words.push(textAt(value, 'Driver'));
-  else if (kind === 'secret') words.push('its value is not in a backup');
+    details.push(
+      textAt(spec, 'Role'),
+      textAt(spec, 'Availability'),
+      textAt(value, 'Status', 'Addr'),
+    );
+  } else if (kind === 'volume') details.push(textAt(value, 'Driver'));
+  else if (kind === 'secret') details.push('its value is not in a backup');
   else if (kind === 'config') {
-    words.push(`${Buffer.byteLength(textAt(spec, 'Data') ?? '', 'base64')} bytes`);
+    details.push(`${Buffer.byteLength(textAt(spec, 'Data') ?? '', 'base64')} bytes`);
   }
-  return words.filter((word) => word !== undefined && word !== '').join(', ');
+  return details.filter((word) => word !== undefined && word !== '').join(', ');
 }
 
 function numberAt(parent: unknown, key: string): number | undefined {

@@ -1,6 +1,12 @@
 import { createHash } from 'node:crypto';
 import { snapshotErrors } from '../../shared/snapshotErrors';
-import { mismatch, missing, outOfOrder, placedDefinition, type Member } from './members';
+import {
+  countMismatchError,
+  missingMemberError,
+  memberOrderError,
+  definitionFromMember,
+  type Member,
+} from './members';
 import { fromJson } from './jsonValues';
 import {
   DEFINITION_KINDS,
@@ -50,13 +56,13 @@ export class HeadReader {
   /** Checks that the member may come next. Throws `snapshot.badOrder`, `snapshot.missingMember`. */
   enter(member: Member, name: string): void {
     const stage = ['manifest', 'definition', 'secret', 'stack'].indexOf(member.kind);
-    if (this.manifest === undefined && stage > 0) throw missing(MANIFEST_MEMBER);
-    if (this.sha256 !== undefined || stage < this.stage) throw outOfOrder(name);
+    if (this.manifest === undefined && stage > 0) throw missingMemberError(MANIFEST_MEMBER);
+    if (this.sha256 !== undefined || stage < this.stage) throw memberOrderError(name);
     this.stage = stage;
   }
 
   /** Reads a complete member. Throws `snapshot.badManifest`, `snapshot.badDefinition`. */
-  take(member: Member, name: string, bytes: Buffer): void {
+  readMember(member: Member, name: string, bytes: Buffer): void {
     this.hash.update(bytes);
     if (member.kind === 'manifest') this.manifest = parseManifest(bytes);
     else if (member.kind === 'definition') this.definition(member, name, bytes);
@@ -67,18 +73,20 @@ export class HeadReader {
   /** Ends the head. Throws `snapshot.missingMember`, `snapshot.countMismatch`. */
   end(): void {
     if (this.sha256 !== undefined) return;
-    if (this.manifest === undefined) throw missing(MANIFEST_MEMBER);
+    if (this.manifest === undefined) throw missingMemberError(MANIFEST_MEMBER);
     this.sha256 = this.hash.digest('hex');
-    const lacking = this.manifest.secrets?.find((id) => !this.secrets.has(id));
-    if (lacking !== undefined) throw missing(secretMember(lacking));
+    const missingSecret = this.manifest.secrets?.find((id) => !this.secrets.has(id));
+    if (missingSecret !== undefined) throw missingMemberError(secretMember(missingSecret));
     if (this.secrets.size !== (this.manifest.secrets?.length ?? 0)) {
-      throw mismatch('The archive holds values of secrets that its manifest does not name');
+      throw countMismatchError(
+        'The archive holds values of secrets that its manifest does not name',
+      );
     }
     for (const kind of DEFINITION_KINDS) {
       const stated = this.manifest.definitions[kind] ?? 0;
       const found = this.counts.get(kind)?.count ?? 0;
       if (stated !== found) {
-        throw mismatch(
+        throw countMismatchError(
           `The manifest states ${stated} definitions of the kind ${kind}, the archive holds ${found}`,
         );
       }
@@ -88,7 +96,7 @@ export class HeadReader {
   private definition(member: Member & { kind: 'definition' }, name: string, bytes: Buffer): void {
     let definition: Definition | undefined;
     try {
-      definition = placedDefinition(member, fromJson(bytes.toString('utf8')));
+      definition = definitionFromMember(member, fromJson(bytes.toString('utf8')));
     } catch (cause) {
       throw snapshotErrors.badDefinition({ message: `${name} is not valid JSON.`, cause });
     }
@@ -122,17 +130,17 @@ function parseManifest(bytes: Buffer): SwarmManifest {
   }
   const manifest = parsed.data;
   const folders = new Set<string>([RAFT_FOLDER]);
-  const claim = (what: string, folder: string, isOwn: boolean): void => {
-    if (!isOwn || folders.has(folder)) {
+  const claim = (subject: string, folder: string, isExpectedFolder: boolean): void => {
+    if (!isExpectedFolder || folders.has(folder)) {
       throw snapshotErrors.badManifest({
-        message: `manifest.json states ${what} in a place that is not its own: ${JSON.stringify(folder)}.`,
+        message: `manifest.json states ${subject} in a place that is not its own: ${JSON.stringify(folder)}.`,
       });
     }
     folders.add(folder);
   };
   for (const { id, node, name, folder } of manifest.volumes) {
-    const isOwn = folder === volumeFolder(node, name) && id === `volume/${node}/${name}`;
-    claim('a volume', folder, isOwn);
+    const isExpectedFolder = folder === volumeFolder(node, name) && id === `volume/${node}/${name}`;
+    claim('a volume', folder, isExpectedFolder);
   }
   for (const { id, service, name, folder } of manifest.dumps ?? []) {
     claim('a dump', folder, folder === dumpFolder(service, name) && id === dumpId(service, name));

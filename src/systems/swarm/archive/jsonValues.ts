@@ -35,12 +35,12 @@ export function textAt(parent: unknown, ...path: string[]): string | undefined {
   return typeof value === 'string' ? value : undefined;
 }
 
-export function without(value: JsonObject, ...keys: string[]): JsonObject {
+export function omitKeys(value: JsonObject, ...keys: string[]): JsonObject {
   return Object.fromEntries(Object.entries(value).filter(([key]) => !keys.includes(key)));
 }
 
 /** Copies the given keys, except those that are null or undefined. */
-export function picked(value: JsonObject, ...keys: string[]): JsonObject {
+export function pickKeys(value: JsonObject, ...keys: string[]): JsonObject {
   return Object.fromEntries(
     keys.flatMap((key) => {
       const item = value[key];
@@ -49,36 +49,36 @@ export function picked(value: JsonObject, ...keys: string[]): JsonObject {
   );
 }
 
-export function drop(value: JsonObject, key: string): void {
+export function deleteKey(value: JsonObject, key: string): void {
   Reflect.deleteProperty(value, key);
 }
 
 /** Makes a deep copy. Bigints that fit in a number become numbers. */
-export function copyOf(value: Json): Json {
-  if (Array.isArray(value)) return value.map(copyOf);
+export function cloneJson(value: Json): Json {
+  if (Array.isArray(value)) return value.map(cloneJson);
   if (isObject(value)) {
-    return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, copyOf(item)]));
+    return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, cloneJson(item)]));
   }
   if (typeof value === 'bigint' && BigInt.asIntN(54, value) === value) return Number(value);
   return value;
 }
 
 /** Compares strings independently of the locale. */
-export const byCode = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
+export const compareCodeUnits = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
 /** Makes a deep copy with sorted keys. */
-export function ordered(value: Json): Json {
-  if (Array.isArray(value)) return value.map(ordered);
+export function withSortedKeys(value: Json): Json {
+  if (Array.isArray(value)) return value.map(withSortedKeys);
   if (!isObject(value)) return value;
-  const keys = Object.keys(value).sort(byCode);
-  return Object.fromEntries(keys.map((key) => [key, ordered(value[key] ?? null)]));
+  const keys = Object.keys(value).sort(compareCodeUnits);
+  return Object.fromEntries(keys.map((key) => [key, withSortedKeys(value[key] ?? null)]));
 }
 
 /** Returns a copy of the list, stably sorted by `key`. */
 export function sortedBy(list: Json[], key: (item: Json) => string): Json[] {
   return list
     .map((item) => ({ item, key: key(item) }))
-    .sort((a, b) => byCode(a.key, b.key))
+    .sort((a, b) => compareCodeUnits(a.key, b.key))
     .map(({ item }) => item);
 }
 
@@ -108,7 +108,7 @@ export function isEmpty(value: Json): boolean {
 }
 
 /** Appends a key to a readable path: `Spec.Name`, `Labels["a.b"]`. */
-export function pathTo(path: string, key: string): string {
+export function appendPathKey(path: string, key: string): string {
   if (!/^[A-Za-z_]\w*$/.test(key)) return `${path}[${JSON.stringify(key)}]`;
   return path === '' ? key : `${path}.${key}`;
 }

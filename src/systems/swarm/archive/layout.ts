@@ -24,7 +24,7 @@ import { maskSharePasswords } from '../../../core/redact';
  *   tar -xOf FILE --wildcards 'dumps/shop_db/all/data.*' > all.sql
  */
 
-export const SWARM_ENDING = '.swarm.tar';
+export const SWARM_EXTENSION = '.swarm.tar';
 export const MANIFEST_MEMBER = 'manifest.json';
 export const SUMMARY_MEMBER = 'summary.json';
 export const SUMS_MEMBER = 'SHA256SUMS';
@@ -34,7 +34,7 @@ export const PIECE_BYTES = 1 << 20;
  * How many all-zero pieces an archive stores in full. Further ones are GNU sparse members, which `tar` expands. The
  * first versions of this project cannot read those, so typical archives avoid them.
  */
-export const FULL_EMPTY_PIECES = 64;
+export const MAX_FULL_ZERO_PIECES = 64;
 /** The body of a sparse member: the map of a file that is a single hole (GNU tar, sparse format 1.0). */
 export const HOLE_MAP = Buffer.concat([Buffer.from(`1\n${PIECE_BYTES}\n0\n`)], 512);
 /** The bytes that `HOLE_MAP` stands for. */
@@ -59,7 +59,7 @@ export type DefinitionKind = (typeof DEFINITION_KINDS)[number];
  * The kinds that can belong to a single engine. Networks, configs and secrets without a node belong to the swarm.
  * Configs and secrets with a node are files that Compose projects mount.
  */
-const OF_NODES: ReadonlySet<DefinitionKind> = new Set([
+const PER_NODE_KINDS: ReadonlySet<DefinitionKind> = new Set([
   ...(['network', 'secret', 'config', 'volume', 'container'] as const),
 ]);
 
@@ -69,7 +69,7 @@ export const STACK_LABEL = 'com.docker.stack.namespace';
 export const PROJECT_LABEL = 'com.docker.compose.project';
 
 /** The stack or Compose project that an object belongs to, by its labels. */
-export function stackIn(labels: unknown): string | undefined {
+export function stackFromLabels(labels: unknown): string | undefined {
   const values = labels as Record<string, unknown> | null | undefined;
   return [values?.[STACK_LABEL], values?.[PROJECT_LABEL]].find(
     (name): name is string => typeof name === 'string' && name !== '',
@@ -98,7 +98,9 @@ export interface Definition {
 
 export function definitionId(kind: DefinitionKind, name: string, node?: string): string {
   if (kind === 'swarm') return 'swarm';
-  return node === undefined || !OF_NODES.has(kind) ? `${kind}/${name}` : `${kind}/${node}/${name}`;
+  return node === undefined || !PER_NODE_KINDS.has(kind)
+    ? `${kind}/${name}`
+    : `${kind}/${node}/${name}`;
 }
 
 /** Finds the first definition with this kind and name, on any node. */
@@ -110,20 +112,20 @@ export function findDefinition(
   return definitions.find((one) => one.kind === kind && one.name === name);
 }
 
-const safe = (name: string): string =>
+const encodeSegment = (name: string): string =>
   encodeURIComponent(name).replace(/^\.+$/, (dots) => dots.replaceAll('.', '%2E'));
 
 /** Returns the path of a definition in the archive. */
 export function definitionMember(definition: Pick<Definition, 'kind' | 'name' | 'node'>): string {
   const { kind, name, node } = definition;
   if (kind === 'swarm') return 'definitions/swarm.json';
-  const folder = node === undefined || !OF_NODES.has(kind) ? '' : `${safe(node)}/`;
-  return `definitions/${kind}s/${folder}${safe(name)}.json`;
+  const folder = node === undefined || !PER_NODE_KINDS.has(kind) ? '' : `${encodeSegment(node)}/`;
+  return `definitions/${kind}s/${folder}${encodeSegment(name)}.json`;
 }
 
 /** Folder of a volume's pieces in the archive. */
 export function volumeFolder(node: string, name: string): string {
-  return `volumes/${safe(node)}/${safe(name)}`;
+  return `volumes/${encodeSegment(node)}/${encodeSegment(name)}`;
 }
 
 export const RAFT_FOLDER = 'raft';
@@ -135,19 +137,19 @@ export function dumpId(service: string, name: string): string {
 
 /** Folder of a dump's pieces in the archive. */
 export function dumpFolder(service: string, name: string): string {
-  return `${DUMPS}${safe(service)}/${safe(name)}`;
+  return `${DUMPS_PREFIX}${encodeSegment(service)}/${encodeSegment(name)}`;
 }
 
-const DUMPS = 'dumps/';
+const DUMPS_PREFIX = 'dumps/';
 
 /** Folder of an image's pieces in the archive. */
 export function imageFolder(name: string): string {
-  return `images/${safe(name)}`;
+  return `images/${encodeSegment(name)}`;
 }
 
 /** Whether a content is a plain file instead of a tar. */
 export function isPlainContent(folder: string): boolean {
-  return folder.startsWith(DUMPS);
+  return folder.startsWith(DUMPS_PREFIX);
 }
 
 /** Returns the path of a content's piece. Pieces are numbered from 1. */
@@ -156,28 +158,28 @@ export function pieceMember(folder: string, piece: number): string {
   return `${folder}/${kind}.${String(piece).padStart(6, '0')}`;
 }
 
-const SECRET = 'secret/';
+const SECRET_ID_PREFIX = 'secret/';
 
 /** Returns the path of the member with a secret's value. @param id `secret/db_password` */
 export function secretMember(id: string): string {
-  return `secrets/${safe(id.slice(SECRET.length))}`;
+  return `secrets/${encodeSegment(id.slice(SECRET_ID_PREFIX.length))}`;
 }
 
 export function secretId(name: string): string {
-  return SECRET + name;
+  return SECRET_ID_PREFIX + name;
 }
 
 export function stackMember(stack: string): string {
-  return `stacks/${safe(stack)}.compose.yaml`;
+  return `stacks/${encodeSegment(stack)}.compose.yaml`;
 }
 
 const text = z.string().max(4096);
 /** Text that may quote an engine. Earlier versions stored the passwords of shares in it. */
-const remark = text.overwrite(maskSharePasswords);
+const maskedText = text.overwrite(maskSharePasswords);
 const isoTime = z.iso.datetime({ offset: true });
 const count = z.number().int().nonnegative();
 
-const left = z.object({
+const leftOutSchema = z.object({
   kind: z.string(),
   name: text,
   node: text.optional(),
@@ -186,7 +188,7 @@ const left = z.object({
    * `notKept`: it was requested but could not be read, so the backup is incomplete.
    */
   reason: z.enum(['notReached', 'notChosen', 'notKept']),
-  message: remark,
+  message: maskedText,
 });
 
 /** The archive's `manifest.json`, written before any content. */
@@ -270,7 +272,7 @@ export const swarmManifestSchema = z.object({
     )
     .optional(),
   /** Objects of the cluster that are not in the backup. */
-  left: z.array(left),
+  left: z.array(leftOutSchema),
   raft: z
     .object({
       folder: z.literal(RAFT_FOLDER),
@@ -284,7 +286,7 @@ export const swarmManifestSchema = z.object({
       autolock: z.boolean(),
     })
     .optional(),
-  notes: z.array(remark),
+  notes: z.array(maskedText),
 });
 export type SwarmManifest = z.infer<typeof swarmManifestSchema>;
 
@@ -321,17 +323,17 @@ export const swarmSummarySchema = z.object({
    * Contents in the manifest that could not be read to their end. Each is still a valid tar, with the entries read so
    * far and the device `INCOMPLETE_MARK`. That device makes versions without this field refuse to restore it.
    */
-  incomplete: z.array(z.object({ folder: text, message: remark })).optional(),
+  incomplete: z.array(z.object({ folder: text, message: maskedText })).optional(),
   /** Contents of a consistent backup that may have been written to while they were read, and why. They are complete. */
-  readLive: z.array(z.object({ folder: text, message: remark })).optional(),
+  readLive: z.array(z.object({ folder: text, message: maskedText })).optional(),
 });
 export type SwarmSummary = z.infer<typeof swarmSummarySchema>;
 
-export type Left = SwarmManifest['left'][number];
+export type LeftOutObject = SwarmManifest['left'][number];
 
 /** The objects that are not in a backup, and those among them that make it incomplete. */
 export interface LeftOut {
-  left: Left[];
+  left: LeftOutObject[];
   /** IDs such as `volume/node1/data`, or `node/node2` for the unknown volumes of a node. */
   incomplete: string[];
 }

@@ -1,6 +1,6 @@
 import { defined } from '../../../core/defined';
 import type { ClusterBackupError } from '../../../core/errors';
-import { unlessInvalid } from '../../../core/failures';
+import { tryParse } from '../../../core/failures';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import type { TarEntry } from '../../shared/tar/tarHeaders';
 import { isObject, valueAt } from './jsonValues';
@@ -12,7 +12,7 @@ import {
   pieceMember,
   secretId,
   secretMember,
-  stackIn,
+  stackFromLabels,
   stackMember,
   SUMMARY_MEMBER,
   SUMS_MEMBER,
@@ -29,7 +29,7 @@ export type Member =
   | { kind: 'piece'; folder: string; piece: number };
 
 /** Parses a member's name. Returns undefined for a name that the writer never produces. */
-export function memberOf(name: string): Member | undefined {
+export function parseMemberName(name: string): Member | undefined {
   if (name === MANIFEST_MEMBER) return { kind: 'manifest' };
   if (name === SUMMARY_MEMBER) return { kind: 'summary' };
   if (name === SUMS_MEMBER) return { kind: 'sums' };
@@ -41,9 +41,9 @@ export function memberOf(name: string): Member | undefined {
   ) {
     return { kind: 'piece', folder: piece[1], piece: Number(piece[2]) };
   }
-  const secret = secretOf(name);
+  const secret = parseSecretMember(name);
   if (secret !== undefined) return secretMember(secret.id) === name ? secret : undefined;
-  const found = definitionOf(name) ?? stackOf(name);
+  const found = parseDefinitionMember(name) ?? parseStackMember(name);
   // Each object has exactly one name, so other spellings are rejected.
   if (found?.kind === 'definition') {
     return definitionMember({ ...found, kind: found.of }) === name ? found : undefined;
@@ -51,28 +51,28 @@ export function memberOf(name: string): Member | undefined {
   return found?.kind === 'stack' && stackMember(found.name) === name ? found : undefined;
 }
 
-function definitionOf(name: string): Member | undefined {
+function parseDefinitionMember(name: string): Member | undefined {
   if (name === 'definitions/swarm.json') return { kind: 'definition', of: 'swarm', name: 'swarm' };
   const match = /^definitions\/([a-z]+)s\/(?:([^/]+)\/)?([^/]+)\.json$/.exec(name);
   const of = DEFINITION_KINDS.find((kind) => kind === match?.[1]);
-  const own = decoded(match?.[3]);
-  if (of === undefined || of === 'swarm' || own === undefined) return undefined;
-  const node = decoded(match?.[2]);
-  return { kind: 'definition', of, name: own, ...defined({ node }) };
+  const objectName = decodeSegment(match?.[3]);
+  if (of === undefined || of === 'swarm' || objectName === undefined) return undefined;
+  const node = decodeSegment(match?.[2]);
+  return { kind: 'definition', of, name: objectName, ...defined({ node }) };
 }
 
-function secretOf(name: string): { kind: 'secret'; id: string } | undefined {
-  const own = decoded(/^secrets\/([^/]+)$/.exec(name)?.[1]);
-  return own === undefined ? undefined : { kind: 'secret', id: secretId(own) };
+function parseSecretMember(name: string): { kind: 'secret'; id: string } | undefined {
+  const objectName = decodeSegment(/^secrets\/([^/]+)$/.exec(name)?.[1]);
+  return objectName === undefined ? undefined : { kind: 'secret', id: secretId(objectName) };
 }
 
-function stackOf(name: string): { kind: 'stack'; name: string } | undefined {
-  const own = decoded(/^stacks\/([^/]+)\.compose\.yaml$/.exec(name)?.[1]);
-  return own === undefined ? undefined : { kind: 'stack', name: own };
+function parseStackMember(name: string): { kind: 'stack'; name: string } | undefined {
+  const objectName = decodeSegment(/^stacks\/([^/]+)\.compose\.yaml$/.exec(name)?.[1]);
+  return objectName === undefined ? undefined : { kind: 'stack', name: objectName };
 }
 
-function decoded(text: string | undefined): string | undefined {
-  return text === undefined ? undefined : unlessInvalid(() => decodeURIComponent(text));
+function decodeSegment(text: string | undefined): string | undefined {
+  return text === undefined ? undefined : tryParse(() => decodeURIComponent(text));
 }
 
 /**
@@ -80,17 +80,17 @@ function decoded(text: string | undefined): string | undefined {
  *
  * @returns undefined if the JSON describes a different object than the member's path
  */
-export function placedDefinition(
+export function definitionFromMember(
   member: Member & { kind: 'definition' },
   value: unknown,
 ): Definition | undefined {
-  if (!isObject(value) || !names(member.of, value, member.name)) return undefined;
+  if (!isObject(value) || !hasName(member.of, value, member.name)) return undefined;
   const { of: kind, name, node } = member;
   const stack = stackOfValue(value);
   return { id: definitionId(kind, name, node), kind, name, ...defined({ node, stack }), value };
 }
 
-function names(kind: DefinitionKind, value: Record<string, unknown>, name: string): boolean {
+function hasName(kind: DefinitionKind, value: Record<string, unknown>, name: string): boolean {
   if (kind === 'swarm') return true;
   const spec = valueAt(value, 'Spec');
   if (kind === 'volume' || kind === 'network') return value['Name'] === name;
@@ -102,13 +102,13 @@ function names(kind: DefinitionKind, value: Record<string, unknown>, name: strin
 }
 
 function stackOfValue(value: Record<string, unknown>): string | undefined {
-  return stackIn(
+  return stackFromLabels(
     valueAt(value, 'Spec', 'Labels') ?? valueAt(value, 'Config', 'Labels') ?? value['Labels'],
   );
 }
 
 /** Returns the error that explains why an entry is not allowed in an archive. */
-export function refuseMember({ path, type }: TarEntry): ClusterBackupError {
+export function forbiddenMemberError({ path, type }: TarEntry): ClusterBackupError {
   const shown = JSON.stringify(path.slice(0, 200));
   if (/^([/\\]|[A-Za-z]:)|(^|[/\\])\.\.([/\\]|$)/.test(path)) {
     return snapshotErrors.unsafeMember({
@@ -130,10 +130,11 @@ export function refuseMember({ path, type }: TarEntry): ClusterBackupError {
   });
 }
 
-export const missing = (name: string) =>
+export const missingMemberError = (name: string) =>
   snapshotErrors.missingMember({ message: `The archive lacks its ${name}.` });
 
-export const outOfOrder = (name: string) =>
+export const memberOrderError = (name: string) =>
   snapshotErrors.badOrder({ message: `${name} stands where it may not in the archive.` });
 
-export const mismatch = (what: string) => snapshotErrors.countMismatch({ message: `${what}.` });
+export const countMismatchError = (message: string) =>
+  snapshotErrors.countMismatch({ message: `${message}.` });

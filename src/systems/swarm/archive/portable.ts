@@ -1,34 +1,34 @@
 import { defined } from '../../../core/defined';
 import {
-  copyOf,
-  drop,
+  cloneJson,
+  deleteKey,
   isEmpty,
   isObject,
   listAt,
   objectAt,
-  ordered,
-  pathTo,
-  picked,
+  withSortedKeys,
+  appendPathKey,
+  pickKeys,
   textAt,
   toJson,
-  without,
+  omitKeys,
   type Json,
   type JsonObject,
 } from './jsonValues';
 import { RESTORED_LABEL, type Definition, type DefinitionKind } from './layout';
-import { containerBody } from '../containers/portable';
+import { portableContainerBody } from '../containers/portable';
 import type { ContainerNames } from '../containers/references';
 import {
   NETWORK_SETTINGS,
-  REFERENCES,
+  REFERENCE_FIELDS,
   VXLAN_IDS,
-  withReferences,
+  mapReferences,
   type ReferenceKind,
 } from './references';
-import { withoutDefaults } from './serviceDefaults';
+import { removeServiceDefaults } from './serviceDefaults';
 
 /** A definition in a form that means the same on every cluster. */
-export interface Portable {
+export interface PortableDefinition {
   kind: DefinitionKind;
   name: string;
   node?: string;
@@ -65,12 +65,12 @@ export function nameMapOf(definitions: readonly Definition[]): NameMap {
 export const ON_NODES = 'OnNodes';
 
 /** The prefix of a host name that replaces a node ID. */
-const NODE_MARK = '@';
+const NODE_NAME_PREFIX = '@';
 
 /** Keys for which empty differs from absent: a service mode or config target is identified by its key alone. */
 const KEPT_EMPTY = new Set(['Replicated', 'Global', 'ReplicatedJob', 'GlobalJob', 'Runtime']);
 /** Maps with user-defined keys and values, which have no defaults. */
-const FREE = new Set(['Labels', 'Options', 'DriverOpts', 'Sysctls', 'AuxiliaryAddresses']);
+const USER_MAPS = new Set(['Labels', 'Options', 'DriverOpts', 'Sysctls', 'AuxiliaryAddresses']);
 /** Numbers and booleans for which zero differs from absent. */
 const KEPT_ZERO = new Set([
   'Replicas',
@@ -82,47 +82,56 @@ const KEPT_ZERO = new Set([
   'MemorySwappiness',
 ]);
 /** Objects that keep their zero values if they are present. */
-const WHOLE = new Set(['UpdateConfig', 'RollbackConfig', 'RestartPolicy', 'Ulimits', 'File']);
+const KEPT_COMPLETE = new Set([
+  'UpdateConfig',
+  'RollbackConfig',
+  'RestartPolicy',
+  'Ulimits',
+  'File',
+]);
 
 /** Removes empty and null values. With `dropZeros`, also removes 0 and false. */
-function pruned(value: Json, zeros: boolean): Json {
+function withoutEmptyValues(value: Json, dropZeros: boolean): Json {
   if (Array.isArray(value)) {
-    return value.map((item) => (isObject(item) ? pruned(item, zeros) : item));
+    return value.map((item) => (isObject(item) ? withoutEmptyValues(item, dropZeros) : item));
   }
   if (!isObject(value)) return value;
   const kept: JsonObject = {};
   for (const [key, item] of Object.entries(value)) {
-    const inner = FREE.has(key) && isObject(item) ? item : pruned(item, zeros && !WHOLE.has(key));
+    const inner =
+      USER_MAPS.has(key) && isObject(item)
+        ? item
+        : withoutEmptyValues(item, dropZeros && !KEPT_COMPLETE.has(key));
     if (isEmpty(inner) && !(KEPT_EMPTY.has(key) && isObject(inner))) continue;
-    if (zeros && !KEPT_ZERO.has(key) && (inner === 0 || inner === false)) continue;
+    if (dropZeros && !KEPT_ZERO.has(key) && (inner === 0 || inner === false)) continue;
     kept[key] = inner;
   }
   return kept;
 }
 
 function serviceBody(value: JsonObject, names: NameMap): JsonObject {
-  const spec = withReferences(objectAt(value, 'Spec'), (kind, id, name) => {
+  const spec = mapReferences(objectAt(value, 'Spec'), (kind, id, name) => {
     const found = names[kind].get(id) ?? name;
-    return found === undefined ? id : kind === 'node' ? NODE_MARK + found : found;
+    return found === undefined ? id : kind === 'node' ? NODE_NAME_PREFIX + found : found;
   });
   const container = objectAt(spec, 'TaskTemplate', 'ContainerSpec');
-  for (const [field, , id, name] of REFERENCES) {
+  for (const [field, , id, name] of REFERENCE_FIELDS) {
     for (const reference of listAt(container, field)) {
       if (!isObject(reference)) continue;
       reference[name] = textAt(reference, name) ?? reference[id] ?? '';
-      drop(reference, id);
+      deleteKey(reference, id);
     }
   }
-  withoutDefaults(spec);
-  return pruned(spec, true) as JsonObject;
+  removeServiceDefaults(spec);
+  return withoutEmptyValues(spec, true) as JsonObject;
 }
 
 function networkBody(value: JsonObject): JsonObject {
-  const body = picked(value, 'Name', ...NETWORK_SETTINGS, 'ConfigFrom');
-  const ipam = picked(objectAt(value, 'IPAM'), 'Driver', 'Options', 'Config');
+  const body = pickKeys(value, 'Name', ...NETWORK_SETTINGS, 'ConfigFrom');
+  const ipam = pickKeys(objectAt(value, 'IPAM'), 'Driver', 'Options', 'Config');
   if (ipam.Driver === 'default') delete ipam.Driver;
-  const options = without(objectAt(value, 'Options'), VXLAN_IDS);
-  const result = pruned({ ...body, Options: options, IPAM: ipam }, true) as JsonObject;
+  const options = omitKeys(objectAt(value, 'Options'), VXLAN_IDS);
+  const result = withoutEmptyValues({ ...body, Options: options, IPAM: ipam }, true) as JsonObject;
   // IPv4 is on by default, and engines before API 1.47 do not report it.
   if (value.EnableIPv4 === false) result.EnableIPv4 = false;
   else delete result.EnableIPv4;
@@ -136,20 +145,20 @@ function networkBody(value: JsonObject): JsonObject {
 }
 
 function swarmBody(value: JsonObject): JsonObject {
-  const spec = copyOf(objectAt(value, 'Spec')) as JsonObject;
-  const authority = without(
+  const spec = cloneJson(objectAt(value, 'Spec')) as JsonObject;
+  const authority = omitKeys(
     objectAt(spec, 'CAConfig'),
     'SigningCACert',
     'SigningCAKey',
     'ForceRotate',
   );
   for (const external of listAt(authority, 'ExternalCAs')) {
-    if (isObject(external)) drop(external, 'Options');
+    if (isObject(external)) deleteKey(external, 'Options');
   }
-  return pruned({ ...spec, CAConfig: authority }, false) as JsonObject;
+  return withoutEmptyValues({ ...spec, CAConfig: authority }, false) as JsonObject;
 }
 
-function bodyOf(kind: DefinitionKind, value: JsonObject, names: NameMap): JsonObject {
+function portableBody(kind: DefinitionKind, value: JsonObject, names: NameMap): JsonObject {
   const spec = objectAt(value, 'Spec');
   switch (kind) {
     case 'service':
@@ -158,21 +167,27 @@ function bodyOf(kind: DefinitionKind, value: JsonObject, names: NameMap): JsonOb
       return networkBody(value);
     case 'secret':
     case 'config': {
-      const own = picked(spec, 'Name', 'Labels', 'Templating');
-      const more = picked(spec, kind === 'config' ? 'Data' : 'Driver');
+      const own = pickKeys(spec, 'Name', 'Labels', 'Templating');
+      const more = pickKeys(spec, kind === 'config' ? 'Data' : 'Driver');
       // `File` has the mode and owner of a file that a Compose project mounts.
-      return pruned({ ...own, ...more, ...picked(value, 'File') }, true) as JsonObject;
+      return withoutEmptyValues(
+        { ...own, ...more, ...pickKeys(value, 'File') },
+        true,
+      ) as JsonObject;
     }
     case 'node':
-      return pruned(picked(spec, 'Name', 'Labels', 'Role', 'Availability'), true) as JsonObject;
+      return withoutEmptyValues(
+        pickKeys(spec, 'Name', 'Labels', 'Role', 'Availability'),
+        true,
+      ) as JsonObject;
     case 'volume': {
       const cluster = objectAt(value, 'ClusterVolume', 'Spec');
-      const own = picked(value, 'Name', 'Driver', 'Options', 'Labels');
-      drop(objectAt(own, 'Labels'), RESTORED_LABEL);
-      return pruned({ ...own, ClusterVolumeSpec: cluster }, true) as JsonObject;
+      const own = pickKeys(value, 'Name', 'Driver', 'Options', 'Labels');
+      deleteKey(objectAt(own, 'Labels'), RESTORED_LABEL);
+      return withoutEmptyValues({ ...own, ClusterVolumeSpec: cluster }, true) as JsonObject;
     }
     case 'container':
-      return containerBody(value, names.container ?? new Map());
+      return portableContainerBody(value, names.container ?? new Map());
     case 'swarm':
       return swarmBody(value);
   }
@@ -184,10 +199,10 @@ function bodyOf(kind: DefinitionKind, value: JsonObject, names: NameMap): JsonOb
  *
  * An ID that is not in `names` is kept, so it differs from every name.
  */
-export function portable(definition: Definition, names: NameMap): Portable {
+export function portable(definition: Definition, names: NameMap): PortableDefinition {
   const { kind, name, node } = definition;
-  const value = copyOf(definition.value as JsonObject) as JsonObject;
-  const body = ordered(copyOf(bodyOf(kind, value, names))) as JsonObject;
+  const value = cloneJson(definition.value as JsonObject) as JsonObject;
+  const body = withSortedKeys(cloneJson(portableBody(kind, value, names))) as JsonObject;
   return { kind, name, ...defined({ node }), body };
 }
 
@@ -204,7 +219,7 @@ export function readableText(base64: string): string | undefined {
  * Formats a portable definition as JSON for a line-by-line comparison. A config's UTF-8 data appears as lines under
  * `Data (text)`, which give the data when joined by line feeds. Other data stays base64.
  */
-export function portableText(portable: Portable): string {
+export function portableText(portable: PortableDefinition): string {
   const body: Record<string, Json> = {};
   for (const [key, value] of Object.entries(portable.body)) {
     const text =
@@ -217,17 +232,22 @@ export function portableText(portable: Portable): string {
   return toJson(body);
 }
 
-function walk(a: Json | undefined, b: Json | undefined, path: string, found: string[]): void {
+function collectDifferences(
+  a: Json | undefined,
+  b: Json | undefined,
+  path: string,
+  found: string[],
+): void {
   if (a === b) return;
   if (isObject(a) && isObject(b)) {
     const keys = [...new Set([...Object.keys(a), ...Object.keys(b)])].sort();
-    for (const key of keys) walk(a[key], b[key], pathTo(path, key), found);
+    for (const key of keys) collectDifferences(a[key], b[key], appendPathKey(path, key), found);
     return;
   }
   if (Array.isArray(a) && Array.isArray(b) && a.length === b.length) {
     const objects = [...a, ...b].every(isObject);
     const before = found.length;
-    a.forEach((item, index) => walk(item, b[index], `${path}[${index}]`, found));
+    a.forEach((item, index) => collectDifferences(item, b[index], `${path}[${index}]`, found));
     // For a list of plain values, report the list instead of its items.
     if (!objects && found.length > before) found.splice(before, Infinity, path);
     return;
@@ -239,8 +259,8 @@ function walk(a: Json | undefined, b: Json | undefined, path: string, found: str
  * Lists the paths at which two portable definitions differ: `TaskTemplate.ContainerSpec.Image`,
  * `Labels["com.example.tier"]`.
  */
-export function differences(a: Portable, b: Portable): string[] {
+export function differingPaths(a: PortableDefinition, b: PortableDefinition): string[] {
   const found: string[] = [];
-  walk(a.body, b.body, '', found);
+  collectDifferences(a.body, b.body, '', found);
   return found;
 }

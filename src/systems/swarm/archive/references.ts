@@ -1,4 +1,4 @@
-import { copyOf, isObject, listAt, objectAt, textAt } from './jsonValues';
+import { cloneJson, isObject, listAt, objectAt, textAt } from './jsonValues';
 import type { JsonObject } from './jsonValues';
 
 /** The option with an overlay network's VNI, which the allocator assigns. */
@@ -8,7 +8,7 @@ export const VXLAN_IDS = 'com.docker.network.driver.overlay.vxlanid_list';
 export type ReferenceKind = 'network' | 'secret' | 'config' | 'node';
 
 /** The fields in which a service lists secrets and configs, each with its ID and name field. */
-export const REFERENCES = [
+export const REFERENCE_FIELDS = [
   ['Secrets', 'secret', 'SecretID', 'SecretName'],
   ['Configs', 'config', 'ConfigID', 'ConfigName'],
 ] as const;
@@ -27,7 +27,7 @@ export const NETWORK_SETTINGS = [
 ];
 
 /** Returns the replacement for a reference. */
-export type Rename = (kind: ReferenceKind, id: string, name: string | undefined) => string;
+export type ReferenceMapper = (kind: ReferenceKind, id: string, name: string | undefined) => string;
 
 const NODE_CONSTRAINT = /^(\s*node\.id\s*(?:==|!=)\s*)(\S+)(\s*)$/i;
 
@@ -41,8 +41,8 @@ export function constrainedNode(constraint: string): string | undefined {
  * template are moved into it, where the engine looks first. Follows moby `daemon/cluster/services.go`
  * populateNetworkID, `api/types/swarm/container.go`.
  */
-export function withReferences(spec: JsonObject, rename: Rename): JsonObject {
-  const service = copyOf(spec) as JsonObject;
+export function mapReferences(spec: JsonObject, rename: ReferenceMapper): JsonObject {
+  const service = cloneJson(spec) as JsonObject;
   const task = objectAt(service, 'TaskTemplate');
   const networks = listAt(task, 'Networks');
   if (networks.length === 0 && listAt(service, 'Networks').length > 0) {
@@ -57,7 +57,7 @@ export function withReferences(spec: JsonObject, rename: Rename): JsonObject {
     }
   }
   const container = objectAt(task, 'ContainerSpec');
-  for (const [field, kind, id, name] of REFERENCES) {
+  for (const [field, kind, id, name] of REFERENCE_FIELDS) {
     for (const reference of listAt(container, field)) {
       if (!isObject(reference)) continue;
       const renamed = rename(kind, textAt(reference, id) ?? '', textAt(reference, name));

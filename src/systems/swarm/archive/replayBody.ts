@@ -1,9 +1,9 @@
-import { copyOf, drop, isObject, listAt, objectAt, picked, textAt } from './jsonValues';
+import { cloneJson, deleteKey, isObject, listAt, objectAt, pickKeys, textAt } from './jsonValues';
 import type { Json, JsonObject } from './jsonValues';
 import { RESTORED_LABEL } from './layout';
 import type { Definition } from './layout';
 import type { NameMap } from './portable';
-import { NETWORK_SETTINGS, REFERENCES, VXLAN_IDS, withReferences } from './references';
+import { NETWORK_SETTINGS, REFERENCE_FIELDS, VXLAN_IDS, mapReferences } from './references';
 import type { ReferenceKind } from './references';
 
 /** The object on the target cluster that corresponds to a name in the backup. */
@@ -19,7 +19,7 @@ export type TargetIds = Readonly<Record<ReferenceKind, (name: string) => TargetI
   volume?: (name: string) => string | undefined;
 };
 
-export interface ReplayOptions {
+export interface CreateOptions {
   /** Create it under this name. */
   name?: string;
   /** A secret's value, in base64. */
@@ -33,46 +33,47 @@ export interface ReplayOptions {
 }
 
 /** A reference that the target cluster lacks. `name` is an ID if the backup has no name for it. */
-export interface Missing {
+export interface UnresolvedReference {
   kind: ReferenceKind;
   name: string;
 }
 
-interface Replay {
+interface CreateRequest {
   /**
    * The body for `POST /services/create`, `/networks/create`, `/secrets/create`, `/configs/create`, `/volumes/create`,
    * `/nodes/{id}/update` or `/swarm/update`. Send it only if `unresolved` is empty.
    */
   body: JsonObject;
-  unresolved: Missing[];
+  unresolved: UnresolvedReference[];
 }
 
 /** The networks that every node has. The engine finds them by name. */
-const PREDEFINED = new Set(['host', 'bridge', 'none', 'nat']);
+const PREDEFINED_NETWORKS = new Set(['host', 'bridge', 'none', 'nat']);
 
 function serviceBody(
   value: JsonObject,
   names: NameMap,
   target: TargetIds,
-  options: ReplayOptions,
-): Replay {
-  const unresolved = new Map<string, Missing>();
+  options: CreateOptions,
+): CreateRequest {
+  const unresolved = new Map<string, UnresolvedReference>();
   const find = (kind: ReferenceKind, id: string, name?: string): TargetId => {
-    const known = names[kind].get(id) ?? name ?? id;
-    const found = target[kind](known);
+    const sourceName = names[kind].get(id) ?? name ?? id;
+    const found = target[kind](sourceName);
     if (found !== undefined) return found;
-    if (kind === 'network' && PREDEFINED.has(known)) return { id: known, name: known };
-    unresolved.set(`${kind}/${known}`, { kind, name: known });
-    return { id, name: known };
+    if (kind === 'network' && PREDEFINED_NETWORKS.has(sourceName))
+      return { id: sourceName, name: sourceName };
+    unresolved.set(`${kind}/${sourceName}`, { kind, name: sourceName });
+    return { id, name: sourceName };
   };
   const renamed = new Map<string, string>();
-  const body = withReferences(objectAt(value, 'Spec'), (kind, id, name) => {
+  const body = mapReferences(objectAt(value, 'Spec'), (kind, id, name) => {
     const found = find(kind, id, name);
     renamed.set(`${kind}/${found.id}`, found.name);
     return found.id;
   });
   const container = objectAt(body, 'TaskTemplate', 'ContainerSpec');
-  for (const [field, kind, idField, nameField] of REFERENCES) {
+  for (const [field, kind, idField, nameField] of REFERENCE_FIELDS) {
     for (const reference of listAt(container, field)) {
       const name = renamed.get(`${kind}/${textAt(reference, idField) ?? ''}`);
       if (isObject(reference) && name !== undefined) reference[nameField] = name;
@@ -92,10 +93,10 @@ function serviceBody(
 }
 
 /** Gives each port without a published number the one that the engine had assigned. */
-function pinPorts(spec: JsonObject, given: Json[]): void {
+function pinPorts(spec: JsonObject, assignedPorts: Json[]): void {
   for (const port of listAt(spec, 'EndpointSpec', 'Ports')) {
     if (!isObject(port) || (port.PublishedPort ?? 0) !== 0) continue;
-    const match = given.find(
+    const match = assignedPorts.find(
       (other) =>
         isObject(other) &&
         other.TargetPort === port.TargetPort &&
@@ -106,15 +107,15 @@ function pinPorts(spec: JsonObject, given: Json[]): void {
   }
 }
 
-function networkBody(value: JsonObject, options: ReplayOptions): JsonObject {
+function networkBody(value: JsonObject, options: CreateOptions): JsonObject {
   // The engine rejects a config-only network with other fields (moby libnetwork, validateConfiguration).
   if (value.ConfigOnly === true) {
-    return picked(value, 'Name', 'ConfigOnly', 'EnableIPv6', 'IPAM', 'Options', 'Labels');
+    return pickKeys(value, 'Name', 'ConfigOnly', 'EnableIPv6', 'IPAM', 'Options', 'Labels');
   }
-  const body = picked(value, 'Name', ...NETWORK_SETTINGS, 'Scope', 'IPAM');
+  const body = pickKeys(value, 'Name', ...NETWORK_SETTINGS, 'Scope', 'IPAM');
   const from = textAt(value, 'ConfigFrom', 'Network');
   if (from !== undefined && from !== '') body.ConfigFrom = { Network: from };
-  drop(objectAt(body, 'Options'), VXLAN_IDS);
+  deleteKey(objectAt(body, 'Options'), VXLAN_IDS);
   if (options.freeAddresses) delete objectAt(body, 'IPAM').Config;
   // Engines before API 1.47 do not support this field, and IPv4 is the default.
   if (body.EnableIPv4 === true) delete body.EnableIPv4;
@@ -122,28 +123,28 @@ function networkBody(value: JsonObject, options: ReplayOptions): JsonObject {
   return body;
 }
 
-function bodyOf({ kind, value }: Definition, options: ReplayOptions): JsonObject {
-  const whole = copyOf(value as JsonObject) as JsonObject;
-  const spec = objectAt(whole, 'Spec');
+function createBodyOf({ kind, value }: Definition, options: CreateOptions): JsonObject {
+  const copy = cloneJson(value as JsonObject) as JsonObject;
+  const spec = objectAt(copy, 'Spec');
   switch (kind) {
     case 'network':
-      return networkBody(whole, options);
+      return networkBody(copy, options);
     case 'volume': {
-      const body = picked(whole, 'Name', 'Driver', 'Labels');
-      drop(objectAt(body, 'Labels'), RESTORED_LABEL);
-      const cluster = objectAt(whole, 'ClusterVolume', 'Spec');
-      body.DriverOpts = objectAt(whole, 'Options');
+      const body = pickKeys(copy, 'Name', 'Driver', 'Labels');
+      deleteKey(objectAt(body, 'Labels'), RESTORED_LABEL);
+      const cluster = objectAt(copy, 'ClusterVolume', 'Spec');
+      body.DriverOpts = objectAt(copy, 'Options');
       if (Object.keys(cluster).length > 0) body.ClusterVolumeSpec = cluster;
       return body;
     }
     case 'secret': {
-      const body = picked(spec, 'Name', 'Labels', 'Driver', 'Templating');
+      const body = pickKeys(spec, 'Name', 'Labels', 'Driver', 'Templating');
       return options.data === undefined ? body : { ...body, Data: options.data };
     }
     case 'config':
-      return picked(spec, 'Name', 'Labels', 'Data', 'Templating');
+      return pickKeys(spec, 'Name', 'Labels', 'Data', 'Templating');
     case 'node':
-      return picked(spec, 'Name', 'Labels', 'Role', 'Availability');
+      return pickKeys(spec, 'Name', 'Labels', 'Role', 'Availability');
     default: {
       // Do not repeat a CA rotation.
       delete objectAt(spec, 'CAConfig').ForceRotate;
@@ -158,16 +159,16 @@ function bodyOf({ kind, value }: Definition, options: ReplayOptions): JsonObject
  *
  * @param names `nameMapOf` of all definitions in the backup
  */
-export function replayBody(
+export function buildCreateRequest(
   definition: Definition,
   names: NameMap,
   target: TargetIds,
-  options: ReplayOptions = {},
-): Replay {
+  options: CreateOptions = {},
+): CreateRequest {
   if (definition.kind === 'service') {
     return serviceBody(definition.value as JsonObject, names, target, options);
   }
-  const body = bodyOf(definition, options);
+  const body = createBodyOf(definition, options);
   const named = definition.kind !== 'swarm' && definition.kind !== 'node';
   if (named && options.name !== undefined) body.Name = options.name;
   return { body, unresolved: [] };

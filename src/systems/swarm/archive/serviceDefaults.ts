@@ -1,76 +1,86 @@
-import { drop, isObject, listAt, objectAt, sortedBy, textAt } from './jsonValues';
+import { deleteKey, isObject, listAt, objectAt, sortedBy, textAt } from './jsonValues';
 import type { Json, JsonObject } from './jsonValues';
 
-const SECOND = 1_000_000_000;
+const NANOS_PER_SECOND = 1_000_000_000;
 /** The engine's defaults, from swarmkit `api/defaults/service.go`. */
-const UPDATE: JsonObject = {
+const DEFAULT_UPDATE: JsonObject = {
   Parallelism: 1,
   Delay: 0,
   FailureAction: 'pause',
-  Monitor: 5 * SECOND,
+  Monitor: 5 * NANOS_PER_SECOND,
   MaxFailureRatio: 0,
   Order: 'stop-first',
 };
-const UNSAID_UPDATE: JsonObject = { ...UPDATE, Parallelism: 0 };
-const RESTART: JsonObject = { Condition: 'any', Delay: 5 * SECOND, MaxAttempts: 0, Window: 0 };
-const STOP_GRACE = 10 * SECOND;
+const OMITTED_UPDATE_FIELDS: JsonObject = { ...DEFAULT_UPDATE, Parallelism: 0 };
+const DEFAULT_RESTART: JsonObject = {
+  Condition: 'any',
+  Delay: 5 * NANOS_PER_SECOND,
+  MaxAttempts: 0,
+  Window: 0,
+};
+const DEFAULT_STOP_GRACE_NS = 10 * NANOS_PER_SECOND;
 
-const same = (a: JsonObject, b: JsonObject): boolean =>
+const shallowEqual = (a: JsonObject, b: JsonObject): boolean =>
   Object.keys(a).length === Object.keys(b).length &&
   Object.keys(a).every((key) => a[key] === b[key]);
 
-const said = (value: JsonObject): JsonObject =>
+const explicitFields = (value: JsonObject): JsonObject =>
   Object.fromEntries(Object.entries(value).filter(([, item]) => item !== null && item !== ''));
 
 /** Fills in omitted fields, and deletes the key if the result equals the defaults. */
-function fill(parent: JsonObject, key: string, unsaid: JsonObject, whole: JsonObject): void {
+function normalizeSection(
+  parent: JsonObject,
+  key: string,
+  omitted: JsonObject,
+  defaults: JsonObject,
+): void {
   const value = parent[key];
   if (!isObject(value)) {
-    drop(parent, key);
+    deleteKey(parent, key);
     return;
   }
-  const filled = { ...unsaid, ...said(value) };
-  if (same(filled, whole)) drop(parent, key);
+  const filled = { ...omitted, ...explicitFields(value) };
+  if (shallowEqual(filled, defaults)) deleteKey(parent, key);
   else parent[key] = filled;
 }
 
-function dropWhere(parent: JsonObject, key: string, ...values: Json[]): void {
-  if (values.includes(parent[key] ?? null)) drop(parent, key);
+function dropIfDefault(parent: JsonObject, key: string, ...values: Json[]): void {
+  if (values.includes(parent[key] ?? null)) deleteKey(parent, key);
 }
 
-const setOf = (parent: JsonObject, key: string, by: (item: Json) => string): void => {
+const sortSet = (parent: JsonObject, key: string, by: (item: Json) => string): void => {
   const list = parent[key];
   if (Array.isArray(list)) parent[key] = sortedBy(list, by);
 };
-const itself = (item: Json): string => (typeof item === 'string' ? item : JSON.stringify(item));
+const sortKey = (item: Json): string => (typeof item === 'string' ? item : JSON.stringify(item));
 
 /** Normalizes the spelling of a constraint: `node.role==manager`. */
-function constraint(item: Json): Json {
+function normalizeConstraint(item: Json): Json {
   if (typeof item !== 'string') return item;
   const [, key, operator, value] = /^\s*([^=!\s]+)\s*(==|!=)\s*(.*?)\s*$/s.exec(item) ?? [];
   return key === undefined ? item : `${key}${operator ?? ''}${value ?? ''}`;
 }
 
-function mount(item: Json): void {
+function normalizeMount(item: Json): void {
   if (!isObject(item)) return;
-  dropWhere(item, 'Consistency', 'default');
-  dropWhere(objectAt(item, 'BindOptions'), 'Propagation', 'rprivate');
+  dropIfDefault(item, 'Consistency', 'default');
+  dropIfDefault(objectAt(item, 'BindOptions'), 'Propagation', 'rprivate');
 }
 
-function container(spec: JsonObject): void {
-  dropWhere(spec, 'StopGracePeriod', STOP_GRACE);
-  dropWhere(spec, 'Isolation', 'default');
-  listAt(spec, 'Mounts').forEach(mount);
-  setOf(spec, 'Env', (item) => itself(item).split('=', 1)[0] ?? '');
-  setOf(spec, 'CapabilityAdd', itself);
-  setOf(spec, 'CapabilityDrop', itself);
-  setOf(spec, 'Ulimits', (item) => textAt(item, 'Name') ?? '');
+function normalizeContainer(spec: JsonObject): void {
+  dropIfDefault(spec, 'StopGracePeriod', DEFAULT_STOP_GRACE_NS);
+  dropIfDefault(spec, 'Isolation', 'default');
+  listAt(spec, 'Mounts').forEach(normalizeMount);
+  sortSet(spec, 'Env', (item) => sortKey(item).split('=', 1)[0] ?? '');
+  sortSet(spec, 'CapabilityAdd', sortKey);
+  sortSet(spec, 'CapabilityDrop', sortKey);
+  sortSet(spec, 'Ulimits', (item) => textAt(item, 'Name') ?? '');
   const file = (item: Json): string => textAt(item, 'File', 'Name') ?? '';
-  setOf(spec, 'Secrets', (item) => `${textAt(item, 'SecretName') ?? ''}\0${file(item)}`);
-  setOf(spec, 'Configs', (item) => `${textAt(item, 'ConfigName') ?? ''}\0${file(item)}`);
+  sortSet(spec, 'Secrets', (item) => `${textAt(item, 'SecretName') ?? ''}\0${file(item)}`);
+  sortSet(spec, 'Configs', (item) => `${textAt(item, 'ConfigName') ?? ''}\0${file(item)}`);
 }
 
-const port = (item: Json): string =>
+const portSortKey = (item: Json): string =>
   ['Protocol', 'TargetPort', 'PublishedPort', 'PublishMode']
     .map((key) => JSON.stringify(isObject(item) ? (item[key] ?? 0) : 0).padStart(8, '0'))
     .join();
@@ -79,29 +89,29 @@ const port = (item: Json): string =>
  * Removes defaults from a service's spec and sorts its sets, in place, so that equivalent services are equal whichever
  * tool created them.
  */
-export function withoutDefaults(spec: JsonObject): void {
+export function removeServiceDefaults(spec: JsonObject): void {
   const task = objectAt(spec, 'TaskTemplate');
   delete task.ForceUpdate;
-  dropWhere(task, 'Runtime', 'container');
-  fill(task, 'RestartPolicy', RESTART, RESTART);
-  fill(spec, 'UpdateConfig', UNSAID_UPDATE, UPDATE);
-  fill(spec, 'RollbackConfig', UNSAID_UPDATE, UPDATE);
-  container(objectAt(task, 'ContainerSpec'));
+  dropIfDefault(task, 'Runtime', 'container');
+  normalizeSection(task, 'RestartPolicy', DEFAULT_RESTART, DEFAULT_RESTART);
+  normalizeSection(spec, 'UpdateConfig', OMITTED_UPDATE_FIELDS, DEFAULT_UPDATE);
+  normalizeSection(spec, 'RollbackConfig', OMITTED_UPDATE_FIELDS, DEFAULT_UPDATE);
+  normalizeContainer(objectAt(task, 'ContainerSpec'));
   const placement = objectAt(task, 'Placement');
   if (Array.isArray(placement.Constraints)) {
-    placement.Constraints = placement.Constraints.map(constraint);
-    setOf(placement, 'Constraints', itself);
+    placement.Constraints = placement.Constraints.map(normalizeConstraint);
+    sortSet(placement, 'Constraints', sortKey);
   }
   for (const network of listAt(task, 'Networks')) {
-    if (isObject(network)) setOf(network, 'Aliases', itself);
+    if (isObject(network)) sortSet(network, 'Aliases', sortKey);
   }
-  setOf(task, 'Networks', (item) => textAt(item, 'Target') ?? '');
+  sortSet(task, 'Networks', (item) => textAt(item, 'Target') ?? '');
   const endpoint = objectAt(spec, 'EndpointSpec');
-  dropWhere(endpoint, 'Mode', 'vip');
+  dropIfDefault(endpoint, 'Mode', 'vip');
   for (const item of listAt(endpoint, 'Ports')) {
     if (!isObject(item)) continue;
     item.Protocol = textAt(item, 'Protocol') ?? 'tcp';
     item.PublishMode = textAt(item, 'PublishMode') ?? 'ingress';
   }
-  setOf(endpoint, 'Ports', port);
+  sortSet(endpoint, 'Ports', portSortKey);
 }

@@ -5,11 +5,16 @@ import type { Definition } from './layout';
 import { nameMapOf, portable, portableText } from './portable';
 
 /** Collects the definitions and Compose files of an archive, which come before its volumes. */
-export class SwarmTexts extends SwarmChecker implements TextsReader {
-  private readonly found: Found;
+export class SwarmTextsReader extends SwarmChecker implements TextsReader {
+  private readonly found: CollectedTexts;
 
   constructor() {
-    const found: Found = { definitions: [], texts: new Map(), stacks: new Map(), all: false };
+    const found: CollectedTexts = {
+      definitions: [],
+      texts: new Map(),
+      stacks: new Map(),
+      all: false,
+    };
     super({
       definition: (definition, text) => {
         found.definitions.push(definition);
@@ -43,7 +48,7 @@ export class SwarmTexts extends SwarmChecker implements TextsReader {
   }
 }
 
-interface Found {
+interface CollectedTexts {
   definitions: Definition[];
   /** By ID, as stored in the archive. */
   texts: Map<string, Buffer>;

@@ -11,11 +11,11 @@ class HeadCollector {
   head: SwarmHead | undefined;
   readonly reader: ArchiveReader;
 
-  constructor(more: Omit<ArchiveListener, 'definition' | 'stack' | 'headEnd'> = {}) {
+  constructor(listener: Omit<ArchiveListener, 'definition' | 'stack' | 'headEnd'> = {}) {
     const definitions: Definition[] = [];
     const stacks: SwarmHead['stacks'] = [];
     this.reader = new ArchiveReader({
-      ...more,
+      ...listener,
       definition: (definition) => definitions.push(definition),
       stack: (name, yaml) => stacks.push({ name, yaml }),
       headEnd: () => {
@@ -73,7 +73,7 @@ interface WalkHandlers {
 }
 
 /** An action that is queued while a chunk of the archive is parsed. */
-type Step =
+type WalkStep =
   | { kind: 'head'; head: SwarmHead }
   | { kind: 'begin'; folder: string }
   | { kind: 'bytes'; bytes: Buffer }
@@ -87,7 +87,7 @@ type Step =
  * @throws `snapshot.*`, or the error of the stream or a sink; the open sink is then aborted
  */
 export async function walkSwarmArchive(stream: Readable, handlers: WalkHandlers): Promise<void> {
-  const walk = new Walk(handlers);
+  const walk = new ArchiveWalk(handlers);
   try {
     for await (const chunk of stream as AsyncIterable<Uint8Array>) await walk.push(chunk);
     await walk.finish();
@@ -99,16 +99,16 @@ export async function walkSwarmArchive(stream: Readable, handlers: WalkHandlers)
   }
 }
 
-class Walk {
+class ArchiveWalk {
   private readonly collector: HeadCollector;
-  private steps: Step[] = [];
+  private steps: WalkStep[] = [];
   private sink: ContentSink | undefined;
   private checker: EntryChecker | undefined;
   /** Why the current content is no longer passed on. Thrown only if the content has a sink. */
   private refusal: Error | undefined;
   /** Bytes that have been read, but whose entries have not been accepted yet. They begin at `releasedBytes`. */
-  private held: Buffer[] = [];
-  private passed = 0;
+  private pending: Buffer[] = [];
+  private releasedBytes = 0;
 
   constructor(private readonly handlers: WalkHandlers) {
     this.collector = new HeadCollector({
@@ -135,12 +135,12 @@ class Walk {
     this.collector.reader.push(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength));
     const { head } = this.collector;
     if (before === undefined && head !== undefined) this.steps.unshift({ kind: 'head', head });
-    await this.carryOut();
+    await this.runSteps();
   }
 
   async finish(): Promise<void> {
     const summary = this.collector.reader.finish();
-    await this.carryOut();
+    await this.runSteps();
     await this.handlers.end?.(summary);
   }
 
@@ -153,32 +153,32 @@ class Walk {
   private begin(folder: string): void {
     this.checker = new EntryChecker(folder, this.handlers.limits);
     this.refusal = undefined;
-    this.held = [];
-    this.passed = 0;
+    this.pending = [];
+    this.releasedBytes = 0;
     this.steps.push({ kind: 'begin', folder });
   }
 
   private content(slice: Buffer, settled: number): void {
     if (this.refusal !== undefined) return;
-    this.held.push(slice);
+    this.pending.push(slice);
     this.release(settled);
   }
 
   /** Passes on the bytes before an offset in the tar. */
   private release(settled: number): void {
     if (this.refusal !== undefined) return;
-    while (this.passed < settled) {
-      const [first] = this.held;
+    while (this.releasedBytes < settled) {
+      const [first] = this.pending;
       if (first === undefined) return;
-      const bytes = first.subarray(0, settled - this.passed);
-      this.passed += bytes.length;
-      if (bytes.length === first.length) this.held.shift();
-      else this.held[0] = first.subarray(bytes.length);
+      const bytes = first.subarray(0, settled - this.releasedBytes);
+      this.releasedBytes += bytes.length;
+      if (bytes.length === first.length) this.pending.shift();
+      else this.pending[0] = first.subarray(bytes.length);
       this.steps.push({ kind: 'bytes', bytes });
     }
   }
 
-  private async carryOut(): Promise<void> {
+  private async runSteps(): Promise<void> {
     const { steps } = this;
     this.steps = [];
     for (const step of steps) {

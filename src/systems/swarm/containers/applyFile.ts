@@ -4,59 +4,64 @@ import { pack } from 'tar-stream';
 import { defined } from '../../../core/defined';
 import type { PlannedChange } from '../../../core/plan';
 import type { RunContext } from '../../../core/ports';
-import { isChosen, isActive } from '../../../core/restoreChoices';
-import { MOUNT, type RunHelpers } from '../../shared/docker/cluster/helperContainers';
+import { isChosen, isActiveChange } from '../../../core/restoreChoices';
+import { HELPER_MOUNT, type RunHelpers } from '../../shared/docker/cluster/helperContainers';
 import { textAt } from '../archive/jsonValues';
-import type { Facts, PlanInput } from '../restore/model';
-import { nodeOf } from '../restore/planner';
+import type { TargetFacts, PlanInput } from '../restore/model';
+import { targetNodeFor } from '../restore/planner';
 import type { LiveTarget } from '../restore/target';
-import type { NodeWork } from './apply';
-import { pathOn } from './decideFile';
+import type { NodeChangeTask } from './apply';
+import { nodePathKey } from './decideFile';
 import { isMountedFile, isPlainPath, type MountedFile } from './mountedFiles';
-import { notRehearsed } from './rehearsed';
+import { skippedInRehearsal } from './rehearsed';
 import { EngineStatusError, isStatus } from '../../shared/docker/engine/errors';
 import { bindMounts } from './facts';
 
 /** The time that an engine gets to write a small file. */
-const WRITE = 60;
-const MOST_BYTES = 1_000_000;
+const WRITE_TIMEOUT_SECONDS = 60;
+const MAX_FILE_BYTES = 1_000_000;
 
 /** Compares the files that Compose projects mount with those on the target machines. */
-export async function findFiles(
+export async function compareMountedFiles(
   input: Pick<PlanInput, 'source' | 'target' | 'choices'>,
   { engines }: LiveTarget,
   helpers: RunHelpers,
   { signal }: Pick<RunContext, 'signal'>,
-): Promise<NonNullable<Facts['files']>> {
+): Promise<NonNullable<TargetFacts['files']>> {
   const found = new Map<string, 'same' | 'differs' | 'missing'>();
   for (const definition of input.source.definitions) {
     const { id, kind, name, node = '', stack, value } = definition;
     const change = { id, kind, name, ...defined({ group: stack }) };
     if (!isMountedFile(definition) || !isChosen(input.choices, change)) continue;
-    if (notRehearsed(definition, input.choices) !== undefined || !isPlainPath(`/${name}`)) continue;
-    const on = engines.get(nodeOf(node, input)?.name ?? '');
+    if (skippedInRehearsal(definition, input.choices) !== undefined || !isPlainPath(`/${name}`))
+      continue;
+    const on = engines.get(targetNodeFor(node, input)?.name ?? '');
     if (on === undefined) continue;
     const path = `/${name}`;
     const data = textAt(value, 'Spec', 'Data');
     const helper = await helpers.on(on.engine);
     let state: 'same' | 'differs' | 'missing';
     try {
-      const now = await helper.smallFile(path, data === undefined ? 0 : MOST_BYTES, signal);
-      state = now?.bytes.toString('base64') === (data ?? '') ? 'same' : 'differs';
+      const current = await helper.readSmallFile(
+        path,
+        data === undefined ? 0 : MAX_FILE_BYTES,
+        signal,
+      );
+      state = current?.bytes.toString('base64') === (data ?? '') ? 'same' : 'differs';
     } catch (error) {
       if (!isMissingPath(error)) throw error;
       state = 'missing';
     }
-    found.set(pathOn(on.node, path), state);
+    found.set(nodePathKey(on.node, path), state);
   }
   return found;
 }
 
 /** Writes a file to the path shown in the plan. */
-export async function applyFile(
-  { definition, on, context }: NodeWork,
+export async function applyMountedFile(
+  { definition, on, context }: NodeChangeTask,
   helpers: RunHelpers,
-  payload: string | undefined,
+  secretValue: string | undefined,
 ): Promise<string> {
   const { Spec, File } = definition.value as MountedFile;
   const path = `/${definition.name}`;
@@ -65,17 +70,17 @@ export async function applyFile(
   await helper.use(folder, context.signal, async (container) => {
     const tar = pack();
     const header = { mode: File.Mode, uid: File.UID, gid: File.GID };
-    const bytes = Buffer.from(Spec.Data ?? payload ?? '', 'base64');
-    tar.entry({ ...header, name: `${MOUNT}/${posix.basename(path)}` }, bytes);
+    const bytes = Buffer.from(Spec.Data ?? secretValue ?? '', 'base64');
+    tar.entry({ ...header, name: `${HELPER_MOUNT}/${posix.basename(path)}` }, bytes);
     tar.finalize();
-    const options = { timeout: WRITE, signal: context.signal };
+    const options = { timeout: WRITE_TIMEOUT_SECONDS, signal: context.signal };
     await helper.write(container, Readable.from(tar, { objectMode: false }), options);
   });
   return `Written to ${path} on ${on.node}.`;
 }
 
 /** Whether a change is for a file that a Compose project mounts. */
-export function isFileChange({ id, kind }: PlannedChange): boolean {
+export function isMountedFileChange({ id, kind }: PlannedChange): boolean {
   return (kind === 'config' || kind === 'secret') && id.split('/').length > 2;
 }
 
@@ -88,19 +93,19 @@ function isMissingPath(error: unknown): boolean {
 }
 
 /** Checks whether the bind mount sources of the planned containers exist on their machines. */
-export async function findPaths(
+export async function checkBindSources(
   changes: readonly PlannedChange[],
   input: Pick<PlanInput, 'source' | 'target' | 'choices'>,
   { engines }: LiveTarget,
   helpers: RunHelpers,
   { signal }: Pick<RunContext, 'signal'>,
-): Promise<NonNullable<Facts['paths']>> {
+): Promise<NonNullable<TargetFacts['paths']>> {
   const found = new Map<string, 'found' | 'missing'>();
-  const wanted = new Set(changes.filter(isActive).map(({ id }) => id));
-  const definitions = input.source.definitions.filter(({ id }) => wanted.has(id));
+  const activeIds = new Set(changes.filter(isActiveChange).map(({ id }) => id));
+  const definitions = input.source.definitions.filter(({ id }) => activeIds.has(id));
   for (const { node, source } of bindMounts(definitions)) {
-    const on = engines.get(nodeOf(node, input)?.name ?? '');
-    const key = on === undefined ? undefined : pathOn(on.node, source);
+    const on = engines.get(targetNodeFor(node, input)?.name ?? '');
+    const key = on === undefined ? undefined : nodePathKey(on.node, source);
     if (on === undefined || key === undefined || found.has(key)) continue;
     const helper = await helpers.on(on.engine);
     try {

@@ -1,11 +1,17 @@
-import { policyOf } from '../../../core/restoreChoices';
+import { conflictPolicyOf } from '../../../core/restoreChoices';
 import { textAt } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
-import { cannot, CODES, withoutNode, type Decision, type Planning } from '../restore/model';
+import {
+  cannotRestore,
+  BLOCKER_CODES,
+  decideMissingNode,
+  type Decision,
+  type Planning,
+} from '../restore/model';
 import { isPlainPath } from './mountedFiles';
 
 /** Returns the key of a path on a node, for the plan's facts. */
-export function pathOn(node: string, path: string): string {
+export function nodePathKey(node: string, path: string): string {
   return `${node}:${path}`;
 }
 
@@ -13,44 +19,44 @@ export function pathOn(node: string, path: string): string {
  * Decides how to restore a file that a Compose project mounts. It is written only if it is missing or chosen to be
  * replaced.
  */
-export function decideFile(definition: Definition, planning: Planning): Decision {
+export function decideMountedFile(definition: Definition, planning: Planning): Decision {
   const { id, kind, name, value } = definition;
   const path = `/${name}`;
   const node = planning.nodeFor(definition.node ?? '');
-  if (node?.reached !== true) return withoutNode(definition, node);
+  if (node?.reached !== true) return decideMissingNode(definition, node);
   if (!isPlainPath(path)) {
     const reason = 'Its path is not safe, so nothing is written there.';
-    return cannot(CODES.unsafeContent, reason);
+    return cannotRestore(BLOCKER_CODES.unsafeContent, reason);
   }
-  const isKept = textAt(value, 'Spec', 'Data') !== undefined;
+  const hasData = textAt(value, 'Spec', 'Data') !== undefined;
   const stored = planning.source.secrets[id];
-  const payload = planning.payloads[id] ?? stored;
-  const given = (payload ?? '') !== '';
-  const state = planning.facts.files?.get(pathOn(node.name, path));
+  const secretValue = planning.payloads[id] ?? stored;
+  const given = (secretValue ?? '') !== '';
+  const state = planning.facts.files?.get(nodePathKey(node.name, path));
   const reason = `The file ${path} is written on ${node.name}.`;
   if (state === 'missing') {
-    if (isKept) return { action: 'create', reason };
+    if (hasData) return { action: 'create', reason };
     const asks = {
       title: `Content of the file ${path}`,
       given,
-      ...(given && payload === stored && { stored: true }),
+      ...(given && secretValue === stored && { stored: true }),
     };
     if (given) return { action: 'create', reason, asks };
     return {
       action: 'cannot',
-      code: CODES.payloadMissing,
+      code: BLOCKER_CODES.payloadMissing,
       reason: `The backup does not contain the value of this secret. Enter it here, or create ${path} on ${node.name}.`,
       asks,
     };
   }
-  if (kind === 'secret' && !isKept) {
+  if (kind === 'secret' && !hasData) {
     return { action: 'leave', reason: `The file ${path} exists, and is kept.` };
   }
   if (state !== 'differs') return { action: 'leave' };
-  if (policyOf(planning.choices, id) !== 'replace') {
+  if (conflictPolicyOf(planning.choices, id) !== 'replace') {
     return {
       action: 'conflict',
-      code: CODES.differs,
+      code: BLOCKER_CODES.differs,
       differences: ['content'],
       reason: `The file ${path} on ${node.name} has other content.`,
     };

@@ -1,9 +1,9 @@
 import { defined } from '../../../core/defined';
 import { listAt, objectAt, textAt, valueAt } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
-import { composeService, labelsOf } from './order';
-import { networksOf } from './references';
-import { isRunning } from './replay';
+import { composeService, containerLabels } from './order';
+import { containerNetworks } from './references';
+import { isContainerRunning } from './replay';
 
 /** A short description of a container. */
 export interface ContainerFacts {
@@ -24,7 +24,7 @@ export function containerFacts(value: unknown): ContainerFacts {
   const service = composeService(value);
   return {
     image: textAt(value, 'Config', 'Image') ?? '',
-    running: isRunning(value),
+    running: isContainerRunning(value),
     ...defined({ service }),
     mounts: listAt(value, 'Mounts').map((mount) => {
       const type = textAt(mount, 'Type') ?? 'bind';
@@ -32,18 +32,18 @@ export function containerFacts(value: unknown): ContainerFacts {
       const end = valueAt(mount, 'RW') === false ? ' (read-only)' : '';
       return `${type} ${source} → ${textAt(mount, 'Destination') ?? ''}${end}`;
     }),
-    ports: Object.entries(objectAt(host, 'PortBindings')).flatMap(([port, places]) =>
-      (Array.isArray(places) ? places : []).map(
-        (place) => `${textAt(place, 'HostPort') || 'chosen by the engine'} → ${port}`,
+    ports: Object.entries(objectAt(host, 'PortBindings')).flatMap(([port, bindings]) =>
+      (Array.isArray(bindings) ? bindings : []).map(
+        (binding) => `${textAt(binding, 'HostPort') || 'chosen by the engine'} → ${port}`,
       ),
     ),
-    networks: networksOf(value),
+    networks: containerNetworks(value),
   };
 }
 
 /** Returns a container's state for the tree (`running`, `exited with 1`, `unhealthy`), and its severity. */
 export function containerState(value: unknown): {
-  words: string;
+  text: string;
   state: 'good' | 'warning' | 'bad';
 } {
   const state = objectAt(value, 'State');
@@ -51,12 +51,12 @@ export function containerState(value: unknown): {
   const health = textAt(state, 'Health', 'Status');
   const code = Number(state.ExitCode ?? 0);
   if (status === 'running') {
-    const isIll = health === 'unhealthy';
-    return { words: isIll ? 'unhealthy' : 'running', state: isIll ? 'bad' : 'good' };
+    const isUnhealthy = health === 'unhealthy';
+    return { text: isUnhealthy ? 'unhealthy' : 'running', state: isUnhealthy ? 'bad' : 'good' };
   }
-  if (status === 'exited' && code !== 0) return { words: `exited with ${code}`, state: 'warning' };
-  const isQuiet = status === 'exited' || status === 'created';
-  return { words: status, state: isQuiet ? 'good' : 'warning' };
+  if (status === 'exited' && code !== 0) return { text: `exited with ${code}`, state: 'warning' };
+  const isIdle = status === 'exited' || status === 'created';
+  return { text: status, state: isIdle ? 'good' : 'warning' };
 }
 
 /** A folder or file of the engine's machine that a container mounts. */
@@ -69,7 +69,7 @@ export interface BindMount {
 }
 
 /** Lists the bind mounts whose sources are not backed up as a config or secret. */
-export function otherMounts(definitions: readonly Definition[]): BindMount[] {
+export function unsavedBindMounts(definitions: readonly Definition[]): BindMount[] {
   const files = new Set(
     definitions.flatMap(({ kind, name, node }) =>
       node !== undefined && (kind === 'config' || kind === 'secret') ? [`${node}/${name}`] : [],
@@ -95,7 +95,7 @@ export function bindMounts(definitions: readonly Definition[]): BindMount[] {
 }
 
 /** Returns a note for each bind mount source, saying that it is not in the backup. */
-export function bindNotes(mounts: readonly BindMount[]): string[] {
+export function bindMountNotes(mounts: readonly BindMount[]): string[] {
   const users = new Map<string, string[]>();
   for (const { source, container } of mounts) {
     const known = users.get(source) ?? [];
@@ -108,8 +108,10 @@ export function bindNotes(mounts: readonly BindMount[]): string[] {
 }
 
 /** Returns a container's labels without Compose's internal ones. */
-export function ownLabels(value: unknown): Record<string, string> {
+export function containerUserLabels(value: unknown): Record<string, string> {
   return Object.fromEntries(
-    Object.entries(labelsOf(value)).filter(([key]) => !key.startsWith('com.docker.compose.')),
+    Object.entries(containerLabels(value)).filter(
+      ([key]) => !key.startsWith('com.docker.compose.'),
+    ),
   );
 }

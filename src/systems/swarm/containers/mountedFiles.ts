@@ -1,19 +1,19 @@
 import { posix } from 'node:path';
-import { someText } from '../../../text/figures';
+import { truncatedListText } from '../../../text/figures';
 import type { NodeEngine } from '../../shared/docker/cluster/engines';
 import { unlessNotFound } from '../../shared/docker/engine/errors';
-import { onlyFile } from '../../shared/docker/engine/onlyFile';
+import { readFirstTarFile } from '../../shared/docker/engine/onlyFile';
 import { listAt, textAt, valueAt } from '../archive/jsonValues';
-import { PROJECT_LABEL, stackIn, type Definition } from '../archive/layout';
-import { isTransient, labelsOf, nameOf } from './order';
+import { PROJECT_LABEL, stackFromLabels, type Definition } from '../archive/layout';
+import { isTransient, containerLabels, containerNameOf } from './order';
 
 type Value = Record<string, unknown>;
 
 /** The largest config that is backed up. A swarm accepts no larger one either. */
-const MOST_BYTES = 1_000_000;
+const MAX_CONFIG_BYTES = 1_000_000;
 const FOLDER_LABEL = 'com.docker.compose.project.working_dir';
 /** Where Compose mounts secrets. */
-const SECRETS = '/run/secrets/';
+const SECRETS_FOLDER = '/run/secrets/';
 /** File names that suggest a secret, wherever the file is mounted. */
 const SECRET_NAME = /secret|passw|token|credential|private|\.(env|key|pem|p12|pfx)$/i;
 
@@ -29,7 +29,7 @@ export interface MountedFile extends Value {
 }
 
 /** Returns the name of a mounted file's definition: its path without the leading slash. */
-export function fileName(path: string): string {
+export function mountedFileName(path: string): string {
   return path.slice(1);
 }
 
@@ -57,7 +57,7 @@ export async function readMountedFiles(
     secrets: new Map<string, MountedFile>(),
   };
   for (const container of containers) {
-    const labels = labelsOf(container);
+    const labels = containerLabels(container);
     const folder = labels[FOLDER_LABEL];
     if (folder === undefined || isTransient(container)) continue;
     for (const mount of listAt(container, 'Mounts')) {
@@ -65,29 +65,29 @@ export async function readMountedFiles(
       const target = textAt(mount, 'Destination') ?? '';
       const isReadOnly = valueAt(mount, 'RW') === false;
       if (textAt(mount, 'Type') !== 'bind' || !isReadOnly || !path.startsWith('/')) continue;
-      const isSecret = target.startsWith(SECRETS) || SECRET_NAME.test(`${path}\n${target}`);
+      const isSecret = target.startsWith(SECRETS_FOLDER) || SECRET_NAME.test(`${path}\n${target}`);
       if (!isSecret && !path.startsWith(`${folder}/`)) continue;
-      const known = found[isSecret ? 'secrets' : 'configs'];
-      const same = known.get(path);
-      if (same !== undefined) {
-        same.Containers.push(nameOf(container));
+      const filesByPath = found[isSecret ? 'secrets' : 'configs'];
+      const existing = filesByPath.get(path);
+      if (existing !== undefined) {
+        existing.Containers.push(containerNameOf(container));
         continue;
       }
       const id = textAt(container, 'Id') ?? '';
       const request = { query: { path: target }, purpose: `read ${path}`, signal };
       const reply = await unlessNotFound(engine.stream(`/containers/${id}/archive`, request));
       // The file or the container may have been deleted.
-      const file = reply && (await onlyFile(reply.body, isSecret ? 0 : MOST_BYTES));
+      const file = reply && (await readFirstTarFile(reply.body, isSecret ? 0 : MAX_CONFIG_BYTES));
       if (file === undefined) continue;
-      const project = stackIn(labels) ?? '';
-      known.set(path, {
+      const project = stackFromLabels(labels) ?? '';
+      filesByPath.set(path, {
         Spec: {
-          Name: fileName(path),
+          Name: mountedFileName(path),
           Labels: { [PROJECT_LABEL]: project },
           ...(!isSecret && { Data: file.bytes.toString('base64') }),
         },
         File: file.header,
-        Containers: [nameOf(container)],
+        Containers: [containerNameOf(container)],
       });
     }
   }
@@ -126,5 +126,5 @@ export function projectFilesText(
     kind === 'config' && node !== undefined ? [`/${name} on ${node}`] : [],
   );
   if (files.length === 0) return undefined;
-  return `Files of Compose projects: ${someText(files)}.`;
+  return `Files of Compose projects: ${truncatedListText(files)}.`;
 }

@@ -3,49 +3,56 @@ import {
   isObject,
   listAt,
   objectAt,
-  picked,
+  pickKeys,
   sortedBy,
   textAt,
-  without,
+  omitKeys,
   type Json,
   type JsonObject,
 } from '../archive/jsonValues';
-import { withNames, type ContainerNames, type Naming } from './references';
+import { withTargetNames, type ContainerNames, type NameMapping } from './references';
 
 /** Fields of `Config` that are the container's own settings. */
-const SETTINGS = [
+const CONFIG_SETTINGS = [
   ...['Hostname', 'Domainname', 'User', 'Env', 'Cmd', 'Entrypoint', 'WorkingDir', 'Healthcheck'],
   ...['Labels', 'StopSignal', 'StopTimeout', 'Tty', 'OpenStdin', 'StdinOnce', 'Shell'],
 ];
 /** Fields of `HostConfig` that repeat `Mounts`, or only describe where the container was created. */
-const REPEATED = ['Binds', 'Mounts', 'ContainerIDFile', 'ConsoleSize', 'VolumesFrom'];
+const REDUNDANT_HOST_FIELDS = ['Binds', 'Mounts', 'ContainerIDFile', 'ConsoleSize', 'VolumesFrom'];
 /** Fields for which zero differs from absent. */
 const KEPT_ZERO = new Set(['MemorySwappiness', 'StopTimeout']);
 /** Maps with user-defined keys and values. */
-const FREE = new Set(['Labels', 'DriverOpts', 'Sysctls', 'Tmpfs', 'Annotations', 'StorageOpt']);
+const USER_MAPS = new Set([
+  'Labels',
+  'DriverOpts',
+  'Sysctls',
+  'Tmpfs',
+  'Annotations',
+  'StorageOpt',
+]);
 
 /**
  * Returns a container's requested settings, without those that the engine fills in, so that two containers can be
  * compared.
  */
-export function containerBody(
+export function portableContainerBody(
   container: JsonObject,
   names: ContainerNames,
-  naming?: Naming,
+  naming?: NameMapping,
 ): JsonObject {
-  const value = withNames(container, names, naming);
+  const value = withTargetNames(container, names, naming);
   const config = objectAt(value, 'Config');
   const host = objectAt(value, 'HostConfig');
   // These mean the same. Which one an engine reports depends on its version.
   if (host.NetworkMode === 'default') host.NetworkMode = 'bridge';
   const id = (textAt(container, 'Id') ?? '').slice(0, 12);
   const networks = Object.entries(objectAt(value, 'NetworkSettings', 'Networks'));
-  return said({
+  return withoutEmptyValues({
     Name: (textAt(value, 'Name') ?? '').replace(/^\//, ''),
     Image: textAt(config, 'Image') ?? '',
-    ...picked(config, ...SETTINGS),
+    ...pickKeys(config, ...CONFIG_SETTINGS),
     ExposedPorts: Object.keys(objectAt(config, 'ExposedPorts')).sort(),
-    HostConfig: without(host, ...REPEATED),
+    HostConfig: omitKeys(host, ...REDUNDANT_HOST_FIELDS),
     Mounts: sortedBy(
       [
         ...listAt(value, 'Mounts').map(mountBody),
@@ -73,19 +80,19 @@ function mountBody(mount: Json): JsonObject {
 /** Returns the requested settings of a network endpoint: aliases, static addresses and links. */
 export function endpointBody(endpoint: Json, shortId: string): JsonObject {
   const body = isObject(endpoint)
-    ? picked(endpoint, 'IPAMConfig', 'Links', 'Aliases', 'DriverOpts', 'GwPriority')
+    ? pickKeys(endpoint, 'IPAMConfig', 'Links', 'Aliases', 'DriverOpts', 'GwPriority')
     : {};
   // Engines before 25 add the ID as an alias.
   body.Aliases = [...new Set(listAt(body, 'Aliases'))].filter((alias) => alias !== shortId);
-  return said(body) as JsonObject;
+  return withoutEmptyValues(body) as JsonObject;
 }
 
 /** Removes empty, null and zero values. */
-function said(value: Json): Json {
+function withoutEmptyValues(value: Json): Json {
   if (!isObject(value)) return value;
   const kept: JsonObject = {};
   for (const [key, item] of Object.entries(value)) {
-    const inner = FREE.has(key) ? item : said(item);
+    const inner = USER_MAPS.has(key) ? item : withoutEmptyValues(item);
     const isZero = (inner === 0 || inner === false) && !KEPT_ZERO.has(key);
     if (!isEmpty(inner) && !isZero) kept[key] = inner;
   }

@@ -1,6 +1,6 @@
 import {
-  copyOf,
-  drop,
+  cloneJson,
+  deleteKey,
   isObject,
   listAt,
   objectAt,
@@ -10,13 +10,13 @@ import {
 } from '../archive/jsonValues';
 
 /** Maps the names that a container refers to onto their names on the target. */
-export interface Naming {
+export interface NameMapping {
   network(name: string): string;
   volume(name: string): string;
   container(name: string): string;
 }
 
-const SAME: Naming = {
+const UNCHANGED_NAMES: NameMapping = {
   network: (name) => name,
   volume: (name) => name,
   container: (name) => name,
@@ -26,26 +26,26 @@ const SAME: Naming = {
 export type ContainerNames = ReadonlyMap<string, string>;
 
 /** Fields of `HostConfig` that may name a container whose namespace is shared. */
-const SHARED = ['NetworkMode', 'PidMode', 'IpcMode'] as const;
+const NAMESPACE_FIELDS = ['NetworkMode', 'PidMode', 'IpcMode'] as const;
 /** Networks that every engine has. */
-const BUILT_IN = new Set(['default', 'bridge', 'host', 'none', 'nat']);
+const BUILT_IN_NETWORKS = new Set(['default', 'bridge', 'host', 'none', 'nat']);
 
 /** Returns the name of a container's main network. Undefined for a built-in network or another container's. */
 export function mainNetwork(value: unknown): string | undefined {
   const mode = textAt(value, 'HostConfig', 'NetworkMode') ?? 'default';
-  return BUILT_IN.has(mode) || mode.startsWith('container:') ? undefined : mode;
+  return BUILT_IN_NETWORKS.has(mode) || mode.startsWith('container:') ? undefined : mode;
 }
 
 /** Lists a container's networks, except built-in ones. */
-export function networksOf(value: unknown): string[] {
+export function containerNetworks(value: unknown): string[] {
   const names = Object.keys(objectAt(value, 'NetworkSettings', 'Networks'));
   const main = mainNetwork(value);
   const all = main === undefined ? names : [main, ...names];
-  return [...new Set(all)].filter((name) => !BUILT_IN.has(name));
+  return [...new Set(all)].filter((name) => !BUILT_IN_NETWORKS.has(name));
 }
 
 /** Lists the volumes that a container mounts, including unnamed ones. */
-export function volumesOf(value: unknown): string[] {
+export function containerVolumes(value: unknown): string[] {
   return listAt(value, 'Mounts').flatMap((mount) => {
     const name = textAt(mount, 'Name');
     return textAt(mount, 'Type') === 'volume' && name !== undefined ? [name] : [];
@@ -53,15 +53,15 @@ export function volumesOf(value: unknown): string[] {
 }
 
 /** Lists the containers that a container refers to. They must exist first, and Compose starts them first. */
-export function containersOf(value: unknown, names: ContainerNames): string[] {
+export function referencedContainers(value: unknown, names: ContainerNames): string[] {
   const host = objectAt(value, 'HostConfig');
   const nameOf = (reference: string) => names.get(reference) ?? reference;
-  const found = SHARED.flatMap((field) => {
+  const found = NAMESPACE_FIELDS.flatMap((field) => {
     const reference = /^container:(.+)$/.exec(textAt(host, field) ?? '')?.[1];
     return reference === undefined ? [] : [nameOf(reference)];
   });
-  for (const from of texts(host, 'VolumesFrom')) found.push(nameOf(from.split(':')[0] ?? ''));
-  for (const link of texts(host, 'Links')) found.push(plainLink(link).split(':')[0] ?? '');
+  for (const from of stringsAt(host, 'VolumesFrom')) found.push(nameOf(from.split(':')[0] ?? ''));
+  for (const link of stringsAt(host, 'Links')) found.push(plainLink(link).split(':')[0] ?? '');
   return found;
 }
 
@@ -77,27 +77,32 @@ function plainLink(link: string): string {
  * Copies a container, replacing IDs with the names on the target. Unnamed volumes are mounted by the name that the
  * engine gave them, because the container would otherwise get new, empty ones.
  */
-export function withNames(
+export function withTargetNames(
   container: JsonObject,
   names: ContainerNames,
-  naming: Naming = SAME,
+  naming: NameMapping = UNCHANGED_NAMES,
 ): JsonObject {
-  const value = copyOf(container) as JsonObject;
+  const value = cloneJson(container) as JsonObject;
   const host = objectAt(value, 'HostConfig');
-  const other = (reference: string) => naming.container(names.get(reference) ?? reference);
+  const targetContainer = (reference: string) =>
+    naming.container(names.get(reference) ?? reference);
   const main = mainNetwork(value);
-  for (const field of SHARED) {
+  for (const field of NAMESPACE_FIELDS) {
     const reference = /^container:(.+)$/.exec(textAt(host, field) ?? '')?.[1];
-    if (reference !== undefined) host[field] = `container:${other(reference)}`;
+    if (reference !== undefined) host[field] = `container:${targetContainer(reference)}`;
   }
   if (main !== undefined) host.NetworkMode = naming.network(main);
   if (Array.isArray(host.VolumesFrom)) {
-    host.VolumesFrom = texts(host, 'VolumesFrom').map((from) => from.replace(/^[^:]+/, other));
+    host.VolumesFrom = stringsAt(host, 'VolumesFrom').map((from) =>
+      from.replace(/^[^:]+/, targetContainer),
+    );
   }
   if (Array.isArray(host.Links)) {
-    host.Links = texts(host, 'Links').map((link) => plainLink(link).replace(/^[^:]+/, other));
+    host.Links = stringsAt(host, 'Links').map((link) =>
+      plainLink(link).replace(/^[^:]+/, targetContainer),
+    );
   }
-  nameVolumes(value, host, naming);
+  renameVolumeMounts(value, host, naming);
   const settings = objectAt(value, 'NetworkSettings');
   settings.Networks = Object.fromEntries(
     Object.entries(objectAt(settings, 'Networks')).map(([name, endpoint]) => [
@@ -105,21 +110,21 @@ export function withNames(
       endpoint,
     ]),
   );
-  dropGivenHostname(value, host);
+  dropGeneratedHostname(value, host);
   return value;
 }
 
-function nameVolumes(value: JsonObject, host: JsonObject, naming: Naming): void {
+function renameVolumeMounts(value: JsonObject, host: JsonObject, naming: NameMapping): void {
   const covered = new Set<string>();
   if (Array.isArray(host.Binds)) {
-    host.Binds = texts(host, 'Binds').map((bind) => {
+    host.Binds = stringsAt(host, 'Binds').map((bind) => {
       const [source = '', target = ''] = bind.split(':');
       covered.add(target);
       return source.startsWith('/') ? bind : bind.replace(/^[^:]+/, (name) => naming.volume(name));
     });
   }
-  const given = listAt(value, 'Mounts').filter(isObject);
-  for (const mount of given) {
+  const actualMounts = listAt(value, 'Mounts').filter(isObject);
+  for (const mount of actualMounts) {
     const name = textAt(mount, 'Name');
     if (mount.Type === 'volume' && name !== undefined) mount.Name = naming.volume(name);
   }
@@ -127,11 +132,11 @@ function nameVolumes(value: JsonObject, host: JsonObject, naming: Naming): void 
   for (const mount of mounts) {
     if (mount.Type !== 'volume') continue;
     const target = textAt(mount, 'Target') ?? '';
-    const there = given.find((one) => one.Destination === target);
-    mount.Source = textAt(there, 'Name') ?? naming.volume(textAt(mount, 'Source') ?? '');
+    const actual = actualMounts.find((one) => one.Destination === target);
+    mount.Source = textAt(actual, 'Name') ?? naming.volume(textAt(mount, 'Source') ?? '');
   }
   for (const mount of mounts) covered.add(textAt(mount, 'Target') ?? '');
-  const nameless = given.flatMap((mount): Json[] => {
+  const nameless = actualMounts.flatMap((mount): Json[] => {
     const target = textAt(mount, 'Destination') ?? '';
     if (mount.Type !== 'volume' || covered.has(target)) return [];
     return [
@@ -147,14 +152,14 @@ function nameVolumes(value: JsonObject, host: JsonObject, naming: Naming): void 
 }
 
 /** Removes a host name that the engine chose: the start of the ID, or the machine's name. */
-function dropGivenHostname(value: JsonObject, host: JsonObject): void {
+function dropGeneratedHostname(value: JsonObject, host: JsonObject): void {
   const config = objectAt(value, 'Config');
   const mode = textAt(host, 'NetworkMode') ?? '';
   const isShared = mode === 'host' || mode.startsWith('container:') || host.UTSMode === 'host';
   const id = textAt(value, 'Id') ?? '';
-  if (isShared || config.Hostname === id.slice(0, 12)) drop(config, 'Hostname');
+  if (isShared || config.Hostname === id.slice(0, 12)) deleteKey(config, 'Hostname');
 }
 
-function texts(parent: JsonObject, key: string): string[] {
+function stringsAt(parent: JsonObject, key: string): string[] {
   return listAt(parent, key).filter((item) => typeof item === 'string');
 }

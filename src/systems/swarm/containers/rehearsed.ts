@@ -1,6 +1,6 @@
 import type { RestoreChoices } from '../../../core/model';
 import type { Definition } from '../archive/layout';
-import { answered, cannot, CODES, type Decision } from '../restore/model';
+import { answeredYes, cannotRestore, BLOCKER_CODES, type Decision } from '../restore/model';
 
 /**
  * The answer that makes a restore skip containers, their networks and their mounted files. Rehearsals set it, because
@@ -9,12 +9,12 @@ import { answered, cannot, CODES, type Decision } from '../restore/model';
 export const WITHOUT_CONTAINERS = 'withoutContainers';
 
 /** Returns the decision for an object that a rehearsal skips, or undefined if it is not skipped. */
-export function notRehearsed(
+export function skippedInRehearsal(
   { kind, node }: Definition,
   choices: RestoreChoices,
 ): Decision | undefined {
-  if (node === undefined || kind === 'volume' || !answered(choices, WITHOUT_CONTAINERS)) {
+  if (node === undefined || kind === 'volume' || !answeredYes(choices, WITHOUT_CONTAINERS)) {
     return undefined;
   }
-  return cannot(CODES.dependencyMissing, 'Rehearsals do not start containers.');
+  return cannotRestore(BLOCKER_CODES.dependencyMissing, 'Rehearsals do not start containers.');
 }

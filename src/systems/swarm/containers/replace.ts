@@ -3,25 +3,25 @@ import { isCancellation, messageOf } from '../../../core/errors';
 import type { Log, RunContext } from '../../../core/ports';
 import { listText } from '../../../text/figures';
 import type { ClusterEngines } from '../../shared/docker/cluster/engines';
-import { remove } from '../../shared/docker/cluster/helperContainers';
+import { removeEngineObject } from '../../shared/docker/cluster/helperContainers';
 import {
   removeJournal,
   journalFields,
-  readRuns,
+  readStoredRuns,
   RunJournal,
-  type LeftRun,
+  type StoredRun,
 } from '../../shared/docker/cluster/journal';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { unlessNotFound } from '../../shared/docker/engine/errors';
 import { objectAt, type JsonObject } from '../archive/jsonValues';
-import { nameOf } from './order';
+import { containerNameOf } from './order';
 
 /** The time limit for steps that must run even after a cancel. A container can take long to stop. */
-const MUST = 120_000;
+const UNCANCELLABLE_TIMEOUT_MS = 120_000;
 /** The time that a container gets to stop, unless it sets its own. */
-const STOP = 10;
+const DEFAULT_STOP_SECONDS = 10;
 
-const after = (name: string) => `${name}-before-restore`;
+const retiredName = (name: string) => `${name}-before-restore`;
 
 /** @param extraSeconds added to the usual time limit */
 async function post(
@@ -29,10 +29,10 @@ async function post(
   path: string,
   purpose: string,
   query: Record<string, string | number> = {},
-  seconds = 0,
+  extraSeconds = 0,
 ): Promise<void> {
-  const signal = AbortSignal.timeout(MUST + seconds * 1000);
-  const timeout = MUST / 1000 + seconds;
+  const signal = AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS + extraSeconds * 1000);
+  const timeout = UNCANCELLABLE_TIMEOUT_MS / 1000 + extraSeconds;
   const { body } = await engine.stream(path, { method: 'POST', query, purpose, signal, timeout });
   body.destroy();
 }
@@ -42,8 +42,11 @@ export async function startContainer(engine: DockerEngine, id: string, name: str
   await post(engine, `/containers/${id}/start`, `start the container ${name}`);
 }
 
-async function inspect(engine: DockerEngine, id: string): Promise<JsonObject | undefined> {
-  const request = { purpose: 'look at a container', signal: AbortSignal.timeout(MUST) };
+async function inspectContainer(engine: DockerEngine, id: string): Promise<JsonObject | undefined> {
+  const request = {
+    purpose: 'look at a container',
+    signal: AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS),
+  };
   return unlessNotFound(
     engine.json<JsonObject>(`/containers/${encodeURIComponent(id)}/json`, request),
   );
@@ -65,36 +68,39 @@ export async function replaceContainer(
   const { id, name, made } = entry;
   try {
     await post(engine, `/containers/${id}/rename`, `rename the container ${name}`, {
-      name: after(name),
+      name: retiredName(name),
     });
-    await stop(engine, id, name);
+    await stopContainer(engine, id, name);
     await post(engine, `/containers/${made}/rename`, `name ${name}`, { name });
     if (start) await startContainer(engine, made, name);
   } catch (error) {
-    await putBack(engine, entry);
+    await rollBackReplacement(engine, entry);
     await journal.drop(id);
     throw error;
   }
   await journal.add({ ...entry, done: true });
-  await remove(engine, `/containers/${id}`, { force: true, v: false });
+  await removeEngineObject(engine, `/containers/${id}`, { force: true, v: false });
   await journal.drop(id);
 }
 
-async function stop(engine: DockerEngine, id: string, name: string): Promise<void> {
-  const now = await inspect(engine, id);
-  const seconds = Number(objectAt(now, 'Config').StopTimeout ?? STOP);
+async function stopContainer(engine: DockerEngine, id: string, name: string): Promise<void> {
+  const now = await inspectContainer(engine, id);
+  const seconds = Number(objectAt(now, 'Config').StopTimeout ?? DEFAULT_STOP_SECONDS);
   await post(engine, `/containers/${id}/stop`, `stop the container ${name}`, {}, seconds);
 }
 
 /** Puts the existing container back, and deletes its replacement. @returns false if the existing one is gone */
-async function putBack(
+async function rollBackReplacement(
   engine: DockerEngine,
   { id, name, running, made }: ReplacedEntry,
 ): Promise<boolean> {
-  await remove(engine, `/containers/${encodeURIComponent(made)}`, { force: true, v: false });
-  const old = await inspect(engine, id);
+  await removeEngineObject(engine, `/containers/${encodeURIComponent(made)}`, {
+    force: true,
+    v: false,
+  });
+  const old = await inspectContainer(engine, id);
   if (old === undefined) return false;
-  if (nameOf(old) !== name) {
+  if (containerNameOf(old) !== name) {
     // If another container has taken the name meanwhile, the engine refuses and both are kept.
     await post(engine, `/containers/${id}/rename`, `name ${name} again`, { name });
   }
@@ -104,8 +110,10 @@ async function putBack(
 
 /** Lists the containers that interrupted restores left stopped or renamed. */
 export async function interruptedReplacements({ journals }: ClusterEngines): Promise<string[]> {
-  const left = (await readReplacements(replaceFolder(journals))).filter(({ alive }) => !alive);
-  return left.map(({ since, replaced }) =>
+  const interrupted = (await readReplacements(replaceJournalFolder(journals))).filter(
+    ({ alive }) => !alive,
+  );
+  return interrupted.map(({ since, replaced }) =>
     replaced.length === 0
       ? `a restore of ${since} was cut off`
       : `a restore of ${since} was cut off while it replaced ${listText(replaced.map(({ name }) => name))}`,
@@ -117,12 +125,12 @@ export async function resumeReplacements(
   connections: ClusterEngines,
   { signal, log }: Pick<RunContext, 'signal'> & { log: Log },
 ): Promise<string[]> {
-  const folder = replaceFolder(connections.journals);
-  const left = (await readReplacements(folder)).filter(({ alive }) => !alive);
-  if (left.length === 0) return [];
+  const folder = replaceJournalFolder(connections.journals);
+  const interrupted = (await readReplacements(folder)).filter(({ alive }) => !alive);
+  if (interrupted.length === 0) return [];
   const { all } = await connections.reach(signal, log);
-  const said: string[] = [];
-  for (const { path, replaced } of left) {
+  const messages: string[] = [];
+  for (const { path, replaced } of interrupted) {
     let isClean = true;
     for (const entry of replaced) {
       const { id, name, node, done } = entry;
@@ -130,20 +138,20 @@ export async function resumeReplacements(
         const on = all.find((one) => one.node === node);
         if (on === undefined) throw new Error(`the engine of ${node} was not reached`);
         if (done) {
-          await remove(on.engine, `/containers/${id}`, { force: true, v: false });
-          said.push(`Container ${name} had been replaced; the previous one was removed.`);
-        } else if (await putBack(on.engine, entry)) {
-          said.push(`Container ${name} is as it was before the restore.`);
+          await removeEngineObject(on.engine, `/containers/${id}`, { force: true, v: false });
+          messages.push(`Container ${name} had been replaced; the previous one was removed.`);
+        } else if (await rollBackReplacement(on.engine, entry)) {
+          messages.push(`Container ${name} is as it was before the restore.`);
         }
       } catch (error) {
         if (isCancellation(error)) throw error;
         isClean = false;
-        said.push(`Container ${name} can't be put back now: ${messageOf(error)}`);
+        messages.push(`Container ${name} can't be put back now: ${messageOf(error)}`);
       }
     }
     if (isClean) await removeJournal(path, folder);
   }
-  return said;
+  return messages;
 }
 
 const entrySchema = z.object({
@@ -162,7 +170,7 @@ const entrySchema = z.object({
 export type ReplacedEntry = z.infer<typeof entrySchema>;
 
 const journalSchema = z.object({ ...journalFields, replaced: z.array(entrySchema) });
-export type LeftReplacement = LeftRun<z.infer<typeof journalSchema>>;
+export type RecordedReplacement = StoredRun<z.infer<typeof journalSchema>>;
 
 /** Records the containers that a restore is replacing, so that the next run can put them back after a crash. */
 export class ReplaceJournal extends RunJournal<ReplacedEntry> {
@@ -172,7 +180,7 @@ export class ReplaceJournal extends RunJournal<ReplacedEntry> {
 
   /** Begins a run's journal; it is on the disk when this resolves. */
   static begin(folder: string, log: Pick<Log, 'warn'>): Promise<ReplaceJournal> {
-    return new ReplaceJournal(folder).begun(log);
+    return new ReplaceJournal(folder).start(log);
   }
 
   protected override content(replaced: readonly ReplacedEntry[]): Record<string, unknown> {
@@ -181,11 +189,11 @@ export class ReplaceJournal extends RunJournal<ReplacedEntry> {
 }
 
 /** Returns the folder of these journals, next to the cluster's other journals. */
-export function replaceFolder(journals: string): string {
+export function replaceJournalFolder(journals: string): string {
   return `${journals}-containers`;
 }
 
 /** Reads the journals, oldest first. */
-function readReplacements(folder: string): Promise<LeftReplacement[]> {
-  return readRuns(folder, journalSchema);
+function readReplacements(folder: string): Promise<RecordedReplacement[]> {
+  return readStoredRuns(folder, journalSchema);
 }

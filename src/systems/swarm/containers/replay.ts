@@ -1,35 +1,37 @@
-import { drop, objectAt, picked, textAt, type JsonObject } from '../archive/jsonValues';
+import { deleteKey, objectAt, pickKeys, textAt, type JsonObject } from '../archive/jsonValues';
 import { endpointBody } from './portable';
-import { mainNetwork, withNames, type ContainerNames, type Naming } from './references';
+import { mainNetwork, withTargetNames, type ContainerNames, type NameMapping } from './references';
 
-export interface ContainerReplay {
+export interface ContainerRequest {
   /** Body of `POST /containers/create`. */
   body: JsonObject;
   /**
    * Bodies for `POST /networks/NAME/connect` by network name, without the container's ID. Engines before API 1.44
    * accept only one network at creation.
    */
-  further: ReadonlyMap<string, JsonObject>;
+  extraNetworks: ReadonlyMap<string, JsonObject>;
 }
 
 /** Builds the requests that recreate a container. */
-export function replayContainer(
+export function buildContainerRequest(
   container: JsonObject,
   names: ContainerNames,
-  naming: Naming,
-): ContainerReplay {
-  const value = withNames(container, names, naming);
+  naming: NameMapping,
+): ContainerRequest {
+  const value = withTargetNames(container, names, naming);
   const id = (textAt(container, 'Id') ?? '').slice(0, 12);
   const config = objectAt(value, 'Config');
   const host = objectAt(value, 'HostConfig');
-  drop(host, 'ContainerIDFile');
+  deleteKey(host, 'ContainerIDFile');
   const main = mainNetwork(value);
   const endpoints = Object.entries(objectAt(value, 'NetworkSettings', 'Networks')).map(
     ([name, endpoint]) => [name, endpointBody(endpoint, id)] as const,
   );
   const first = endpoints.filter(([name]) => name === main);
-  const isOwn = ([name]: readonly [string, JsonObject]) =>
-    name !== main && name !== textAt(host, 'NetworkMode') && !(main === undefined && isUsual(name));
+  const isExtra = ([name]: readonly [string, JsonObject]) =>
+    name !== main &&
+    name !== textAt(host, 'NetworkMode') &&
+    !(main === undefined && isDefaultNetwork(name));
   return {
     body: {
       ...config,
@@ -38,28 +40,28 @@ export function replayContainer(
       HostConfig: host,
       NetworkingConfig: { EndpointsConfig: Object.fromEntries(first) },
     },
-    further: new Map(
-      endpoints.filter(isOwn).map(([name, endpoint]) => [name, { EndpointConfig: endpoint }]),
+    extraNetworks: new Map(
+      endpoints.filter(isExtra).map(([name, endpoint]) => [name, { EndpointConfig: endpoint }]),
     ),
   };
 }
 
 /** Whether it is the network of containers that specify none. */
-function isUsual(name: string): boolean {
+function isDefaultNetwork(name: string): boolean {
   return name === 'bridge' || name === 'nat';
 }
 
 /** Lists the host ports that a container publishes, as `8080/tcp`. Ports that the engine chooses are left out. */
 export function publishedPorts(value: unknown): string[] {
   const bindings = objectAt(value, 'HostConfig', 'PortBindings');
-  return Object.entries(bindings).flatMap(([port, places]) =>
-    (Array.isArray(places) ? places : []).flatMap((place) => {
-      const number = textAt(picked(place as JsonObject, 'HostPort'), 'HostPort') ?? '';
+  return Object.entries(bindings).flatMap(([port, hostBindings]) =>
+    (Array.isArray(hostBindings) ? hostBindings : []).flatMap((binding) => {
+      const number = textAt(pickKeys(binding as JsonObject, 'HostPort'), 'HostPort') ?? '';
       return number === '' || number === '0' ? [] : [`${number}/${port.split('/')[1] ?? 'tcp'}`];
     }),
   );
 }
 
-export function isRunning(value: unknown): boolean {
+export function isContainerRunning(value: unknown): boolean {
   return objectAt(value, 'State').Running === true;
 }

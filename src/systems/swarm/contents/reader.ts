@@ -1,15 +1,15 @@
-import { Notes, textNote } from '../../../core/contents/notes';
+import { ObjectRecords, textRecord } from '../../../core/contents/notes';
 import { pathName } from '../../../core/contents/pathName';
 import { maskSharePasswords } from '../../../core/redact';
 import type {
   Contents,
   ContentsReader,
-  PlainBytes,
-  Scratch,
+  ReadPlainRanges,
+  EncryptedTempFile,
   SnapshotReport,
-  Stretch,
+  ReadRange,
 } from '../../../core/ports';
-import { FileNotes } from '../../shared/tar/fileNotes';
+import { TarFileIndexer } from '../../shared/tar/fileNotes';
 import { SwarmChecker } from '../archive/checker';
 import {
   definitionId,
@@ -24,30 +24,32 @@ import { nameMapOf, portable, portableText, readableText } from '../archive/port
 import { textAt, toJson } from '../archive/jsonValues';
 
 /** Matches `NAME=value` in a definition's JSON if the name suggests a secret. */
-const SECRET = /"([^"=\s]*(?:pass|secret|token|key|credential)[^"=\s]*)=(?:[^"\\]|\\.)+"/gi;
+const SECRET_VARIABLE =
+  /"([^"=\s]*(?:pass|secret|token|key|credential)[^"=\s]*)=(?:[^"\\]|\\.)+"/gi;
 
 /**
  * Indexes a swarm backup for browsing: its definitions in portable form, and the files of its volumes, which are not
  * extracted.
  */
 export class SwarmContentsReader implements ContentsReader {
-  private readonly notes: Notes;
+  private readonly notes: ObjectRecords;
   private readonly checker: SwarmChecker;
   private readonly definitions: Definition[] = [];
   /** The archive offsets of each volume's pieces. -1 marks an all-zero piece that is not stored. */
   private readonly pieces = new Map<string, number[]>();
   /** The current content: a volume with its files, or a dump, which is a single file. */
   private open:
-    { name: string; files: FileNotes | undefined; pieces: number[]; bytes: number } | undefined;
+    | { name: string; files: TarFileIndexer | undefined; pieces: number[]; bytes: number }
+    | undefined;
   private chunk: Buffer = Buffer.alloc(0);
   private bytes = 0;
 
   /** @param plain gives access to the backup's bytes later */
   constructor(
-    scratch: Scratch,
-    private readonly plain: PlainBytes,
+    tempFile: EncryptedTempFile,
+    private readonly plain: ReadPlainRanges,
   ) {
-    this.notes = new Notes(scratch);
+    this.notes = new ObjectRecords(tempFile);
     this.checker = new SwarmChecker({
       definition: (definition) => void this.definitions.push(definition),
       contentBegin: (folder) => this.begin(folder),
@@ -79,23 +81,25 @@ export class SwarmContentsReader implements ContentsReader {
     for (const definition of this.definitions) {
       const described = portableText(portable(definition, names));
       const value = this.checker.secrets.get(definition.id);
-      const text = `${value === undefined ? described : withValue(described, readable(value))}\n`;
+      const text = `${value === undefined ? described : withValue(described, textOrBase64(value))}\n`;
       const shown = value === undefined ? text : `${withValue(described, '********')}\n`;
-      const masked = maskSharePasswords(shown.replace(SECRET, '"$1=********"'));
-      const note = textNote(definition.kind, text, masked);
+      const masked = maskSharePasswords(shown.replace(SECRET_VARIABLE, '"$1=********"'));
+      const note = textRecord(definition.kind, text, masked);
       const { fingerprint } = note;
       const data = configData(definition);
       this.notes.add(
         pathName(Buffer.from(definition.id)),
-        data === undefined ? note : { ...textNote(definition.kind, data, data), fingerprint },
+        data === undefined ? note : { ...textRecord(definition.kind, data, data), fingerprint },
       );
     }
     this.definitions.length = 0;
     const contents = this.notes.contents(this.plain, (path, from, into) =>
-      this.stretches(path, from, into),
+      this.archiveRanges(path, from, into),
     );
     const { manifest, summary } = this.checker;
-    return manifest === undefined ? contents : { ...contents, covers: coverOf(manifest, summary) };
+    return manifest === undefined
+      ? contents
+      : { ...contents, covers: coverageOf(manifest, summary) };
   }
 
   private begin(folder: string): void {
@@ -109,7 +113,7 @@ export class SwarmContentsReader implements ContentsReader {
     this.pieces.set(name, pieces);
     const files = isPlainContent(folder)
       ? undefined
-      : new FileNotes(
+      : new TarFileIndexer(
           (path, note) => this.notes.add(path, note),
           `The tar of ${folder}`,
           `${name}/`,
@@ -133,23 +137,23 @@ export class SwarmContentsReader implements ContentsReader {
     if (open === undefined) return;
     if (open.bytes % PIECE_BYTES === 0) {
       // The zeros of a hole do not come from the input chunk.
-      const isThere = slice.buffer === chunk.buffer;
-      open.pieces.push(isThere ? this.bytes + slice.byteOffset - chunk.byteOffset : -1);
+      const isStored = slice.buffer === chunk.buffer;
+      open.pieces.push(isStored ? this.bytes + slice.byteOffset - chunk.byteOffset : -1);
     }
     open.files?.push(slice);
     open.bytes += slice.length;
   }
 
   /** Maps a range of a volume's tar to ranges in the archive. Pieces that are not stored are filled with zeros. */
-  private stretches(path: string, from: number, into: Buffer): Stretch[] {
+  private archiveRanges(path: string, from: number, into: Buffer): ReadRange[] {
     const [, pieces = []] =
       [...this.pieces].find(([name]) => path === name || path.startsWith(`${name}/`)) ?? [];
-    const stretches: Stretch[] = [];
+    const stretches: ReadRange[] = [];
     for (let done = 0; done < into.length;) {
-      const place = (from + done) % PIECE_BYTES;
-      const part = into.subarray(done, done + PIECE_BYTES - place);
+      const offset = (from + done) % PIECE_BYTES;
+      const part = into.subarray(done, done + PIECE_BYTES - offset);
       const piece = pieces[Math.floor((from + done) / PIECE_BYTES)] ?? -1;
-      if (piece >= 0) stretches.push({ from: piece + place, into: part });
+      if (piece >= 0) stretches.push({ from: piece + offset, into: part });
       else part.fill(0);
       done += part.length;
     }
@@ -160,15 +164,17 @@ export class SwarmContentsReader implements ContentsReader {
 /**
  * Returns a test for whether a path is in the backup's scope. A backup can be limited to some objects, or lack volumes.
  */
-function coverOf(
+function coverageOf(
   { only, parts, volumes, left }: SwarmManifest,
   summary: SwarmSummary | undefined,
 ): NonNullable<Contents['covers']> {
   const folderOf = (id: string) => `${pathName(Buffer.from(id))}/`;
-  const cut = new Set(summary?.incomplete?.map(({ folder }) => folder));
-  const whole = volumes.filter(({ folder }) => !cut.has(folder)).map(({ id }) => folderOf(id));
+  const incomplete = new Set(summary?.incomplete?.map(({ folder }) => folder));
+  const complete = volumes
+    .filter(({ folder }) => !incomplete.has(folder))
+    .map(({ id }) => folderOf(id));
   const lacking = [
-    ...volumes.filter(({ folder }) => cut.has(folder)).map(({ id }) => folderOf(id)),
+    ...volumes.filter(({ folder }) => incomplete.has(folder)).map(({ id }) => folderOf(id)),
     ...left
       .filter(({ kind }) => kind === 'volume')
       .map(({ name, node }) => folderOf(definitionId('volume', name, node))),
@@ -177,7 +183,7 @@ function coverOf(
     if (path.startsWith('dump/')) return parts.includes('dumps');
     const isFile = path.startsWith('volume/') && path.split('/').length > 3;
     if (!isFile) return only === undefined && parts.includes('definitions');
-    if (whole.some((folder) => path.startsWith(folder))) return true;
+    if (complete.some((folder) => path.startsWith(folder))) return true;
     const isLeft = lacking.some((folder) => path.startsWith(folder));
     return only === undefined && parts.includes('volumes') && !isLeft;
   };
@@ -189,7 +195,7 @@ function withValue(described: string, value: string): string {
 }
 
 /** Returns a value as text, or as base64 if it is binary. */
-function readable(value: Buffer): string {
+function textOrBase64(value: Buffer): string {
   const base64 = value.toString('base64');
   return readableText(base64) ?? base64;
 }

@@ -7,20 +7,20 @@ import type { LeftOut } from '../archive/layout';
 const DUMP_LABEL = 'cluster-backup.dump';
 const LOAD_LABEL = 'cluster-backup.load';
 /** The name of a dump whose label has no name. */
-const ONLY = 'dump';
+const DEFAULT_DUMP_NAME = 'dump';
 
-const ALLOWED =
+const NAME_RULE =
   'A name has up to 63 letters, digits, "_", "." and "-", and starts with a letter or digit';
-const name = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/, ALLOWED);
+const name = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/, NAME_RULE);
 /** How many characters of an invalid name a message shows. */
-const SHOWN = 100;
+const MAX_SHOWN_CHARS = 100;
 
 /** The field `dumps` in a cluster's configuration. */
 export const dumpsField = z
   .array(
     z.strictObject({
       service: z.string().min(1).describe('Name of the service, e.g. "shop_db".'),
-      name: name.optional().describe(`Name of the dump. Default: "${ONLY}".`),
+      name: name.optional().describe(`Name of the dump. Default: "${DEFAULT_DUMP_NAME}".`),
       command: z
         .string()
         .min(1)
@@ -42,7 +42,7 @@ export const dumpsField = z
     'Dumps of databases that each backup contains. Instead, a service can have the labels `cluster-backup.dump` and ' +
       '`cluster-backup.load` with the same commands.',
   );
-type Configured = NonNullable<z.infer<typeof dumpsField>>;
+type ConfiguredDumps = NonNullable<z.infer<typeof dumpsField>>;
 
 /** A dump that a backup contains, and the commands that write and read it. */
 export interface DumpCommand {
@@ -62,7 +62,7 @@ export interface DumpCommand {
  */
 export function dumpCommands(
   definitions: readonly Definition[],
-  configured: Configured = [],
+  configured: ConfiguredDumps = [],
 ): DumpCommand[] {
   return definitions
     .filter(({ kind }) => kind === 'service' || kind === 'container')
@@ -70,10 +70,10 @@ export function dumpCommands(
       const service = definition.name;
       const { value } = definition;
       const serviceId = textAt(value, 'ID') ?? textAt(value, 'Id') ?? '';
-      const found = new Map(commandsIn(labelsIn(definition)).map((one) => [one.name, one]));
+      const found = new Map(parseDumpLabels(labelsIn(definition)).map((one) => [one.name, one]));
       for (const one of configured) {
         if (one.service !== service) continue;
-        const { name = ONLY, command, load } = one;
+        const { name = DEFAULT_DUMP_NAME, command, load } = one;
         found.set(name, { name, command, load });
       }
       return [...found.values()].map((one) => ({
@@ -88,7 +88,7 @@ export function dumpCommands(
 /** Dumps of the configuration whose service was not found: its name may be misspelled. */
 export function unknownDumps(
   definitions: readonly Definition[],
-  configured: Configured = [],
+  configured: ConfiguredDumps = [],
 ): LeftOut {
   const names = new Set(
     definitions.flatMap(({ kind, name }) =>
@@ -97,32 +97,35 @@ export function unknownDumps(
   );
   const unknown = configured.filter(({ service }) => !names.has(service));
   return {
-    left: unknown.map(({ service, name = ONLY }) => ({
+    left: unknown.map(({ service, name = DEFAULT_DUMP_NAME }) => ({
       kind: 'dump',
       name: `${service}/${name}`,
       reason: 'notKept',
       message: `No service or container called "${service}" was found. Check "dumps" in the configuration.`,
     })),
-    incomplete: unknown.map(({ service, name = ONLY }) => dumpId(service, name)),
+    incomplete: unknown.map(({ service, name = DEFAULT_DUMP_NAME }) => dumpId(service, name)),
   };
 }
 
 /** Reports dump labels with invalid names. Their commands do not run. */
 export function misnamedDumps(definitions: readonly Definition[]): LeftOut {
   const misnamed = definitions.flatMap((definition) =>
-    misnamedIn(labelsIn(definition)).map((given) => ({ service: definition.name, given })),
+    invalidDumpNames(labelsIn(definition)).map((dumpName) => ({
+      service: definition.name,
+      given: dumpName,
+    })),
   );
   return {
-    left: misnamed.map(({ service, given }) => {
-      const better = given.replace(/[^A-Za-z0-9_.-]+/g, '-').replace(/^[^A-Za-z0-9]+/, '');
+    left: misnamed.map(({ service, given: dumpName }) => {
+      const suggestion = dumpName.replace(/[^A-Za-z0-9_.-]+/g, '-').replace(/^[^A-Za-z0-9]+/, '');
       return {
         kind: 'dump',
-        name: `${service}/${given}`,
+        name: `${service}/${dumpName}`,
         reason: 'notKept',
-        message: `${ALLOWED}. Rename the label ${DUMP_LABEL}.${given}, e.g. to ${DUMP_LABEL}.${better.slice(0, 63) || ONLY}.`,
+        message: `${NAME_RULE}. Rename the label ${DUMP_LABEL}.${dumpName}, e.g. to ${DUMP_LABEL}.${suggestion.slice(0, 63) || DEFAULT_DUMP_NAME}.`,
       };
     }),
-    incomplete: misnamed.map(({ service, given }) => dumpId(service, given)),
+    incomplete: misnamed.map(({ service, given: dumpName }) => dumpId(service, dumpName)),
   };
 }
 
@@ -137,27 +140,33 @@ function labelsIn({ kind, value }: Definition): Readonly<Record<string, unknown>
 
 /** Whether there is a dump label, valid or not. */
 export function hasDumpLabels(labels: Readonly<Record<string, unknown>>): boolean {
-  return commandsIn(labels).length + misnamedIn(labels).length > 0;
+  return parseDumpLabels(labels).length + invalidDumpNames(labels).length > 0;
 }
 
 /** Returns the invalid names in dump labels. */
-function misnamedIn(labels: Readonly<Record<string, unknown>>): string[] {
+function invalidDumpNames(labels: Readonly<Record<string, unknown>>): string[] {
   return Object.keys(labels)
     .filter((label) => label.startsWith(`${DUMP_LABEL}.`))
     .map((label) => label.slice(DUMP_LABEL.length + 1))
-    .filter((given) => !name.safeParse(given).success)
-    .map((given) => given.slice(0, SHOWN));
+    .filter((dumpName) => !name.safeParse(dumpName).success)
+    .map((dumpName) => dumpName.slice(0, MAX_SHOWN_CHARS));
 }
 
-function commandsIn(
+function parseDumpLabels(
   labels: Readonly<Record<string, unknown>>,
 ): Pick<DumpCommand, 'name' | 'command' | 'load'>[] {
   return Object.entries(labels).flatMap(([label, command]) => {
-    const [, given] = /^cluster-backup\.dump(?:\.(.+))?$/.exec(label) ?? [];
-    const isDump = label === DUMP_LABEL || given !== undefined;
+    const [, dumpName] = /^cluster-backup\.dump(?:\.(.+))?$/.exec(label) ?? [];
+    const isDump = label === DUMP_LABEL || dumpName !== undefined;
     if (!isDump || typeof command !== 'string' || command.trim() === '') return [];
-    if (given !== undefined && !name.safeParse(given).success) return [];
-    const load = labels[given === undefined ? LOAD_LABEL : `${LOAD_LABEL}.${given}`];
-    return [{ name: given ?? ONLY, command, load: typeof load === 'string' ? load : undefined }];
+    if (dumpName !== undefined && !name.safeParse(dumpName).success) return [];
+    const load = labels[dumpName === undefined ? LOAD_LABEL : `${LOAD_LABEL}.${dumpName}`];
+    return [
+      {
+        name: dumpName ?? DEFAULT_DUMP_NAME,
+        command,
+        load: typeof load === 'string' ? load : undefined,
+      },
+    ];
   });
 }

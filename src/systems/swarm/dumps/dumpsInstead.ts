@@ -1,32 +1,35 @@
 import type { PlannedChange, RestorePlanItem } from '../../../core/plan';
-import { isActive, selectorOf } from '../../../core/restoreChoices';
+import { isActiveChange, selectorOf } from '../../../core/restoreChoices';
 import { listText } from '../../../text/figures';
 import { serviceSchema } from '../../shared/docker/cluster/wire';
 import type { Definition } from '../archive/layout';
-import { volumesOf } from '../containers/references';
-import { deviceOf, isInMemory } from '../restore/decideVolume';
-import type { Source } from '../restore/model';
-import { unnamedOf } from '../restore/unnamed';
-import { mountedVolumes, namesVolume } from '../volumes';
+import { containerVolumes } from '../containers/references';
+import { externalStorageOf, isInMemoryVolume } from '../restore/decideVolume';
+import type { RestoreSource } from '../restore/model';
+import { unnamedVolumesByService } from '../restore/unnamed';
+import { mountedVolumes, mountMatchesVolume } from '../volumes';
 
 /**
  * Suggests the dumps of services that get no data from this restore, because one of their volumes is not in the backup
  * or can't be restored. A database needs a moment before it accepts a dump, so dumps are loaded by a separate restore.
  */
-export function dumpsInstead(source: Source, changes: readonly PlannedChange[]): RestorePlanItem[] {
+export function suggestDumps(
+  source: RestoreSource,
+  changes: readonly PlannedChange[],
+): RestorePlanItem[] {
   const found = (source.manifest.dumps ?? []).flatMap((dump) => {
     const content = source.dumps.get(dump.id);
-    const isWhole = content?.sha256 !== undefined && content.refused === undefined;
-    const user = source.definitions.find(
+    const isComplete = content?.sha256 !== undefined && content.refused === undefined;
+    const workload = source.definitions.find(
       ({ kind, name }) => (kind === 'service' || kind === 'container') && name === dump.service,
     );
-    const change = changes.find(({ id }) => id === user?.id);
-    if (!isWhole || user === undefined || change?.chosen !== true) return [];
-    const lost = lostVolumes(user, source, changes);
-    return lost === undefined ? [] : [{ dump, lost, isActive: isActive(change) }];
+    const change = changes.find(({ id }) => id === workload?.id);
+    if (!isComplete || workload === undefined || change?.chosen !== true) return [];
+    const lost = volumesWithoutData(workload, source, changes);
+    return lost === undefined ? [] : [{ dump, lost, isActive: isActiveChange(change) }];
   });
   if (found.length === 0) return [];
-  const what = found.length === 1 ? 'dump' : 'dumps';
+  const noun = found.length === 1 ? 'dump' : 'dumps';
   const services = [...new Set(found.map(({ dump }) => dump.service))];
   const reasons = found.map(({ dump: { id, service }, lost }) =>
     lost.length === 0
@@ -37,8 +40,8 @@ export function dumpsInstead(source: Source, changes: readonly PlannedChange[]):
     {
       severity: found.some(({ isActive }) => isActive) ? 'warning' : 'info',
       code: 'swarm.dumpInstead',
-      title: `To restore the data of ${listText(services)}, load the ${what} afterwards`,
-      detail: `${reasons.join(' ')} This restore does not load dumps. Load the ${what} when the service runs.`,
+      title: `To restore the data of ${listText(services)}, load the ${noun} afterwards`,
+      detail: `${reasons.join(' ')} This restore does not load dumps. Load the ${noun} when the service runs.`,
       afterwards: {
         action: found.length === 1 ? 'Load Dump…' : 'Load Dumps…',
         only: found.map(({ dump: { id, service, name } }) =>
@@ -50,32 +53,34 @@ export function dumpsInstead(source: Source, changes: readonly PlannedChange[]):
 }
 
 /** Returns the volumes of a service that are restored without their data, or undefined if no data is missing. */
-function lostVolumes(
-  user: Definition,
-  source: Source,
+function volumesWithoutData(
+  workload: Definition,
+  source: RestoreSource,
   changes: readonly PlannedChange[],
 ): string[] | undefined {
   const mounts =
-    user.kind === 'container'
-      ? volumesOf(user.value)
-      : mountedVolumes(serviceSchema.parse(user.value));
-  if (mounts.length === 0) return unnamedOf(source).has(user.name) ? undefined : [];
+    workload.kind === 'container'
+      ? containerVolumes(workload.value)
+      : mountedVolumes(serviceSchema.parse(workload.value));
+  if (mounts.length === 0)
+    return unnamedVolumesByService(source).has(workload.name) ? undefined : [];
   const volumes = source.definitions.filter(
-    ({ kind, node }) => kind === 'volume' && (user.kind === 'service' || node === user.node),
+    ({ kind, node }) =>
+      kind === 'volume' && (workload.kind === 'service' || node === workload.node),
   );
   const isRestored = (volume: Definition) => {
     const content = source.contents.get(volume.id);
     const isStored = content !== undefined && content.refused === undefined;
     // External storage is available as soon as the volume exists, and tmpfs always starts empty.
-    const needsNone = isInMemory(volume) || deviceOf(volume) !== undefined;
-    if (!isStored) return needsNone;
+    const needsNoData = isInMemoryVolume(volume) || externalStorageOf(volume) !== undefined;
+    if (!isStored) return needsNoData;
     return !changes.some(
       ({ id, chosen, action }) => id === volume.id && chosen && action === 'cannot',
     );
   };
   const lost = mounts.filter((mount) => {
-    const own = volumes.filter(({ name }) => namesVolume(mount, name));
-    return own.length === 0 || !own.every(isRestored);
+    const matching = volumes.filter(({ name }) => mountMatchesVolume(mount, name));
+    return matching.length === 0 || !matching.every(isRestored);
   });
   return lost.length === 0 ? undefined : lost;
 }

@@ -18,23 +18,29 @@ export async function withoutImageLabels(
   signal: AbortSignal,
 ): Promise<Definition[]> {
   return Promise.all(
-    definitions.map(async (one) => {
-      const config = objectAt(one.value, 'Config');
+    definitions.map(async (definition) => {
+      const config = objectAt(definition.value, 'Config');
       const labels = objectAt(config, 'Labels');
-      const engine = engines.get(one.node ?? '');
-      if (one.kind !== 'container' || !hasDumpLabels(labels)) return one;
-      const image = textAt(one.value, 'Image') ?? '';
-      const ofImage = engine === undefined ? labels : await labelsOf(engine, image, signal);
-      const own = Object.entries(labels).filter(([key, value]) => ofImage[key] !== value);
+      const engine = engines.get(definition.node ?? '');
+      if (definition.kind !== 'container' || !hasDumpLabels(labels)) return definition;
+      const image = textAt(definition.value, 'Image') ?? '';
+      const imageLabels =
+        engine === undefined ? labels : await readImageLabels(engine, image, signal);
+      const containerLabels = Object.entries(labels).filter(
+        ([key, value]) => imageLabels[key] !== value,
+      );
       return {
-        ...one,
-        value: { ...one.value, Config: { ...config, Labels: Object.fromEntries(own) } },
+        ...definition,
+        value: {
+          ...definition.value,
+          Config: { ...config, Labels: Object.fromEntries(containerLabels) },
+        },
       };
     }),
   );
 }
 
-async function labelsOf(
+async function readImageLabels(
   engine: DockerEngine,
   image: string,
   signal: AbortSignal,

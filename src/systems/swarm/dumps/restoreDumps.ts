@@ -6,22 +6,22 @@ import type { ChangeResult, ItemSelector, RestoreChoices } from '../../../core/m
 import type { PlannedChange } from '../../../core/plan';
 import { info } from '../../../core/planLines';
 import type { ItemisedAdapter, ItemisedPlan, RunContext } from '../../../core/ports';
-import { isActive, isChosen } from '../../../core/restoreChoices';
+import { isActiveChange, isChosen } from '../../../core/restoreChoices';
 import { swarmErrors } from '../../shared/docker/cluster/errors';
 import { runInContainer } from '../../shared/docker/engine/exec';
 import { untilWritable } from '../../shared/untilWritable';
 import { textAt } from '../archive/jsonValues';
-import { INCOMPLETE } from '../archive/checker';
+import { INCOMPLETE_PREFIX } from '../archive/checker';
 import type { SwarmManifest } from '../archive/layout';
 import { walkSwarmArchive, type ContentSink } from '../archive/walkArchive';
 import type { SwarmConnections } from '../connections';
-import { refuseOther, sourceOf } from '../restore/source';
-import { CODES, type Source } from '../restore/model';
+import { assertContentUnchanged, buildRestoreSource } from '../restore/source';
+import { BLOCKER_CODES, type RestoreSource } from '../restore/model';
 import { readTarget } from '../restore/target';
-import { DUMP_TO, dumpFile, saveDump, whyNotSaved } from './saveDump';
-import { containerTasks, runningTasks, type RunningTask } from '../runningTasks';
+import { DUMP_FOLDER_ANSWER, dumpFile, saveDump, findSaveProblem } from './saveDump';
+import { containerTasks, listRunningTasks, type RunningTask } from '../runningTasks';
 
-const KIND = 'dump';
+const DUMP_KIND = 'dump';
 
 type Dump = NonNullable<SwarmManifest['dumps']>[number];
 type Request = Pick<Parameters<ItemisedAdapter['planChanges']>[0], 'choices' | 'content'>;
@@ -29,19 +29,19 @@ type Request = Pick<Parameters<ItemisedAdapter['planChanges']>[0], 'choices' | '
 /**
  * The key of the plan's answer that overrides the load command. The command in the backup may be missing or outdated.
  */
-function loadAnswer({ service, name }: Dump): string {
+function loadAnswerKey({ service, name }: Dump): string {
   return `load:${service}/${name}`;
 }
 
 /** Returns the dump with the load command that the user chose. */
-function withCommand(dump: Dump, { answers }: RestoreChoices): Dump {
-  const load = answers?.[loadAnswer(dump)] || dump.load;
+function withLoadCommand(dump: Dump, { answers }: RestoreChoices): Dump {
+  const load = answers?.[loadAnswerKey(dump)] || dump.load;
   return load === undefined ? dump : { ...dump, load };
 }
 
 /** Whether only dumps are selected. @throws `swarm.unknownItem` for dumps together with other objects */
-export function areDumps(only: readonly ItemSelector[] | undefined): boolean {
-  const dumps = (only ?? []).filter(({ kind }) => kind === KIND);
+export function selectsOnlyDumps(only: readonly ItemSelector[] | undefined): boolean {
+  const dumps = (only ?? []).filter(({ kind }) => kind === DUMP_KIND);
   if (dumps.length === 0) return false;
   if (dumps.length === only?.length) return true;
   throw swarmErrors.unknownItem({
@@ -51,24 +51,24 @@ export function areDumps(only: readonly ItemSelector[] | undefined): boolean {
 }
 
 /** Whether these are the changes of `planDumps`. */
-export function isOfDumps(changes: readonly PlannedChange[]): boolean {
-  return changes.some(({ kind }) => kind === KIND);
+export function areDumpChanges(changes: readonly PlannedChange[]): boolean {
+  return changes.some(({ kind }) => kind === DUMP_KIND);
 }
 
 /** Plans loading dumps into running services. Changes nothing. */
 export async function planDumps(
   swarm: SwarmConnections,
-  source: Source,
+  source: RestoreSource,
   { choices }: Request,
   context: RunContext,
 ): Promise<ItemisedPlan> {
-  const folder = choices.answers?.[DUMP_TO] || undefined;
-  const tasks = await (folder === undefined ? liveTasks(swarm, context) : undefined);
-  const wanted = (source.manifest.dumps ?? [])
+  const folder = choices.answers?.[DUMP_FOLDER_ANSWER] || undefined;
+  const tasks = await (folder === undefined ? readLiveTasks(swarm, context) : undefined);
+  const selectedDumps = (source.manifest.dumps ?? [])
     .filter((dump) => isChosen({ only: choices.only }, selectorOf(dump)))
-    .map((dump) => withCommand(dump, choices));
+    .map((dump) => withLoadCommand(dump, choices));
   const changes = await Promise.all(
-    wanted.map(async (dump): Promise<PlannedChange> => {
+    selectedDumps.map(async (dump): Promise<PlannedChange> => {
       const { bytes, refused } = source.dumps.get(dump.id) ?? {};
       const common = {
         ...selectorOf(dump),
@@ -77,14 +77,14 @@ export async function planDumps(
       };
       if (folder !== undefined) {
         const file = dumpFile(folder, dump.service, dump.name);
-        const reason = await whyNotSaved(folder, file);
+        const reason = await findSaveProblem(folder, file);
         const isCut = refused === undefined ? '' : ' The dump is not complete.';
         if (reason === undefined) {
           return { ...common, action: 'create', reason: `To ${file}.${isCut}` };
         }
         return { ...common, action: 'cannot', code: 'notSaved', reason };
       }
-      const problem = problemOf(dump, refused, tasks);
+      const problem = findLoadProblem(dump, refused, tasks);
       if (problem !== undefined) return { ...common, action: 'cannot', ...problem };
       return {
         ...common,
@@ -94,7 +94,9 @@ export async function planDumps(
       };
     }),
   );
-  const services = new Set(changes.filter(isActive).map(({ name }) => name.split('/')[0] ?? ''));
+  const services = new Set(
+    changes.filter(isActiveChange).map(({ name }) => name.split('/')[0] ?? ''),
+  );
   if (folder !== undefined) return { changes, items: [], safety: { parts: ['definitions'] } };
   return {
     changes,
@@ -106,13 +108,13 @@ export async function planDumps(
         {
           questions: [
             {
-              answer: DUMP_TO,
+              answer: DUMP_FOLDER_ANSWER,
               title: 'Write to this folder, and load nothing',
               value: tmpdir(),
               action: 'Write to Folder',
             },
-            ...wanted.map((dump) => ({
-              answer: loadAnswer(dump),
+            ...selectedDumps.map((dump) => ({
+              answer: loadAnswerKey(dump),
               title: `Command that reads the dump ${dump.service}/${dump.name} from its standard input`,
               ...defined({ value: dump.load }),
               action: 'Use This Command',
@@ -135,32 +137,37 @@ export async function applyDumps(
   { changes, choices, content, stream }: Parameters<ItemisedAdapter['applyChanges']>[0],
   context: RunContext,
 ): Promise<ChangeResult[]> {
-  const into = choices.answers?.[DUMP_TO] || undefined;
-  const tasks = into === undefined ? await liveTasks(swarm, context) : undefined;
+  const targetFolder = choices.answers?.[DUMP_FOLDER_ANSWER] || undefined;
+  const tasks = targetFolder === undefined ? await readLiveTasks(swarm, context) : undefined;
   const results = new Map<string, ChangeResult>();
-  let source: Source | undefined;
+  let source: RestoreSource | undefined;
   try {
     await walkSwarmArchive(stream, {
-      head: (head) => void (source = sourceOf(head, content)),
+      head: (head) => void (source = buildRestoreSource(head, content)),
       content(folder) {
         const dump = source?.manifest.dumps?.find((one) => one.folder === folder);
         const change = changes.find(({ id }) => id === dump?.id);
         if (source === undefined || dump === undefined || change === undefined) return undefined;
-        if (!isActive(change)) return undefined;
-        const known = source.dumps.get(dump.id);
-        const told = (result: ChangeResult) => void results.set(dump.id, result);
+        if (!isActiveChange(change)) return undefined;
+        const expected = source.dumps.get(dump.id);
+        const reportResult = (result: ChangeResult) => void results.set(dump.id, result);
         if (tasks === undefined) {
           context.progress({ phase: `Writing ${dump.id}` });
-          return saveDump(dump.id, dumpFile(into ?? '', dump.service, dump.name), known, told);
+          return saveDump(
+            dump.id,
+            dumpFile(targetFolder ?? '', dump.service, dump.name),
+            expected,
+            reportResult,
+          );
         }
         context.progress({ phase: `Loading ${dump.id}` });
-        return loadInto(withCommand(dump, choices), tasks, known, context, told);
+        return loadDump(withLoadCommand(dump, choices), tasks, expected, context, reportResult);
       },
     });
   } catch (error) {
     if (context.signal.aborted || isCancellation(error) || results.size === 0) throw error;
   }
-  return changes.filter(isActive).map(
+  return changes.filter(isActiveChange).map(
     ({ id }) =>
       results.get(id) ?? {
         id,
@@ -171,19 +178,19 @@ export async function applyDumps(
 }
 
 function selectorOf({ id, service, name }: Dump) {
-  return { id, kind: KIND, name: `${service}/${name}` };
+  return { id, kind: DUMP_KIND, name: `${service}/${name}` };
 }
 
 /** Returns why a dump can't be loaded. @param refused see `SourceContent` */
-function problemOf(
+function findLoadProblem(
   dump: Dump,
   refused: string | undefined,
   tasks: LiveTasks | undefined,
 ): Pick<PlannedChange, 'code' | 'reason'> | undefined {
   if (refused !== undefined) {
     return {
-      code: CODES.noContent,
-      reason: `${refused.replace(INCOMPLETE, '').trim()} An incomplete dump can only be written to a folder.`,
+      code: BLOCKER_CODES.noContent,
+      reason: `${refused.replace(INCOMPLETE_PREFIX, '').trim()} An incomplete dump can only be written to a folder.`,
     };
   }
   if (dump.load === undefined) {
@@ -204,13 +211,13 @@ interface LiveTasks {
   of(service: string): RunningTask | undefined;
 }
 
-async function liveTasks(swarm: SwarmConnections, context: RunContext): Promise<LiveTasks> {
+async function readLiveTasks(swarm: SwarmConnections, context: RunContext): Promise<LiveTasks> {
   const reached = await swarm.reach(context.signal, context.log);
   const live = await readTarget(reached, context);
   const { target } = live;
   const byNode = new Map([...live.engines].map(([node, { engine }]) => [node, engine]));
   const tasks = containerTasks(target.definitions, byNode);
-  tasks.push(...(await runningTasks(reached, context.signal)));
+  tasks.push(...(await listRunningTasks(reached, context.signal)));
   const ids = new Map(
     target.definitions.flatMap(({ kind, name, value }) =>
       kind === 'service' || kind === 'container'
@@ -224,17 +231,17 @@ async function liveTasks(swarm: SwarmConnections, context: RunContext): Promise<
   };
 }
 
-async function loadInto(
+async function loadDump(
   dump: Dump,
   tasks: LiveTasks,
-  known: Parameters<typeof refuseOther>[2],
+  expected: Parameters<typeof assertContentUnchanged>[2],
   { signal, log }: RunContext,
-  told: (result: ChangeResult) => void,
+  reportResult: (result: ChangeResult) => void,
 ): Promise<ContentSink | undefined> {
   const { id, service, load = '' } = dump;
   const fail = (error: unknown) => {
     log.error(`${id}: ${toErrorInfo(error).message}`);
-    told({ id, result: 'failed', message: toErrorInfo(error).message });
+    reportResult({ id, result: 'failed', message: toErrorInfo(error).message });
   };
   const task = tasks.of(service);
   if (task?.engine === undefined) {
@@ -252,11 +259,11 @@ async function loadInto(
     });
     // The output must be read, or the command would block.
     const printed = running.output.resume();
-    const over = new Promise<void>((resolve, reject) => {
+    const outputEnded = new Promise<void>((resolve, reject) => {
       printed.once('end', resolve);
       printed.once('error', reject);
     });
-    over.catch(() => undefined);
+    outputEnded.catch(() => undefined);
     return {
       async write(chunk) {
         if (input.destroyed || input.write(Buffer.from(chunk))) return;
@@ -264,16 +271,20 @@ async function loadInto(
       },
       async end(summary) {
         try {
-          refuseOther(id, summary, known);
+          assertContentUnchanged(id, summary, expected);
           input.end();
-          await over;
+          await outputEnded;
           const { code, errors } = await running.end();
           if (code !== 0) {
             throw new Error(`"${load}" ended with exit code ${code}. ${errors}`.trim());
           }
           // Some programs continue after an error, and exit with 0.
-          const words = errors === '' ? '' : ` The command reported: ${errors}`;
-          told({ id, result: 'done', message: `Loaded into service ${service}.${words}` });
+          const stderrText = errors === '' ? '' : ` The command reported: ${errors}`;
+          reportResult({
+            id,
+            result: 'done',
+            message: `Loaded into service ${service}.${stderrText}`,
+          });
         } catch (error) {
           fail(error);
         }

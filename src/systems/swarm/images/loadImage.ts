@@ -6,7 +6,7 @@ import { untilWritable } from '../../shared/untilWritable';
 import type { ContentSink } from '../archive/walkArchive';
 
 /** How long an engine may take to unpack an image after it was sent. */
-const SETTLE_SECONDS = 600;
+const UNPACK_TIMEOUT_SECONDS = 600;
 
 /** Sends an image to every engine, as each may get tasks that need it. */
 export function loadImage(
@@ -24,10 +24,10 @@ export function loadImage(
         query: { quiet: true },
         headers: { 'content-type': 'application/x-tar' },
         purpose: `load image ${name}`,
-        timeout: SETTLE_SECONDS,
+        timeout: UNPACK_TIMEOUT_SECONDS,
         signal,
       })
-      .then((said) => /"error"\s*:\s*"([^"]*)"/.exec(said)?.[1], messageOf)
+      .then((response) => /"error"\s*:\s*"([^"]*)"/.exec(response)?.[1], messageOf)
       .then((problem) => {
         body.destroy();
         if (problem !== undefined) log.warn(`Image ${name} is not on ${node}: ${problem}`);
@@ -37,10 +37,10 @@ export function loadImage(
   return {
     async write(chunk) {
       // Copy the chunk, because the caller reuses its buffer.
-      const own = Buffer.from(chunk);
+      const copy = Buffer.from(chunk);
       await Promise.all(
         loads.map(async ({ body }) => {
-          if (body.destroyed || body.write(own)) return;
+          if (body.destroyed || body.write(copy)) return;
           await untilWritable(body);
         }),
       );

@@ -32,7 +32,7 @@ export async function findLocalImages(
     const nodes: string[] = [];
     let isKnown = false;
     for (const [node, engine] of engines) {
-      const digests = await digestsOn(engine, name, signal);
+      const digests = await readRepoDigests(engine, name, signal);
       if (digests === undefined) continue;
       isKnown = true;
       if (digests.length === 0) nodes.push(node);
@@ -51,7 +51,7 @@ function imageName({ kind, value }: Definition): string | undefined {
 }
 
 /** Returns undefined if the engine does not have the image. */
-async function digestsOn(
+async function readRepoDigests(
   engine: DockerEngine,
   name: string,
   signal: AbortSignal,

@@ -7,14 +7,14 @@ import type { DockerEngine } from '../../shared/docker/engine/engine';
 import type { EngineTarget } from '../../shared/docker/engine/target';
 import { pauseContainer, unpauseContainer, type RunningContainer } from './containers';
 import type { PauseGuard } from './guard';
-import { recordLabel, unpauseCommand } from './records';
-import { settingFor } from './tooLong';
+import { pauseRecordLabel, unpauseCommand } from './records';
+import { pauseLimitHint } from './tooLong';
 
 /** The timeout for requests that must also complete after a cancellation. */
-const MUST = 30_000;
+const REQUEST_TIMEOUT_MS = 30_000;
 
 /** The engine on which containers are paused, with its helper containers and the guard. */
-export interface PausePlace {
+export interface PauseEnvironment {
   engine: DockerEngine;
   target: EngineTarget;
   node: string;
@@ -33,15 +33,15 @@ export class ContainerPause {
   #timer: NodeJS.Timeout | undefined;
   #pausing: Promise<unknown> = Promise.resolve();
   #ending: Promise<void> | undefined;
-  #whenOver: (() => void) | undefined;
+  #resumeListener: (() => void) | undefined;
   #removal: Promise<void> = Promise.resolve();
   /** Why the pause ended early, as a sentence. */
-  cut: string | undefined;
+  earlyEndReason: string | undefined;
 
   private constructor(
-    private readonly place: PausePlace,
+    private readonly environment: PauseEnvironment,
     private readonly containers: readonly RunningContainer[],
-    private readonly limit: number,
+    private readonly limitSeconds: number,
     private readonly context: Pick<RunContext, 'signal' | 'log'>,
   ) {}
 
@@ -52,12 +52,12 @@ export class ContainerPause {
    * @throws if a container can't be paused; all of them are then resumed
    */
   static async begin(
-    place: PausePlace,
+    environment: PauseEnvironment,
     containers: readonly RunningContainer[],
-    limit: number,
+    limitSeconds: number,
     context: Pick<RunContext, 'signal' | 'log'>,
   ): Promise<ContainerPause> {
-    const pause = new ContainerPause(place, containers, limit, context);
+    const pause = new ContainerPause(environment, containers, limitSeconds, context);
     try {
       await pause.#begin();
     } catch (error) {
@@ -69,7 +69,7 @@ export class ContainerPause {
 
   /** Resumes all containers. Resolves when they run, or when the guard has taken over. */
   end(): Promise<void> {
-    return (this.#ending ??= this.#end().finally(() => this.#whenOver?.()));
+    return (this.#ending ??= this.#end().finally(() => this.#resumeListener?.()));
   }
 
   /** The containers run again, or are about to. */
@@ -78,29 +78,38 @@ export class ContainerPause {
   }
 
   /** @param listener called once, when the containers run again */
-  whenOver(listener: () => void): void {
-    this.#whenOver = listener;
+  onResumed(listener: () => void): void {
+    this.#resumeListener = listener;
     void this.#ending?.then(listener);
   }
 
   async #begin(): Promise<void> {
-    const { place, containers, limit } = this;
+    const { environment, containers, limitSeconds } = this;
     const { signal } = this.context;
     const named = containers.map(({ id, name }) => ({ id, name }));
     const now = Date.now();
     const record = {
       since: new Date(now).toISOString(),
-      until: new Date(now + limit * 1000).toISOString(),
+      until: new Date(now + limitSeconds * 1000).toISOString(),
       containers: named,
     };
-    this.#record = await place.helpers.label(recordLabel(record), signal);
-    const notice = { id: this.#id, engine: place.target, containers: named, record: this.#record };
-    await place.guard.announce({ ...notice, limit: limit * 1000 }, this.#unguarded, signal);
-    signal.addEventListener('abort', this.#cancelled, { once: true });
+    this.#record = await environment.helpers.createLabelContainer(pauseRecordLabel(record), signal);
+    const notice = {
+      id: this.#id,
+      engine: environment.target,
+      containers: named,
+      record: this.#record,
+    };
+    await environment.guard.announce(
+      { ...notice, limit: limitSeconds * 1000 },
+      this.#onGuardExit,
+      signal,
+    );
+    signal.addEventListener('abort', this.#onCancelled, { once: true });
     signal.throwIfAborted();
     this.#began = Date.now();
-    const late = `The pause ended after ${counted(limit, 'second')}, before everything was read. ${settingFor(limit * 2)}`;
-    this.#timer = setTimeout(() => this.#cutShort(late), limit * 1000);
+    const timeoutMessage = `The pause ended after ${counted(limitSeconds, 'second')}, before everything was read. ${pauseLimitHint(limitSeconds * 2)}`;
+    this.#timer = setTimeout(() => this.#endEarly(timeoutMessage), limitSeconds * 1000);
     const pausing = Promise.allSettled(containers.map((one) => this.#pause(one)));
     this.#pausing = pausing;
     const failed = (await pausing).find(({ status }) => status === 'rejected');
@@ -110,61 +119,65 @@ export class ContainerPause {
   async #pause(container: RunningContainer): Promise<void> {
     this.#paused.add(container);
     // Not cancellable, because the container's state would then be unknown.
-    const signal = AbortSignal.timeout(MUST);
-    const isOurs = await pauseContainer(this.place.engine, container, signal);
+    const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
+    const isOurs = await pauseContainer(this.environment.engine, container, signal);
     if (!isOurs) this.#paused.delete(container);
   }
 
-  readonly #cancelled = (): void => this.#cutShort('The backup was cancelled.');
-  readonly #unguarded = (): void =>
-    this.#cutShort('The pause ended early, because the process that guards it ended.');
+  readonly #onCancelled = (): void => this.#endEarly('The backup was cancelled.');
+  readonly #onGuardExit = (): void =>
+    this.#endEarly('The pause ended early, because the process that guards it ended.');
 
-  #cutShort(why: string): void {
+  #endEarly(reason: string): void {
     if (this.#ending !== undefined) return;
-    this.cut = why;
+    this.earlyEndReason = reason;
     void this.end();
   }
 
   async #end(): Promise<void> {
-    const { place, context } = this;
+    const { environment, context } = this;
     clearTimeout(this.#timer);
-    context.signal.removeEventListener('abort', this.#cancelled);
+    context.signal.removeEventListener('abort', this.#onCancelled);
     await this.#pausing;
     const paused = [...this.#paused];
     const failed: string[] = [];
     await Promise.all(
       paused.map((container) =>
-        unpauseContainer(place.engine, container, AbortSignal.timeout(MUST)).catch(
-          (error: unknown) => {
-            failed.push(container.name);
-            context.log.error(
-              `Container ${container.name} on ${place.node} was not resumed: ${messageOf(error)}`,
-            );
-          },
-        ),
+        unpauseContainer(
+          environment.engine,
+          container,
+          AbortSignal.timeout(REQUEST_TIMEOUT_MS),
+        ).catch((error: unknown) => {
+          failed.push(container.name);
+          context.log.error(
+            `Container ${container.name} on ${environment.node} was not resumed: ${messageOf(error)}`,
+          );
+        }),
       ),
     );
     if (paused.length > 0) {
       const seconds = ((Date.now() - this.#began) / 1000).toFixed(1);
       const names = listText(paused.map(({ name }) => name));
-      context.log.info(`Paused ${names} on ${place.node} for ${seconds} s.`);
+      context.log.info(`Paused ${names} on ${environment.node} for ${seconds} s.`);
     }
     if (failed.length > 0) {
-      place.guard.handOver(this.#id);
+      environment.guard.handOver(this.#id);
       context.log.error(
-        `This is tried again for some minutes. By hand, on ${place.node}: ${unpauseCommand(failed)}`,
+        `This is tried again for some minutes. By hand, on ${environment.node}: ${unpauseCommand(failed)}`,
       );
       return;
     }
-    place.guard.over(this.#id, this.#unguarded);
+    environment.guard.reportResumed(this.#id, this.#onGuardExit);
     if (this.#record === undefined) return;
-    this.#removal = place.helpers.remove(this.#record).catch((error: unknown) => {
-      context.log.warn(`The record of a pause on ${place.node} is still there: ${String(error)}`);
+    this.#removal = environment.helpers.remove(this.#record).catch((error: unknown) => {
+      context.log.warn(
+        `The record of a pause on ${environment.node} is still there: ${String(error)}`,
+      );
     });
   }
 
   /** Ends the pause, and waits until its record is removed from the engine. */
-  async gone(): Promise<void> {
+  async endAndCleanUp(): Promise<void> {
     await this.end();
     await this.#removal;
   }

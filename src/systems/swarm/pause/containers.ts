@@ -1,5 +1,9 @@
 import * as z from 'zod';
-import { containerSchema, ownName, type ListedContainer } from '../../shared/docker/cluster/wire';
+import {
+  containerSchema,
+  listedContainerName,
+  type ListedContainer,
+} from '../../shared/docker/cluster/wire';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { EngineStatusError, isStatus } from '../../shared/docker/engine/errors';
 
@@ -24,7 +28,7 @@ export interface RunningContainer {
 type Mount = NonNullable<ListedContainer['Mounts']>[number];
 
 /** Lists the running containers of an engine, including paused ones. */
-export async function runningContainers(
+export async function listRunningContainers(
   engine: DockerEngine,
   signal: AbortSignal,
 ): Promise<RunningContainer[]> {
@@ -34,11 +38,11 @@ export async function runningContainers(
     const mounts = one.Mounts ?? [];
     return {
       id: one.Id,
-      name: ownName(one),
+      name: listedContainerName(one),
       service: one.Labels?.['com.docker.swarm.service.name'],
       isRunning: one.State === 'running',
       isHealthy: one.Status?.includes('(healthy)') === true,
-      writes: new Set(mounts.flatMap((mount) => writtenVolume(mount) ?? [])),
+      writes: new Set(mounts.flatMap((mount) => writableVolumeOf(mount) ?? [])),
       folders: mounts.flatMap(({ Type, Source }) => (Type === 'volume' ? [] : (Source ?? []))),
       ports: (one.Ports ?? []).flatMap(({ PublicPort }) => PublicPort ?? []),
     };
@@ -46,7 +50,7 @@ export async function runningContainers(
 }
 
 /** Returns the volume that a mount can write to, also for a bind mount of the volume's folder. */
-function writtenVolume({ Type, Name, Source, RW }: Mount): string | undefined {
+function writableVolumeOf({ Type, Name, Source, RW }: Mount): string | undefined {
   if (RW === false) return undefined;
   if (Type === 'bind') return /\/volumes\/([^/]+)\/_data(?:\/|$)/.exec(Source ?? '')?.[1];
   return Name;

@@ -2,7 +2,7 @@ import type { Readable } from 'node:stream';
 import * as z from 'zod';
 import { messageOf } from '../../../core/errors';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
-import { Pace } from '../../shared/pace';
+import { StallDetector } from '../../shared/pace';
 
 const eventSchema = z.looseObject({
   Type: z.string(),
@@ -20,18 +20,18 @@ export type EngineEvent =
   | { kind: 'broken'; reason: string };
 
 /** How long an engine may take to start the event stream, and to complete an event. */
-const ANSWER = 10;
+const TIMEOUT_SECONDS = 10;
 /** The maximum length of an event, which includes the labels of its container. */
-const LONGEST_EVENT = 4 << 20;
+const MAX_EVENT_CHARS = 4 << 20;
 
 type Listener = (event: EngineEvent) => void;
 
 /** A subscription to the events of one engine. */
 export class EngineEvents {
   readonly #listeners = new Set<Listener>();
-  readonly #over = new AbortController();
+  readonly #controller = new AbortController();
   /** Why the event stream ended. */
-  broken: string | undefined;
+  endReason: string | undefined;
 
   private constructor() {}
 
@@ -43,8 +43,8 @@ export class EngineEvents {
     const { body } = await engine.stream('/events', {
       query: { filters: JSON.stringify(filters) },
       purpose: 'follow its events',
-      signal: AbortSignal.any([signal, events.#over.signal]),
-      timeout: ANSWER,
+      signal: AbortSignal.any([signal, events.#controller.signal]),
+      timeout: TIMEOUT_SECONDS,
       idle: Infinity,
     });
     void events.#read(body);
@@ -59,36 +59,37 @@ export class EngineEvents {
 
   close(): void {
     this.#listeners.clear();
-    this.#over.abort();
+    this.#controller.abort();
   }
 
   async #read(body: Readable): Promise<void> {
     let reason = 'the engine ended them';
     try {
-      for await (const line of linesOf(body)) {
-        const event = line.trim() === '' ? undefined : eventOf(eventSchema.parse(JSON.parse(line)));
-        if (event !== undefined) this.#tell(event);
+      for await (const line of readEventLines(body)) {
+        const event =
+          line.trim() === '' ? undefined : toEngineEvent(eventSchema.parse(JSON.parse(line)));
+        if (event !== undefined) this.#emit(event);
       }
     } catch (error) {
       reason = messageOf(error);
     }
-    this.broken = reason;
-    this.#tell({ kind: 'broken', reason });
+    this.endReason = reason;
+    this.#emit({ kind: 'broken', reason });
   }
 
-  #tell(event: EngineEvent): void {
+  #emit(event: EngineEvent): void {
     for (const listener of this.#listeners) listener(event);
   }
 }
 
 /** Splits the stream into lines. The timeout applies within a line, not between lines. */
-async function* linesOf(body: Readable): AsyncGenerator<string> {
+async function* readEventLines(body: Readable): AsyncGenerator<string> {
   let rest = '';
-  const pace = new Pace(ANSWER * 1000);
+  const pace = new StallDetector(TIMEOUT_SECONDS * 1000);
   const timer = setInterval(() => {
     if (rest === '' || !pace.hasStalled()) return;
-    body.destroy(new Error(`an event was not complete after ${ANSWER} seconds`));
-  }, pace.every).unref();
+    body.destroy(new Error(`an event was not complete after ${TIMEOUT_SECONDS} seconds`));
+  }, pace.checkIntervalMs).unref();
   try {
     for await (const text of body.setEncoding('utf8') as AsyncIterable<string>) {
       for (const [at, part] of text.split('\n').entries()) {
@@ -98,8 +99,8 @@ async function* linesOf(body: Readable): AsyncGenerator<string> {
           pace.restart();
         }
         rest += part;
-        if (rest.length > LONGEST_EVENT)
-          throw new Error(`an event is larger than ${LONGEST_EVENT >> 20} MiB`);
+        if (rest.length > MAX_EVENT_CHARS)
+          throw new Error(`an event is larger than ${MAX_EVENT_CHARS >> 20} MiB`);
       }
     }
   } finally {
@@ -107,7 +108,11 @@ async function* linesOf(body: Readable): AsyncGenerator<string> {
   }
 }
 
-function eventOf({ Type, Action, Actor }: z.infer<typeof eventSchema>): EngineEvent | undefined {
+function toEngineEvent({
+  Type,
+  Action,
+  Actor,
+}: z.infer<typeof eventSchema>): EngineEvent | undefined {
   const { ID, Attributes } = Actor;
   if (Type === 'volume') {
     const isWritten = Action === 'mount' && Attributes?.['read/write'] !== 'false';

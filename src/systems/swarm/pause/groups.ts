@@ -2,10 +2,10 @@ import { isCancellation, messageOf } from '../../../core/errors';
 import type { NodeEngine, ReachedEngines } from '../../shared/docker/cluster/engines';
 import { listText } from '../../../text/figures';
 import type { Definition } from '../archive/layout';
-import { nodeOf, type ClusterDefinitions } from '../definitions';
-import { runningContainers, type RunningContainer } from './containers';
-import { whyNeverPaused, type PauseRules } from './neverPaused';
-import { usersOf } from './volumeWatch';
+import { engineNodeName, type ClusterDefinitions } from '../definitions';
+import { listRunningContainers, type RunningContainer } from './containers';
+import { findPauseExclusion, type PauseRules } from './neverPaused';
+import { volumeWritersOf } from './volumeWatch';
 import { volumeSchema } from '../../shared/docker/cluster/wire';
 import { unreachedNodes } from '../volumes';
 
@@ -19,7 +19,7 @@ export interface VolumeGroup {
 }
 
 /** Returns one group per volume, for reading without a pause. */
-export function liveGroups(volumes: readonly Definition[]): VolumeGroup[] {
+export function unpausedGroups(volumes: readonly Definition[]): VolumeGroup[] {
   return volumes.map((volume) => ({ volumes: [volume] }));
 }
 
@@ -28,7 +28,7 @@ export function liveGroups(volumes: readonly Definition[]): VolumeGroup[] {
  * second volume. Each volume's own engine is asked for the writers, because a manager's data about a dead node is
  * outdated.
  */
-export async function pauseGroups(
+export async function groupVolumesForPause(
   volumes: readonly Definition[],
   cluster: ClusterDefinitions,
   reached: ReachedEngines,
@@ -36,28 +36,34 @@ export async function pauseGroups(
   signal: AbortSignal,
 ): Promise<VolumeGroup[]> {
   const running = new Map<NodeEngine, RunningContainer[]>();
-  const unknown = new Map<string, string>();
+  const errorsByNode = new Map<string, string>();
   await Promise.all(
     reached.all.map(async (engine) => {
       try {
-        running.set(engine, await runningContainers(engine.engine, signal));
+        running.set(engine, await listRunningContainers(engine.engine, signal));
       } catch (error) {
         if (signal.aborted || isCancellation(error)) throw error;
-        unknown.set(
-          nodeOf(engine, cluster.nodes),
+        errorsByNode.set(
+          engineNodeName(engine, cluster.nodes),
           `It is not known who uses it. ${messageOf(error)}`,
         );
       }
     }),
   );
-  const byNode = new Map([...running].map(([engine, all]) => [nodeOf(engine, cluster.nodes), all]));
+  const byNode = new Map(
+    [...running].map(([engine, all]) => [engineNodeName(engine, cluster.nodes), all]),
+  );
   const groups: (VolumeGroup & Required<Pick<VolumeGroup, 'users'>>)[] = [];
   for (const volume of volumes) {
-    const node = volume.node ?? nodeOf(reached.main, cluster.nodes);
-    const users = usersOf(byNode.get(node) ?? [], new Set([volume.name]));
-    const never = users.map((user) => whyNeverPaused(user, rules)).find((why) => why !== undefined);
+    const node = volume.node ?? engineNodeName(reached.main, cluster.nodes);
+    const users = volumeWritersOf(byNode.get(node) ?? [], new Set([volume.name]));
+    const exclusion = users
+      .map((user) => findPauseExclusion(user, rules))
+      .find((why) => why !== undefined);
     const live =
-      unknown.get(node) ?? never ?? whySharedElsewhere(volume, cluster, reached, running);
+      errorsByNode.get(node) ??
+      exclusion ??
+      findRemoteWriterProblem(volume, cluster, reached, running);
     if (live !== undefined) {
       groups.push({ volumes: [volume], users: [], live });
       continue;
@@ -76,21 +82,21 @@ export async function pauseGroups(
 }
 
 /** Formats volumes of one node: `volumes data and log on node1`. */
-export function groupText(volumes: readonly Definition[]): string {
+export function volumeGroupText(volumes: readonly Definition[]): string {
   const node = volumes[0]?.node;
   const names = listText(volumes.map(({ name }) => name));
   return `volume${volumes.length === 1 ? '' : 's'} ${names}${node === undefined ? '' : ` on ${node}`}`;
 }
 
 /** Types of mounts whose data is on the engine’s own machine. */
-const LOCAL = /^(?:|none|bind|tmpfs|ext[234]|xfs|btrfs|zfs|f2fs|overlay)$/;
+const LOCAL_MOUNT_TYPES = /^(?:|none|bind|tmpfs|ext[234]|xfs|btrfs|zfs|f2fs|overlay)$/;
 
 /** Returns a key for storage that several nodes can write to, or undefined for local storage. */
-function shareOf({ name, value }: Pick<Definition, 'name' | 'value'>): string | undefined {
+function sharedStorageKey({ name, value }: Pick<Definition, 'name' | 'value'>): string | undefined {
   const { Driver, Options } = volumeSchema.parse(value);
   if (Driver !== 'local') return `${Driver} ${name}`;
   const type = Options?.['type'] ?? '';
-  if (LOCAL.test(type)) return undefined;
+  if (LOCAL_MOUNT_TYPES.test(type)) return undefined;
   const address = /(?:^|,)addr=([^,]*)/.exec(Options?.['o'] ?? '')?.[1] ?? '';
   return `${address} ${Options?.['device'] ?? ''}`;
 }
@@ -101,27 +107,29 @@ function shareOf({ name, value }: Pick<Definition, 'name' | 'value'>): string | 
  * @param containers the running containers of each engine
  * @returns the reason as a sentence, or undefined if there are no such writers
  */
-function whySharedElsewhere(
+function findRemoteWriterProblem(
   volume: Definition,
   { definitions, nodes }: ClusterDefinitions,
   reached: ReachedEngines,
   containers: ReadonlyMap<NodeEngine, readonly RunningContainer[]>,
 ): string | undefined {
-  const share = shareOf(volume);
+  const share = sharedStorageKey(volume);
   if (share === undefined) return undefined;
-  const silent = [
+  const unreachable = [
     ...unreachedNodes(reached, nodes),
     ...(nodes.size === 0 ? reached.unreached.map(({ node, where }) => node ?? where) : []),
   ];
-  if (silent.length > 0) {
-    return `It is on a share, and ${listText(silent)} may write to it: no engine was reached there.`;
+  if (unreachable.length > 0) {
+    return `It is on a share, and ${listText(unreachable)} may write to it: no engine was reached there.`;
   }
   const writers = [...containers].flatMap(([engine, running]) => {
-    const node = nodeOf(engine, nodes);
+    const node = engineNodeName(engine, nodes);
     if (node === volume.node) return [];
     const same = new Set(
       definitions
-        .filter((one) => one.kind === 'volume' && one.node === node && shareOf(one) === share)
+        .filter(
+          (one) => one.kind === 'volume' && one.node === node && sharedStorageKey(one) === share,
+        )
         .map(({ name }) => name),
     );
     return running.some(({ writes }) => [...writes].some((name) => same.has(name))) ? [node] : [];

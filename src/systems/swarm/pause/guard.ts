@@ -2,14 +2,14 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { throwIfCancelled } from '../../../core/errors';
-import type { GuardReply, GuardRequest, PauseNotice } from './guardMessages';
+import type { GuardReply, GuardRequest, PauseAnnouncement } from './guardMessages';
 
 /** How long the guard may take to reply, in addition to its connection timeout. */
-const ANSWER = 10_000;
+const REPLY_TIMEOUT_MS = 10_000;
 
-const PROGRAM = 'pauseGuard.worker.js';
+const WORKER_FILE = 'pauseGuard.worker.js';
 /** The path of the worker in the package, and in a build with one output per file. */
-const PLACES = [join(__dirname, '..', 'workers', PROGRAM), join(__dirname, PROGRAM)];
+const WORKER_PATHS = [join(__dirname, '..', 'workers', WORKER_FILE), join(__dirname, WORKER_FILE)];
 
 /**
  * A separate process that resumes paused containers if this process dies or takes too long. It runs in its own session,
@@ -18,13 +18,13 @@ const PLACES = [join(__dirname, '..', 'workers', PROGRAM), join(__dirname, PROGR
 export class PauseGuard {
   readonly #process: ChildProcess;
   readonly #waiting = new Map<string, (problem: string | undefined) => void>();
-  readonly #whenEnded = new Set<() => void>();
-  #ended: string | undefined;
+  readonly #exitListeners = new Set<() => void>();
+  #exitReason: string | undefined;
 
   /** @param env needed to find ssh and its agent */
   constructor(env: Readonly<Record<string, string | undefined>>) {
-    const program = PLACES.find(existsSync);
-    if (program === undefined) throw new Error(`${PLACES[0] ?? PROGRAM} is missing`);
+    const program = WORKER_PATHS.find(existsSync);
+    if (program === undefined) throw new Error(`${WORKER_PATHS[0] ?? WORKER_FILE} is missing`);
     const { NODE_OPTIONS: _, ...rest } = env;
     this.#process = spawn(process.execPath, [program], {
       cwd: dirname(program),
@@ -47,33 +47,37 @@ export class PauseGuard {
    * @param onExit called if the guard exits before `reportResumed`
    * @throws if the guard can't watch them
    */
-  async announce(notice: PauseNotice, whenEnded: () => void, signal: AbortSignal): Promise<void> {
+  async announce(
+    notice: PauseAnnouncement,
+    onExit: () => void,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { id, engine } = notice;
     const problem = await new Promise<string | undefined>((resolve) => {
-      const late = setTimeout(
+      const timer = setTimeout(
         () => resolve('it does not answer'),
-        engine.timeouts.connect + ANSWER,
+        engine.timeouts.connect + REPLY_TIMEOUT_MS,
       );
       const cancel = () => resolve('cancelled');
-      const settle = (why: string | undefined) => {
-        clearTimeout(late);
+      const settle = (reason: string | undefined) => {
+        clearTimeout(timer);
         signal.removeEventListener('abort', cancel);
-        resolve(why);
+        resolve(reason);
       };
       this.#waiting.set(id, settle);
       signal.addEventListener('abort', cancel, { once: true });
-      if (this.#ended !== undefined) settle(this.#ended);
+      if (this.#exitReason !== undefined) settle(this.#exitReason);
       else this.#send({ type: 'pause', ...notice });
     });
     this.#waiting.delete(id);
     throwIfCancelled(signal);
     if (problem !== undefined) throw new Error(problem);
-    this.#whenEnded.add(whenEnded);
+    this.#exitListeners.add(onExit);
   }
 
   /** Reports that all containers of a pause run again. */
-  over(id: string, whenEnded: () => void): void {
-    this.#whenEnded.delete(whenEnded);
+  reportResumed(id: string, onExit: () => void): void {
+    this.#exitListeners.delete(onExit);
     this.#send({ type: 'over', id });
   }
 
@@ -93,10 +97,10 @@ export class PauseGuard {
     if (this.#process.connected) this.#process.send(request, () => undefined);
   }
 
-  #end(why: string): void {
-    this.#ended ??= why;
-    for (const settle of this.#waiting.values()) settle(why);
-    for (const ended of this.#whenEnded) ended();
-    this.#whenEnded.clear();
+  #end(reason: string): void {
+    this.#exitReason ??= reason;
+    for (const settle of this.#waiting.values()) settle(reason);
+    for (const ended of this.#exitListeners) ended();
+    this.#exitListeners.clear();
   }
 }

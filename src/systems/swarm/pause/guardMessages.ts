@@ -1,7 +1,7 @@
 import type { EngineTarget } from '../../shared/docker/engine/target';
 
 /** Containers that are about to be paused. */
-export interface PauseNotice {
+export interface PauseAnnouncement {
   /** The ID of this pause. */
   id: string;
   engine: EngineTarget;
@@ -14,7 +14,7 @@ export interface PauseNotice {
 
 /** A message to the guard. */
 export type GuardRequest =
-  | ({ type: 'pause' } & PauseNotice)
+  | ({ type: 'pause' } & PauseAnnouncement)
   /** All containers of a pause run again, and its record is removed. */
   | { type: 'over'; id: string }
   /** Some containers could not be resumed: the guard keeps trying. */

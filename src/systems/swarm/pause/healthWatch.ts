@@ -5,10 +5,10 @@ import type { RunContext } from '../../../core/ports';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import type { RunningContainer } from './containers';
 
-const SECOND = 1e9;
-const LOOK = 500;
+const NANOS_PER_SECOND = 1e9;
+const POLL_INTERVAL_MS = 500;
 /** How long a backup waits for a health check at most. */
-const PATIENCE = 300_000;
+const MAX_WAIT_MS = 300_000;
 
 const inspectSchema = z.looseObject({
   State: z.looseObject({
@@ -74,10 +74,10 @@ export class HealthWatch {
       if (State.Running !== true || State.Health?.Status === 'healthy') return;
       const { Interval, Timeout, Retries } = Config.Healthcheck ?? {};
       // Unset values have the engine’s defaults (moby daemon/health.go).
-      const interval = (Interval || 30 * SECOND) / 1e6;
-      const limit = interval * ((Retries || 3) + 1) + (Timeout || 30 * SECOND) / 1e6;
-      if (Date.now() - began > Math.min(limit, PATIENCE)) break;
-      await delay(Math.min(LOOK, interval), undefined, { signal });
+      const interval = (Interval || 30 * NANOS_PER_SECOND) / 1e6;
+      const limit = interval * ((Retries || 3) + 1) + (Timeout || 30 * NANOS_PER_SECOND) / 1e6;
+      if (Date.now() - began > Math.min(limit, MAX_WAIT_MS)) break;
+      await delay(Math.min(POLL_INTERVAL_MS, interval), undefined, { signal });
     }
     this.note(
       service === undefined

@@ -1,13 +1,13 @@
 import { messageOf } from '../../../core/errors';
-import { BLOCK, giveBack } from '../../../core/lentBlocks';
-import type { Log, Scratch } from '../../../core/ports';
+import { POOL_BUFFER_BYTES, releaseBuffer } from '../../../core/lentBlocks';
+import type { Log, EncryptedTempFile } from '../../../core/ports';
 import type { ContentWriter, SwarmArchiveWriter } from '../archive/archiveWriter';
 
 /** How many bytes are read back at once. */
-const PIECE = 1 << 16;
+const CHUNK_BYTES = 1 << 16;
 
 /** A content that is spooled and not yet in the archive. */
-interface Held {
+interface SpooledContent {
   writer: () => ContentWriter;
   /** The offset of its first byte in the spool. */
   from: number;
@@ -18,29 +18,29 @@ interface Held {
  * Spools contents to a temporary file as fast as the engine sends them, and writes them to the archive later. So a
  * paused container never waits for the vault, verification or encryption.
  */
-export class HeldContents {
-  readonly #held: Held[] = [];
+export class ContentSpool {
+  readonly #spooled: SpooledContent[] = [];
   /** Collects small chunks, to avoid many small writes. */
-  readonly #gathered = Buffer.allocUnsafe(BLOCK);
+  readonly #gathered = Buffer.allocUnsafe(POOL_BUFFER_BYTES);
   #filled = 0;
   #stored = 0;
   #isPaused: () => boolean = () => false;
-  #isHolding = true;
+  #isSpooling = true;
 
   constructor(
     private readonly archive: Pick<SwarmArchiveWriter, 'content'>,
-    private readonly scratch: Scratch,
+    private readonly tempFile: EncryptedTempFile,
   ) {}
 
   /** @returns undefined if there is no temporary file: contents then go straight into the archive */
   static open(
     archive: Pick<SwarmArchiveWriter, 'content'>,
-    scratch: (() => Scratch) | undefined,
+    tempFile: (() => EncryptedTempFile) | undefined,
     log: Pick<Log, 'warn'>,
-  ): HeldContents | undefined {
-    if (scratch === undefined) return undefined;
+  ): ContentSpool | undefined {
+    if (tempFile === undefined) return undefined;
     try {
-      return new HeldContents(archive, scratch());
+      return new ContentSpool(archive, tempFile());
     } catch (error) {
       log.warn(`Pauses may take longer: ${messageOf(error)}`);
       return undefined;
@@ -48,12 +48,12 @@ export class HeldContents {
   }
 
   /** False once contents go straight into the archive. */
-  get isHolding(): boolean {
-    return this.#isHolding;
+  get isSpooling(): boolean {
+    return this.#isSpooling;
   }
 
   /** @returns this spool, or undefined if no container is paused */
-  during(isPaused: () => boolean): HeldContents | undefined {
+  whilePaused(isPaused: () => boolean): ContentSpool | undefined {
     this.#isPaused = isPaused;
     return isPaused() ? this : undefined;
   }
@@ -62,18 +62,18 @@ export class HeldContents {
   content(folder: string): ContentWriter {
     let opened: ContentWriter | undefined;
     const writer = () => (opened ??= this.archive.content(folder));
-    const held: Held = { writer, from: this.#size };
-    if (this.#isHolding) this.#held.push(held);
+    const spooled: SpooledContent = { writer, from: this.#size };
+    if (this.#isSpooling) this.#spooled.push(spooled);
     return {
       write: async (chunk) => {
-        if (this.#isHolding && this.#isPaused() && (await this.#keep(chunk))) return;
-        await this.release();
+        if (this.#isSpooling && this.#isPaused() && (await this.#spool(chunk))) return;
+        await this.flush();
         await writer().write(chunk);
       },
       end: (problem) => {
-        if (!this.#isHolding) return writer().end(problem);
+        if (!this.#isSpooling) return writer().end(problem);
         return new Promise((resolve, reject) => {
-          held.end = async () => {
+          spooled.end = async () => {
             const ended = writer().end(problem);
             ended.then(resolve, reject);
             await ended;
@@ -84,22 +84,22 @@ export class HeldContents {
   }
 
   /** Writes the spooled contents to the archive. Later data goes there directly. */
-  async release(): Promise<void> {
-    if (!this.#isHolding) return;
-    this.#isHolding = false;
-    for (const [index, { writer, from, end }] of this.#held.entries()) {
-      const to = this.#held[index + 1]?.from ?? this.#size;
+  async flush(): Promise<void> {
+    if (!this.#isSpooling) return;
+    this.#isSpooling = false;
+    for (const [index, { writer, from, end }] of this.#spooled.entries()) {
+      const to = this.#spooled[index + 1]?.from ?? this.#size;
       for (let at = from; at < to;) {
-        const piece = this.#read(at, to);
-        await writer().write(piece);
-        at += piece.length;
+        const chunk = this.#read(at, to);
+        await writer().write(chunk);
+        at += chunk.length;
       }
       await end?.();
     }
   }
 
   close(): void {
-    this.scratch.close();
+    this.tempFile.close();
   }
 
   get #size(): number {
@@ -107,17 +107,17 @@ export class HeldContents {
   }
 
   /** @returns false if there is no space for the chunk */
-  async #keep(chunk: Uint8Array): Promise<boolean> {
+  async #spool(chunk: Uint8Array): Promise<boolean> {
     const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
     try {
-      if (bytes.length >= PIECE || this.#filled + bytes.length > BLOCK) {
+      if (bytes.length >= CHUNK_BYTES || this.#filled + bytes.length > POOL_BUFFER_BYTES) {
         const gathered = this.#filled;
-        if (gathered > 0) await this.scratch.append(this.#gathered.subarray(0, gathered));
+        if (gathered > 0) await this.tempFile.append(this.#gathered.subarray(0, gathered));
         this.#stored += gathered;
         this.#filled = 0;
       }
-      if (bytes.length >= PIECE) {
-        await this.scratch.append(bytes);
+      if (bytes.length >= CHUNK_BYTES) {
+        await this.tempFile.append(bytes);
         this.#stored += bytes.length;
       } else {
         bytes.copy(this.#gathered, this.#filled);
@@ -126,7 +126,7 @@ export class HeldContents {
     } catch {
       return false;
     }
-    giveBack(chunk);
+    releaseBuffer(chunk);
     return true;
   }
 
@@ -135,7 +135,7 @@ export class HeldContents {
     if (from >= this.#stored) {
       return this.#gathered.subarray(from - this.#stored, to - this.#stored);
     }
-    const end = (Math.floor(from / PIECE) + 1) * PIECE;
-    return this.scratch.read(from, Math.min(to, this.#stored, end) - from);
+    const end = (Math.floor(from / CHUNK_BYTES) + 1) * CHUNK_BYTES;
+    return this.tempFile.read(from, Math.min(to, this.#stored, end) - from);
   }
 }

@@ -6,12 +6,12 @@ import type { EngineTarget } from '../../shared/docker/engine/target';
 import type { Definition } from '../archive/layout';
 import { matchesName } from '../leftOut';
 import type { RunningContainer } from './containers';
-import { ownContainerIds } from './ownContainer';
+import { findOwnContainerIds } from './ownContainer';
 
 /** Describes the containers that are never paused, because the backup depends on them. */
 export interface PauseRules {
   /** IDs or ID prefixes of the container that this program runs in. */
-  own: readonly string[];
+  ownContainerIds: readonly string[];
   /** Paths of engines' sockets. */
   sockets: readonly string[];
   /** The ports that the backup connects to, and what each is for. */
@@ -22,7 +22,7 @@ export interface PauseRules {
   names: readonly string[];
 }
 
-const SOCKETS = ['/var/run/docker.sock', '/run/docker.sock'];
+const DEFAULT_SOCKETS = ['/var/run/docker.sock', '/run/docker.sock'];
 
 const serviceSchema = z.looseObject({
   Endpoint: z
@@ -37,14 +37,14 @@ const serviceSchema = z.looseObject({
  * @param vault folder of the vault
  * @param definitions of the cluster, including its services
  */
-export async function pauseRules(
+export async function buildPauseRules(
   targets: readonly EngineTarget[],
   vault: string | undefined,
   definitions: readonly Definition[],
   names: readonly string[],
 ): Promise<PauseRules> {
   const ports = new Map<number, string>();
-  const sockets = [...SOCKETS];
+  const sockets = [...DEFAULT_SOCKETS];
   for (const { host, tls } of targets) {
     if (host.kind === 'socket') sockets.push(host.path);
     else
@@ -53,8 +53,8 @@ export async function pauseRules(
         'an engine',
       );
   }
-  const ofVault = vault === undefined ? undefined : await mountPort(vault);
-  if (ofVault !== undefined) ports.set(ofVault, 'the vault');
+  const vaultPort = vault === undefined ? undefined : await findMountPort(vault);
+  if (vaultPort !== undefined) ports.set(vaultPort, 'the vault');
   const published = new Map(
     definitions
       .filter(({ kind }) => kind === 'service')
@@ -65,15 +65,15 @@ export async function pauseRules(
         ),
       ]),
   );
-  return { own: await ownContainerIds(), sockets, ports, published, names };
+  return { ownContainerIds: await findOwnContainerIds(), sockets, ports, published, names };
 }
 
 /** Returns why a container is never paused, as a sentence, or undefined if it may be paused. */
-export function whyNeverPaused(
+export function findPauseExclusion(
   { id, name, service, folders, ports }: RunningContainer,
   rules: PauseRules,
 ): string | undefined {
-  if (rules.own.some((own) => id.startsWith(own))) {
+  if (rules.ownContainerIds.some((own) => id.startsWith(own))) {
     return `Container ${name} is never paused: this program runs in it.`;
   }
   const isAbove = (folder: string, socket: string) =>
@@ -92,7 +92,7 @@ export function whyNeverPaused(
   return isNamed ? `Container ${name} is never paused: \`neverPause\` names it.` : undefined;
 }
 
-const PORTS: Readonly<Record<string, number>> = {
+const DEFAULT_MOUNT_PORTS: Readonly<Record<string, number>> = {
   nfs: 2049,
   nfs4: 2049,
   cifs: 445,
@@ -105,7 +105,7 @@ const PORTS: Readonly<Record<string, number>> = {
  *
  * @param mounts the content of `/proc/self/mounts`, which exists only on Linux
  */
-export async function mountPort(
+export async function findMountPort(
   folder: string,
   mounts = readFile('/proc/self/mounts', 'utf8').catch(() => ''),
 ): Promise<number | undefined> {
@@ -113,19 +113,20 @@ export async function mountPort(
   let longest = '';
   let port: number | undefined;
   for (const line of (await mounts).split('\n')) {
-    const [, at = '', type = '', options = ''] = line.split(' ').map(unescaped);
+    const [, at = '', type = '', options = ''] = line.split(' ').map(unescapeMountField);
     const isAbove = path === at || path.startsWith(at.endsWith('/') ? at : `${at}/`);
     // Of two mounts at the same path, the later one is visible.
     if (at === '' || !isAbove || at.length < longest.length) continue;
     longest = at;
-    const given = /(?:^|,)port=([1-9]\d*)/.exec(options)?.[1];
-    port = type in PORTS ? Number(given ?? PORTS[type]) : undefined;
+    const portOption = /(?:^|,)port=([1-9]\d*)/.exec(options)?.[1];
+    port =
+      type in DEFAULT_MOUNT_PORTS ? Number(portOption ?? DEFAULT_MOUNT_PORTS[type]) : undefined;
   }
   return port;
 }
 
 /** Spaces and similar characters are written as three octal digits (getmntent(3)). */
-function unescaped(field: string): string {
+function unescapeMountField(field: string): string {
   return field.replace(/\\([0-7]{3})/g, (_, digits: string) =>
     String.fromCharCode(parseInt(digits, 8)),
   );

@@ -4,23 +4,23 @@ import { succeeds } from '../../../core/failures';
 import { openEngine } from '../../shared/docker/engine/client';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { unpauseContainer } from './containers';
-import type { GuardReply, GuardRequest, PauseNotice } from './guardMessages';
+import type { GuardReply, GuardRequest, PauseAnnouncement } from './guardMessages';
 
 // Runs next to a backup, in its own session. It resumes the paused containers if the backup dies or exceeds its time
 // limit.
 
 /** Extra time for the backup to resume the containers itself. */
-const GRACE = 250;
-const AGAIN = 100;
+const GRACE_MS = 250;
+const RETRY_INTERVAL_MS = 100;
 /**
  * How long to keep resuming a running container: the backup’s last pause request may still be on its way to the engine.
  */
-const LATE = 5_000;
+const KEEP_RESUMING_MS = 5_000;
 /** When to give up on an engine that does not respond. Its pause record is kept. */
-const GIVE_UP = 600_000;
-const REQUEST = 5_000;
+const GIVE_UP_MS = 600_000;
+const REQUEST_TIMEOUT_MS = 5_000;
 
-interface Pause extends Pick<PauseNotice, 'containers' | 'record'> {
+interface Pause extends Pick<PauseAnnouncement, 'containers' | 'record'> {
   engine: DockerEngine;
   timer: NodeJS.Timeout;
   resuming?: Promise<void>;
@@ -32,14 +32,14 @@ const engines = new Map<string, DockerEngine>();
 const pauses = new Map<string, Pause>();
 const reply = (message: GuardReply): void => void process.send?.(message, () => undefined);
 
-async function prepare({ id, engine: target, containers, record, limit }: PauseNotice) {
+async function registerPause({ id, engine: target, containers, record, limit }: PauseAnnouncement) {
   const engine = engines.get(target.where) ?? openEngine(target, process.env);
   engines.set(target.where, engine);
   try {
     // The record container does not run, so this changes nothing. It tests whether this process may resume containers.
-    const signal = AbortSignal.timeout(target.timeouts.connect + REQUEST);
+    const signal = AbortSignal.timeout(target.timeouts.connect + REQUEST_TIMEOUT_MS);
     await unpauseContainer(engine, { id: record, name: 'record' }, signal);
-    const timer = setTimeout(() => void resume(id), limit + GRACE);
+    const timer = setTimeout(() => void resume(id), limit + GRACE_MS);
     pauses.set(id, { engine, containers, record, timer });
     reply({ type: 'ready', id });
   } catch (error) {
@@ -55,32 +55,34 @@ function resume(id: string): Promise<void> {
 
 async function resumeAll(id: string, { engine, containers, record }: Pause): Promise<void> {
   const began = Date.now();
-  const untilRunning = async (container: PauseNotice['containers'][number]): Promise<boolean> => {
+  const untilRunning = async (
+    container: PauseAnnouncement['containers'][number],
+  ): Promise<boolean> => {
     while (pauses.has(id)) {
-      const signal = AbortSignal.timeout(REQUEST);
+      const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
       const isAnswered = await succeeds(unpauseContainer(engine, container, signal));
-      const since = Date.now() - began;
-      if (isAnswered && since > LATE) return true;
-      if (since > GIVE_UP) return false;
-      await delay(AGAIN);
+      const elapsedMs = Date.now() - began;
+      if (isAnswered && elapsedMs > KEEP_RESUMING_MS) return true;
+      if (elapsedMs > GIVE_UP_MS) return false;
+      await delay(RETRY_INTERVAL_MS);
     }
     return false;
   };
-  const run = await Promise.all(containers.map(untilRunning));
-  if (run.every((one) => one)) {
+  const results = await Promise.all(containers.map(untilRunning));
+  if (results.every((one) => one)) {
     const request = {
       method: 'DELETE',
       query: { force: true },
       purpose: 'remove a record',
     } as const;
-    const signal = AbortSignal.timeout(REQUEST);
+    const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
     await engine.json(`/containers/${record}`, { ...request, signal }).catch(() => undefined);
   }
   pauses.delete(id);
 }
 
 process.on('message', (message: GuardRequest) => {
-  if (message.type === 'pause') void prepare(message);
+  if (message.type === 'pause') void registerPause(message);
   else if (message.type === 'resume') void resume(message.id);
   else {
     clearTimeout(pauses.get(message.id)?.timer);

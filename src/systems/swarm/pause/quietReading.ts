@@ -7,20 +7,20 @@ import type { DockerEngine } from '../../shared/docker/engine/engine';
 import type { SwarmConnections } from '../connections';
 import type { VolumeSize } from '../volumes';
 import { ContainerPause } from './containerPause';
-import { runningContainers, type RunningContainer } from './containers';
+import { listRunningContainers, type RunningContainer } from './containers';
 import { EngineEvents } from './events';
 import type { VolumeGroup } from './groups';
 import { PauseGuard } from './guard';
 import { HealthWatch } from './healthWatch';
-import { whyNeverPaused, type PauseRules } from './neverPaused';
-import { readRecords, resumeLeft } from './records';
-import { whyTooLong } from './tooLong';
-import { usersOf, VolumeWatch } from './volumeWatch';
+import { findPauseExclusion, type PauseRules } from './neverPaused';
+import { readPauseRecords, resumeAbandonedPauses } from './records';
+import { checkPauseLimit } from './tooLong';
+import { volumeWritersOf, VolumeWatch } from './volumeWatch';
 
 /** How often the pause of another backup is checked. */
-const LOOK = 250;
+const POLL_INTERVAL_MS = 250;
 
-export interface QuietOptions {
+export interface PausingReaderOptions {
   connections: SwarmConnections;
   rules: PauseRules;
   engineOf: (volume: VolumeGroup['volumes'][number]) => DockerEngine;
@@ -31,21 +31,21 @@ export interface QuietOptions {
 }
 
 /** The pause and the watch that protect a group of volumes from writes. */
-interface Quiet {
+interface WriteGuard {
   engine: DockerEngine;
   watch: VolumeWatch;
   pause: ContainerPause | undefined;
 }
 
 /** Reads volumes while nothing writes to them, by pausing the containers that do. */
-export class QuietReading {
+export class PausingReader {
   readonly #events = new Map<DockerEngine, Promise<EngineEvents>>();
   readonly #pauses: ContainerPause[] = [];
   readonly #health: HealthWatch;
   #guard: PauseGuard | undefined;
 
   constructor(
-    private readonly options: QuietOptions,
+    private readonly options: PausingReaderOptions,
     private readonly context: RunContext,
   ) {
     this.#health = new HealthWatch(context, options.note);
@@ -60,26 +60,26 @@ export class QuietReading {
     group: VolumeGroup,
     read: (done: () => Promise<void>, isPaused: () => boolean) => Promise<void>,
   ): Promise<string | undefined> {
-    const quiet = group.live ?? (await this.#begin(group));
-    if (typeof quiet === 'string') {
+    const writeGuard = group.live ?? (await this.#begin(group));
+    if (typeof writeGuard === 'string') {
       await read(
         () => Promise.resolve(),
         () => false,
       );
-      return quiet;
+      return writeGuard;
     }
     let ended: Promise<string | undefined> | undefined;
-    const end = () => (ended ??= this.#end(quiet));
+    const end = () => (ended ??= this.#end(writeGuard));
     try {
       await read(
         async () => {
           await end();
         },
-        () => quiet.pause?.isOver === false,
+        () => writeGuard.pause?.isOver === false,
       );
     } catch (error) {
-      quiet.watch.stop();
-      await quiet.pause?.end();
+      writeGuard.watch.stop();
+      await writeGuard.pause?.end();
       throw error;
     }
     return end();
@@ -87,7 +87,7 @@ export class QuietReading {
 
   /** Resolves when all containers run again and all pause records are removed. */
   async close(): Promise<void> {
-    await Promise.all(this.#pauses.map((pause) => pause.gone()));
+    await Promise.all(this.#pauses.map((pause) => pause.endAndCleanUp()));
     this.#guard?.close();
     for (const events of this.#events.values()) {
       void events.then((one) => one.close()).catch(() => undefined);
@@ -95,12 +95,12 @@ export class QuietReading {
   }
 
   /** Waits for the health checks of the containers that were paused. */
-  healthy(): Promise<void> {
+  waitUntilHealthy(): Promise<void> {
     return this.#health.close();
   }
 
   /** @returns the write guard, or a sentence that says why containers can't be paused */
-  async #begin(group: VolumeGroup): Promise<Quiet | string> {
+  async #begin(group: VolumeGroup): Promise<WriteGuard | string> {
     const { signal, progress } = this.context;
     const [volume] = group.volumes;
     if (volume === undefined) return 'There is nothing to read.';
@@ -110,24 +110,26 @@ export class QuietReading {
     let watch: VolumeWatch | undefined;
     try {
       watch = new VolumeWatch(await this.#eventsOf(engine), names);
-      let users = usersOf(await runningContainers(engine, signal), names);
+      let users = volumeWritersOf(await listRunningContainers(engine, signal), names);
       if (users.some(({ isRunning }) => !isRunning)) {
-        await this.#untilOthersEnd(engine);
-        users = usersOf(await runningContainers(engine, signal), names);
+        await this.#waitForOtherPauses(engine);
+        users = volumeWritersOf(await listRunningContainers(engine, signal), names);
       }
       const running = users.filter(({ isRunning }) => isRunning);
-      const never = running.map((one) => whyNeverPaused(one, options.rules)).find((why) => why);
+      const exclusion = running
+        .map((one) => findPauseExclusion(one, options.rules))
+        .find((why) => why);
       const { pause: limit } = options.connections.connection.timeouts;
       const why =
-        never ??
+        exclusion ??
         (running.length === 0
           ? undefined
-          : whyTooLong(group.volumes, running, await options.sizes, limit));
+          : checkPauseLimit(group.volumes, running, await options.sizes, limit));
       if (why !== undefined) {
         watch.stop();
         return why;
       }
-      watch.began(users);
+      watch.start(users);
       if (running.length === 0) return { engine, watch, pause: undefined };
       progress({ phase: `Pausing ${listText(running.map(({ name }) => name))}` });
       return {
@@ -156,46 +158,47 @@ export class QuietReading {
     const { pause: limit } = connections.connection.timeouts;
     const pause = await ContainerPause.begin(place, containers, limit, this.context);
     this.#pauses.push(pause);
-    pause.whenOver(() => this.#health.watch(engine, node, containers));
+    pause.onResumed(() => this.#health.watch(engine, node, containers));
     return pause;
   }
 
   /** @returns why something may have written to the volumes */
-  async #end({ engine, watch, pause }: Quiet): Promise<string | undefined> {
+  async #end({ engine, watch, pause }: WriteGuard): Promise<string | undefined> {
     const { signal } = this.context;
     try {
-      if (pause?.cut === undefined) watch.ended(await runningContainers(engine, signal));
+      if (pause?.earlyEndReason === undefined)
+        watch.finish(await listRunningContainers(engine, signal));
     } catch (error) {
       if (!signal.aborted) return `It is not known whether something wrote to it. ${String(error)}`;
     } finally {
       watch.stop();
       await pause?.end();
     }
-    return pause?.cut ?? watch.problem;
+    return pause?.earlyEndReason ?? watch.problem;
   }
 
   /** Waits for the pauses of other backups, and ends those that were abandoned. */
-  async #untilOthersEnd(engine: DockerEngine): Promise<void> {
+  async #waitForOtherPauses(engine: DockerEngine): Promise<void> {
     const { signal, progress } = this.context;
     for (;;) {
-      const records = [...(await readRecords(engine, signal))];
+      const records = [...(await readPauseRecords(engine, signal))];
       if (records.length === 0) return;
       const isOver = ({ until }: { until: string }) => Date.parse(until) < Date.now();
-      const left = records.filter(([, record]) => isOver(record));
+      const expired = records.filter(([, record]) => isOver(record));
       const node = engine.where;
-      await resumeLeft(
-        left.map(([id, record]) => ({ engine, node, id, record })),
+      await resumeAbandonedPauses(
+        expired.map(([id, record]) => ({ engine, node, id, record })),
         this.context,
       );
-      if (left.length === records.length) return;
+      if (expired.length === records.length) return;
       progress({ phase: 'Waiting for another backup of this cluster' });
-      await delay(LOOK, undefined, { signal });
+      await delay(POLL_INTERVAL_MS, undefined, { signal });
     }
   }
 
   #eventsOf(engine: DockerEngine): Promise<EngineEvents> {
-    const known = this.#events.get(engine);
-    if (known !== undefined) return known;
+    const existing = this.#events.get(engine);
+    if (existing !== undefined) return existing;
     const events = EngineEvents.follow(engine, this.context.signal);
     this.#events.set(engine, events);
     return events;

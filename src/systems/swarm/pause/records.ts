@@ -4,13 +4,17 @@ import type { RunContext } from '../../../core/ports';
 import { shellWord } from '../../../text/escape';
 import { listText } from '../../../text/figures';
 import type { ReachedEngines } from '../../shared/docker/cluster/engines';
-import { PAUSED_LABEL, remove, RUN_LABEL } from '../../shared/docker/cluster/helperContainers';
+import {
+  PAUSED_LABEL,
+  removeEngineObject,
+  RUN_LABEL,
+} from '../../shared/docker/cluster/helperContainers';
 import { containerSchema } from '../../shared/docker/cluster/wire';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { unpauseContainer } from './containers';
 
 /** The timeout for requests that must also complete after a cancellation. */
-const MUST = 30_000;
+const REQUEST_TIMEOUT_MS = 30_000;
 
 const recordSchema = z.object({
   /** When the pause began, and when it has to be over. */
@@ -25,12 +29,12 @@ export type PauseRecord = z.infer<typeof recordSchema> & {
 };
 
 /** Returns the label of the container that stores a record. */
-export function recordLabel(record: Omit<PauseRecord, 'run'>): Record<string, string> {
+export function pauseRecordLabel(record: Omit<PauseRecord, 'run'>): Record<string, string> {
   return { [PAUSED_LABEL]: JSON.stringify(record) };
 }
 
 /** Reads the pause records of an engine, by the ID of the container that stores each. */
-export async function readRecords(
+export async function readPauseRecords(
   engine: DockerEngine,
   signal: AbortSignal,
 ): Promise<Map<string, PauseRecord>> {
@@ -53,7 +57,7 @@ export async function readRecords(
 }
 
 /** A pause that should be over, and whose backup did not end it. */
-export interface LeftPause {
+export interface AbandonedPause {
   engine: DockerEngine;
   node: string;
   id: string;
@@ -65,16 +69,16 @@ export interface LeftPause {
  *
  * @param deadRuns runs that are known to be interrupted: their pauses count even before they expire
  */
-export async function leftPauses(
+export async function findAbandonedPauses(
   { all }: Pick<ReachedEngines, 'all'>,
   signal: AbortSignal,
-  dead: ReadonlySet<string> = new Set(),
-): Promise<LeftPause[]> {
+  deadRuns: ReadonlySet<string> = new Set(),
+): Promise<AbandonedPause[]> {
   const found = await Promise.all(
     all.map(async ({ engine, node }) => {
-      const records = await readRecords(engine, signal);
+      const records = await readPauseRecords(engine, signal);
       return [...records]
-        .filter(([, { until, run = '' }]) => Date.parse(until) < Date.now() || dead.has(run))
+        .filter(([, { until, run = '' }]) => Date.parse(until) < Date.now() || deadRuns.has(run))
         .map(([id, record]) => ({ engine, node, id, record }));
     }),
   );
@@ -87,7 +91,7 @@ export function unpauseCommand(names: readonly string[]): string {
 }
 
 /** Describes what a backup left paused, and how to resume it manually. */
-export function leftText({ node, record }: LeftPause): string {
+export function abandonedPauseText({ node, record }: AbandonedPause): string {
   const names = record.containers.map(({ name }) => name);
   return (
     `A backup paused ${listText(names)} on ${node} at ${record.since} and was cut off. If they are still paused, run on ` +
@@ -96,18 +100,22 @@ export function leftText({ node, record }: LeftPause): string {
 }
 
 /** Resumes the containers of abandoned pauses. @returns messages about what was done */
-export async function resumeLeft(
-  left: readonly LeftPause[],
+export async function resumeAbandonedPauses(
+  pauses: readonly AbandonedPause[],
   { progress }: Pick<RunContext, 'progress'>,
 ): Promise<string[]> {
-  const said: string[] = [];
-  for (const { engine, node, id, record } of left) {
+  const messages: string[] = [];
+  for (const { engine, node, id, record } of pauses) {
     const resumed: string[] = [];
     const failed: string[] = [];
     for (const container of record.containers) {
       progress({ phase: `Resuming container ${container.name}` });
       try {
-        const wasPaused = await unpauseContainer(engine, container, AbortSignal.timeout(MUST));
+        const wasPaused = await unpauseContainer(
+          engine,
+          container,
+          AbortSignal.timeout(REQUEST_TIMEOUT_MS),
+        );
         if (wasPaused) resumed.push(container.name);
       } catch (error) {
         if (isCancellation(error)) throw error;
@@ -117,10 +125,10 @@ export async function resumeLeft(
       }
     }
     if (resumed.length > 0) {
-      said.push(`Resumed ${listText(resumed)} on ${node}, which a backup had paused.`);
+      messages.push(`Resumed ${listText(resumed)} on ${node}, which a backup had paused.`);
     }
-    said.push(...failed);
-    if (failed.length === 0) await remove(engine, `/containers/${id}`, { force: true });
+    messages.push(...failed);
+    if (failed.length === 0) await removeEngineObject(engine, `/containers/${id}`, { force: true });
   }
-  return said;
+  return messages;
 }

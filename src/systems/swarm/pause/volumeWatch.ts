@@ -14,14 +14,14 @@ export class VolumeWatch {
     events: EngineEvents,
     private readonly volumes: ReadonlySet<string>,
   ) {
-    this.#broken = events.broken;
+    this.#broken = events.endReason;
     this.#stop = events.listen((event) => {
       if (event.kind === 'broken') this.#broken ??= event.reason;
       else if (event.kind === 'mounted') {
         if (volumes.has(event.volume)) this.#note(event.container, 'started');
       } else {
         this.#names.set(event.container, event.name);
-        if (event.kind === 'resumed' && this.#quiet.has(event.container)) {
+        if (event.kind === 'resumed' && this.#pausedIds.has(event.container)) {
           this.#note(event.container, 'was resumed by another program');
         }
       }
@@ -29,18 +29,18 @@ export class VolumeWatch {
   }
 
   /** The IDs of the paused containers that use the volumes. */
-  #quiet: ReadonlySet<string> = new Set();
+  #pausedIds: ReadonlySet<string> = new Set();
 
   /** @param before the containers that use the volumes when reading starts; all of them are paused */
-  began(before: readonly RunningContainer[]): void {
-    this.#quiet = new Set(before.map(({ id }) => id));
+  start(before: readonly RunningContainer[]): void {
+    this.#pausedIds = new Set(before.map(({ id }) => id));
   }
 
   /** Checks which containers use the volumes now, and stops listening. */
-  ended(after: readonly RunningContainer[]): void {
+  finish(after: readonly RunningContainer[]): void {
     this.#stop();
-    const writer = usersOf(after, this.volumes).find(
-      ({ id, isRunning }) => isRunning || !this.#quiet.has(id),
+    const writer = volumeWritersOf(after, this.volumes).find(
+      ({ id, isRunning }) => isRunning || !this.#pausedIds.has(id),
     );
     if (writer === undefined) return;
     this.#names.set(writer.id, writer.name);
@@ -69,7 +69,7 @@ export class VolumeWatch {
 }
 
 /** Returns the containers that can write to one of the volumes. */
-export function usersOf(
+export function volumeWritersOf(
   containers: readonly RunningContainer[],
   volumes: ReadonlySet<string>,
 ): RunningContainer[] {

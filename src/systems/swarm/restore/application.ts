@@ -2,56 +2,61 @@ import { coreErrors, isCancellation, messageOf } from '../../../core/errors';
 import type { PlannedChange } from '../../../core/plan';
 import type { ChangeResult } from '../../../core/model';
 import type { ItemisedAdapter, RunContext } from '../../../core/ports';
-import { isActive } from '../../../core/restoreChoices';
+import { isActiveChange } from '../../../core/restoreChoices';
 import type { NodeEngine } from '../../shared/docker/cluster/engines';
 import { RunHelpers } from '../../shared/docker/cluster/helperContainers';
 import type { SwarmHead } from '../archive/headReader';
 import type { Definition } from '../archive/layout';
 import { walkSwarmArchive, type ContentSink } from '../archive/walkArchive';
 import type { SwarmConnections } from '../connections';
-import { applyContainer, applyLocalNetwork, type NodeWork } from '../containers/apply';
+import { applyContainer, applyLocalNetwork, type NodeChangeTask } from '../containers/apply';
 import { containerFacts } from '../containers/facts';
-import { replaceFolder, ReplaceJournal } from '../containers/replace';
-import { applyFile, isFileChange } from '../containers/applyFile';
-import { containerNeeds } from '../containers/scope';
+import { replaceJournalFolder, ReplaceJournal } from '../containers/replace';
+import { applyMountedFile, isMountedFileChange } from '../containers/applyFile';
+import { containerDependencies } from '../containers/scope';
 import { loadImage } from '../images/loadImage';
-import { applyDumps, isOfDumps } from '../dumps/restoreDumps';
+import { applyDumps, areDumpChanges } from '../dumps/restoreDumps';
 import { applyNetwork } from './applyNetwork';
 import {
-  applyData,
+  applySecretOrConfig,
   applyNode,
   applyService,
   createSwarm,
-  needsOf,
+  serviceDependencies,
   targetIds,
   TargetNames,
   updateSwarm,
 } from './applyObjects';
-import { isInMemory } from './decideVolume';
-import { applyFiles, isOfFiles } from './files';
-import { imageOf } from './decideService';
-import type { Source } from './model';
-import { namedServices, nameVolumes } from './nameVolumes';
+import { isInMemoryVolume } from './decideVolume';
+import { applyFiles, areVolumeFileChanges } from './files';
+import { serviceImage } from './decideService';
+import type { RestoreSource } from './model';
+import { namedServices, nameUnnamedVolumes } from './nameVolumes';
 import { findImages } from './plan';
-import { nodeOf } from './planner';
-import { checkApplied, Results, tellMounts, tellRunning } from './results';
-import { sourceOf } from './source';
+import { targetNodeFor } from './planner';
+import { checkApplied, RestoreResults, reportUnnamedMounts, reportRunningTasks } from './results';
+import { buildRestoreSource } from './source';
 import { StoppedServices } from './stoppedServices';
 import { readTarget, type LiveTarget } from './target';
-import { filledMessage, makeVolume, VolumeFill, type VolumeWork } from './volumeFill';
-import { RestoreJournal } from './volumeState';
-import type { Work } from './work';
+import {
+  volumeRestoredMessage,
+  createTargetVolume,
+  VolumeSink,
+  type VolumeTask,
+} from './volumeFill';
+import { VolumeRestoreJournal } from './volumeState';
+import type { ChangeTask } from './work';
 
 type Request = Parameters<ItemisedAdapter['applyChanges']>[0];
 
 /** One run of a restore. */
-class Application {
-  private readonly results: Results;
+class RestoreRun {
+  private readonly results: RestoreResults;
   private readonly active: PlannedChange[];
-  private readonly journal: RestoreJournal;
+  private readonly journal: VolumeRestoreJournal;
   private readonly helpers: RunHelpers;
   private readonly stoppedServices: StoppedServices;
-  private source!: Source;
+  private source!: RestoreSource;
   private live!: LiveTarget;
   private definitions!: ReadonlyMap<string, Definition>;
   private replacing: Promise<ReplaceJournal> | undefined;
@@ -61,9 +66,9 @@ class Application {
     private readonly request: Request,
     private readonly context: RunContext,
   ) {
-    this.results = new Results(request.changes);
-    this.active = request.changes.filter(isActive);
-    this.journal = new RestoreJournal(swarm.state);
+    this.results = new RestoreResults(request.changes);
+    this.active = request.changes.filter(isActiveChange);
+    this.journal = new VolumeRestoreJournal(swarm.state);
     this.helpers = new RunHelpers(swarm.journals, 'restore', context.log);
     this.stoppedServices = new StoppedServices(swarm, context);
   }
@@ -72,26 +77,26 @@ class Application {
     try {
       await walkSwarmArchive(this.request.stream, {
         head: (head) => this.begin(head),
-        content: (folder) => this.content(folder),
+        content: (folder) => this.openContentSink(folder),
         end: async () => {
-          await this.services();
-          await this.containers();
+          await this.restoreServices();
+          await this.restoreContainers();
         },
       });
-      await this.startUnused();
-      await this.readBack();
+      await this.restartFreedServices();
+      await this.verifyRestored();
     } catch (error) {
-      this.stopped(error);
+      this.handleAbort(error);
     } finally {
       await this.stoppedServices.close();
       await this.helpers.close();
-      await this.endReplacing();
+      await this.closeReplaceJournal();
     }
     return this.results.all();
   }
 
   /** Handles an error that ended the run. It is reported for each remaining change, or thrown if nothing was done. */
-  private stopped(error: unknown): void {
+  private handleAbort(error: unknown): void {
     if (this.context.signal.aborted || isCancellation(error)) {
       const done = this.results.doneIds();
       throw coreErrors.cancelled({
@@ -104,13 +109,13 @@ class Application {
       });
     }
     if (this.results.doneIds().length === 0) throw error;
-    this.results.rest(messageOf(error));
+    this.results.markRestNotReached(messageOf(error));
   }
 
   /** Restores the objects that do not need the archive's contents. */
   private async begin(head: SwarmHead): Promise<void> {
     const { request, context } = this;
-    this.source = sourceOf(head, request.content);
+    this.source = buildRestoreSource(head, request.content);
     this.definitions = new Map(this.source.definitions.map((one) => [one.id, one]));
     let reached = await this.swarm.reach(context.signal, context.log);
     const definition = this.definitions.get('swarm');
@@ -122,7 +127,7 @@ class Application {
     };
     const init = this.active.find(({ kind, action }) => kind === 'swarm' && action === 'create');
     if (init !== undefined) {
-      await this.one(init, create);
+      await this.applyChange(init, create);
       if (this.results.failure(init.id) !== undefined) {
         const reason = 'The swarm was not created.';
         for (const { id, kind } of this.active)
@@ -135,24 +140,27 @@ class Application {
     this.live = await readTarget(reached, context);
     const { target } = this.live;
     const named = namedServices(this.source, request.changes);
-    this.source = nameVolumes({ source: this.source, target, choices: request.choices }, named);
+    this.source = nameUnnamedVolumes(
+      { source: this.source, target, choices: request.choices },
+      named,
+    );
     this.definitions = new Map(this.source.definitions.map((one) => [one.id, one]));
     for (const change of this.active) {
       if (change.kind === 'swarm' && change.action === 'update')
-        await this.one(change, () => updateSwarm(this.work(change)));
-      const apply = BEFORE_VOLUMES[change.kind];
+        await this.applyChange(change, () => updateSwarm(this.changeTask(change)));
+      const apply = APPLY_BEFORE_VOLUMES[change.kind];
       if (change.kind === 'network' && this.definition(change.id).node !== undefined) {
-        await this.one(change, () => applyLocalNetwork(this.nodeWork(change)));
-      } else if (apply !== undefined && !isFileChange(change))
-        await this.one(change, () => apply(this.work(change)));
+        await this.applyChange(change, () => applyLocalNetwork(this.nodeTask(change)));
+      } else if (apply !== undefined && !isMountedFileChange(change))
+        await this.applyChange(change, () => apply(this.changeTask(change)));
     }
     for (const change of this.active) {
       if (change.kind !== 'volume' || this.source.contents.has(change.id)) continue;
-      await this.one(change, async () => {
-        const work = this.volumeWork(change);
-        await this.stopUsers(change, work);
-        await makeVolume(work);
-        return isInMemory(work.definition)
+      await this.applyChange(change, async () => {
+        const work = this.volumeTask(change);
+        await this.stopVolumeUsers(change, work);
+        await createTargetVolume(work);
+        return isInMemoryVolume(work.definition)
           ? 'Created. It is in memory, so it is empty.'
           : 'Created without content: the backup has none.';
       });
@@ -160,7 +168,7 @@ class Application {
   }
 
   /** Applies one change. A failure is recorded, and the other changes continue. */
-  private async one(change: PlannedChange, apply: () => Promise<string>): Promise<void> {
+  private async applyChange(change: PlannedChange, apply: () => Promise<string>): Promise<void> {
     const { id } = change;
     if (this.results.has(id)) return;
     this.context.progress({
@@ -178,66 +186,69 @@ class Application {
     }
   }
 
-  private async content(folder: string): Promise<ContentSink | undefined> {
+  private async openContentSink(folder: string): Promise<ContentSink | undefined> {
     const id = [...this.source.contents].find(([, content]) => content.folder === folder)?.[0];
     const change = this.active.find((one) => one.id === id);
-    await this.startUnused();
+    await this.restartFreedServices();
     const image = this.source.manifest.images?.find((one) => one.folder === folder);
-    if (image !== undefined) return this.image(image.name);
+    if (image !== undefined) return this.openImageSink(image.name);
     if (change === undefined || this.results.has(change.id)) return undefined;
-    let work: VolumeWork;
+    let work: VolumeTask;
     try {
-      work = this.volumeWork(change);
-      await this.stopUsers(change, work);
+      work = this.volumeTask(change);
+      await this.stopVolumeUsers(change, work);
     } catch (error) {
       if (this.context.signal.aborted || isCancellation(error)) throw error;
       this.results.failed(change.id, messageOf(error));
       return undefined;
     }
-    const fill = new VolumeFill(work, (failure) => {
-      if (failure === undefined) this.results.done(change.id, filledMessage(change));
+    const fill = new VolumeSink(work, (failure) => {
+      if (failure === undefined) this.results.done(change.id, volumeRestoredMessage(change));
       else this.results.failed(change.id, messageOf(failure));
     });
     return fill.begin();
   }
 
-  private async stopUsers({ stops, target, name }: PlannedChange, { on }: VolumeWork) {
+  private async stopVolumeUsers({ stops, target, name }: PlannedChange, { on }: VolumeTask) {
     if (stops === undefined) return;
     await this.stoppedServices.stop(stops, this.live);
-    await this.stoppedServices.free(on, target ?? name);
+    await this.stoppedServices.waitUntilUnused(on, target ?? name);
   }
 
   /**
    * Restarts the stopped services that no remaining change needs. Services that are updated start with their update.
    */
-  private async startUnused(): Promise<void> {
+  private async restartFreedServices(): Promise<void> {
     for (const service of this.stoppedServices.names) {
-      const own = this.active.filter(({ stops }) => stops?.includes(service));
+      const stoppingChanges = this.active.filter(({ stops }) => stops?.includes(service));
       const update = this.active.find(
         ({ kind, name, target }) => kind === 'service' && (target ?? name) === service,
       );
       if (
-        [...own, ...(update === undefined ? [] : [update])].some(({ id }) => !this.results.has(id))
+        [...stoppingChanges, ...(update === undefined ? [] : [update])].some(
+          ({ id }) => !this.results.has(id),
+        )
       )
         continue;
       try {
         await this.stoppedServices.start(service);
-        for (const { id, kind } of own) {
-          if (kind === 'volume') this.results.add(id, `The service ${service} was started again.`);
+        for (const { id, kind } of stoppingChanges) {
+          if (kind === 'volume')
+            this.results.appendMessage(id, `The service ${service} was started again.`);
         }
       } catch (error) {
         const message = `The service ${service} could not be started again: ${messageOf(error)}`;
-        for (const { id } of own) this.results.failed(id, message);
+        for (const { id } of stoppingChanges) this.results.failed(id, message);
       }
     }
   }
 
   /** Returns a sink that loads an image, if a restored service or container needs it and no engine has it. */
-  private async image(name: string): Promise<ContentSink | undefined> {
+  private async openImageSink(name: string): Promise<ContentSink | undefined> {
     const { request, live, context } = this;
     const isNeeded = this.active.some(({ id, kind }) => {
       if (kind === 'container') return containerFacts(this.definition(id).value).image === name;
-      return kind === 'service' && imageOf(this.definition(id), request) === name;
+      return kind === 'service' && serviceImage(this.definition(id), request) === name;
     });
     if (!isNeeded) return undefined;
     const found = await findImages([name], live.reached, context);
@@ -245,7 +256,7 @@ class Application {
     return loadImage(name, live.reached.all, context);
   }
 
-  private volumeWork(change: PlannedChange): VolumeWork {
+  private volumeTask(change: PlannedChange): VolumeTask {
     const definition = this.definition(change.id);
     const { source, journal, helpers, context } = this;
     const on = this.engineOf(definition);
@@ -256,7 +267,7 @@ class Application {
   /** Returns the target engine for an object that belongs to a single node. */
   private engineOf({ node: from = '' }: Definition): NodeEngine {
     const { source, live, request } = this;
-    const node = nodeOf(from, { source, target: live.target, choices: request.choices });
+    const node = targetNodeFor(from, { source, target: live.target, choices: request.choices });
     const on = node === undefined ? undefined : live.engines.get(node.name);
     if (on !== undefined) return on;
     throw coreErrors.planChanged({
@@ -265,7 +276,7 @@ class Application {
   }
 
   /** Restores the services, which depend on everything else. Runs after the whole backup has been verified. */
-  private async services(): Promise<void> {
+  private async restoreServices(): Promise<void> {
     const { source, request, context } = this;
     const services = this.active.filter(({ kind }) => kind === 'service');
     if (services.length === 0) return;
@@ -273,7 +284,7 @@ class Application {
     const names = new TargetNames(request.changes);
     const ids = targetIds(source, this.live, names, request.choices);
     for (const change of services) {
-      const needed = needsOf(this.definition(change.id), source);
+      const needed = serviceDependencies(this.definition(change.id), source);
       // Only failed changes count: the plan has already found that the service works without objects that can't be
       // restored.
       const failed = needed.find(
@@ -285,45 +296,47 @@ class Application {
           `${failed} failed: ${this.results.failure(failed) ?? ''}`,
         );
       }
-      await this.one(change, async () => {
+      await this.applyChange(change, async () => {
         if (change.stops !== undefined) await this.stoppedServices.stop(change.stops, this.live);
-        return applyService(this.work(change), ids);
+        return applyService(this.changeTask(change), ids);
       });
     }
   }
 
   /** Restores standalone containers, each after the files and containers that it needs. */
-  private async containers(): Promise<void> {
+  private async restoreContainers(): Promise<void> {
     const { source, swarm, context, results, request } = this;
     const containers = this.active.filter(
-      (change) => change.kind === 'container' || isFileChange(change),
+      (change) => change.kind === 'container' || isMountedFileChange(change),
     );
     if (containers.length === 0) return;
     this.live = await readTarget(await swarm.reach(context.signal, context.log), context);
     for (const change of containers) {
-      if (isFileChange(change)) {
+      if (isMountedFileChange(change)) {
         const payload = request.payloads[change.id] ?? source.secrets[change.id];
-        await this.one(change, () => applyFile(this.nodeWork(change), this.helpers, payload));
+        await this.applyChange(change, () =>
+          applyMountedFile(this.nodeTask(change), this.helpers, payload),
+        );
         continue;
       }
-      const needed = containerNeeds(this.definition(change.id), source.definitions);
+      const needed = containerDependencies(this.definition(change.id), source.definitions);
       const failed = needed.find(({ id }) => results.failure(id) !== undefined);
       if (failed !== undefined) {
         results.notReached(change.id, `${failed.id} failed: ${results.failure(failed.id) ?? ''}`);
       }
-      await this.one(change, () => applyContainer(this.nodeWork(change)));
+      await this.applyChange(change, () => applyContainer(this.nodeTask(change)));
     }
   }
 
   /** Containers that could not be put back stay in the journal for the next run. */
-  private async endReplacing(): Promise<void> {
+  private async closeReplaceJournal(): Promise<void> {
     const journal = await this.replacing?.catch(() => undefined);
     if (journal === undefined) return;
     if (journal.entries.length === 0) await journal.clear();
-    else journal.leave();
+    else journal.leaveForCleanup();
   }
 
-  private nodeWork(change: PlannedChange): NodeWork {
+  private nodeTask(change: PlannedChange): NodeChangeTask {
     const { source, live, context, request, swarm } = this;
     const definition = this.definition(change.id);
     return {
@@ -332,21 +345,24 @@ class Application {
       changes: request.changes,
       choices: request.choices,
       journal: () =>
-        (this.replacing ??= ReplaceJournal.begin(replaceFolder(swarm.journals), context.log)),
+        (this.replacing ??= ReplaceJournal.begin(
+          replaceJournalFolder(swarm.journals),
+          context.log,
+        )),
     };
   }
 
-  private async readBack(): Promise<void> {
+  private async verifyRestored(): Promise<void> {
     const { swarm, request, source, active, results, context } = this;
     context.progress({ phase: 'Checking the restored objects' });
     const live = await readTarget(await swarm.reach(context.signal, context.log), context);
     const { choices, payloads } = request;
     checkApplied({ source, target: live.target, choices, payloads }, active, results);
-    await tellRunning(live.reached, active, results, context);
-    tellMounts(source, active, results);
+    await reportRunningTasks(live.reached, active, results, context);
+    reportUnnamedMounts(source, active, results);
   }
 
-  private work(change: PlannedChange): Work {
+  private changeTask(change: PlannedChange): ChangeTask {
     const { source, live, context, request } = this;
     const manager = live.reached.manager?.engine;
     if (manager === undefined) {
@@ -356,7 +372,7 @@ class Application {
     const { choices, payloads } = request;
     const payload = kind === 'secret' ? (payloads[id] ?? source.secrets[id]) : undefined;
     const definition = this.definition(id);
-    return { change, definition, source, live, manager, choices, payload, context };
+    return { change, definition, source, live, manager, choices, secretValue: payload, context };
   }
 
   private definition(id: string): Definition {
@@ -366,11 +382,11 @@ class Application {
   }
 }
 
-const BEFORE_VOLUMES: Readonly<Record<string, (work: Work) => Promise<string>>> = {
+const APPLY_BEFORE_VOLUMES: Readonly<Record<string, (work: ChangeTask) => Promise<string>>> = {
   node: applyNode,
   network: applyNetwork,
-  secret: applyData,
-  config: applyData,
+  secret: applySecretOrConfig,
+  config: applySecretOrConfig,
 };
 
 /**
@@ -384,7 +400,7 @@ export async function applyChanges(
   request: Request,
   context: RunContext,
 ): Promise<ChangeResult[]> {
-  if (isOfDumps(request.changes)) return applyDumps(swarm, request, context);
-  if (!isOfFiles(request.changes)) return new Application(swarm, request, context).run();
+  if (areDumpChanges(request.changes)) return applyDumps(swarm, request, context);
+  if (!areVolumeFileChanges(request.changes)) return new RestoreRun(swarm, request, context).run();
   return applyFiles(swarm, request, context);
 }

@@ -1,38 +1,38 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { swarmErrors } from '../../shared/docker/cluster/errors';
-import { remove } from '../../shared/docker/cluster/helperContainers';
+import { removeEngineObject } from '../../shared/docker/cluster/helperContainers';
 import { createdSchema } from '../../shared/docker/cluster/wire';
 import { isFound, isStatus } from '../../shared/docker/engine/errors';
 import { listAt, objectAt, textAt, type JsonObject } from '../archive/jsonValues';
 import { findDefinition } from '../archive/layout';
 import { ON_NODES } from '../archive/portable';
-import { ownOf, subnetsOf } from './decideNetwork';
+import { networkOnNode, subnetsOf } from './decideNetwork';
 import { NO_IDS } from './decideSwarm';
-import { CODES, type TargetNode } from './model';
-import { nodeOf } from './planner';
-import { poll, targetName, type Work } from './work';
-import { replayBody } from '../archive/replayBody';
+import { BLOCKER_CODES, type TargetNode } from './model';
+import { targetNodeFor } from './planner';
+import { poll, targetName, type ChangeTask } from './work';
+import { buildCreateRequest } from '../archive/replayBody';
 
 /** Creates a config-only network on each reachable node that lacks it. */
-async function applyNodeNetwork(work: Work): Promise<string> {
+async function applyNodeNetwork(work: ChangeTask): Promise<string> {
   const { definition, source, live, choices, context } = work;
-  const there = live.target.definitions.find(({ id }) => id === definition.id);
-  const made: TargetNode[] = [];
+  const existing = live.target.definitions.find(({ id }) => id === definition.id);
+  const createdOn: TargetNode[] = [];
   for (const from of Object.keys(objectAt(definition.value, ON_NODES))) {
-    const node = nodeOf(from, { source, target: live.target, choices });
+    const node = targetNodeFor(from, { source, target: live.target, choices });
     const on = node === undefined ? undefined : live.engines.get(node.name);
-    const own = ownOf(definition, from);
-    if (node === undefined || on === undefined || own === undefined) continue;
-    if (ownOf(there, node.name) !== undefined || made.includes(node)) continue;
+    const nodeNetwork = networkOnNode(definition, from);
+    if (node === undefined || on === undefined || nodeNetwork === undefined) continue;
+    if (networkOnNode(existing, node.name) !== undefined || createdOn.includes(node)) continue;
     await on.engine.json('/networks/create', {
       method: 'POST',
-      body: replayBody(own, source.names, NO_IDS).body,
+      body: buildCreateRequest(nodeNetwork, source.names, NO_IDS).body,
       purpose: `create the network ${definition.name}`,
       signal: context.signal,
     });
-    made.push(node);
+    createdOn.push(node);
   }
-  return `Created on ${made.map(({ name }) => name).join(', ')}.`;
+  return `Created on ${createdOn.map(({ name }) => name).join(', ')}.`;
 }
 
 /** The time that a network gets to receive its addresses. After that it never will. */
@@ -44,24 +44,24 @@ const REMOVAL_SECONDS = 20;
  * Creates a network, replacing the one of the same name if the plan says so. The engine reports success even if another
  * network has the addresses. Such a network never starts, so it is deleted again.
  */
-export async function applyNetwork(work: Work): Promise<string> {
+export async function applyNetwork(work: ChangeTask): Promise<string> {
   const { change, definition, source, manager, context, live } = work;
   const { signal } = context;
   const name = targetName(work);
   if (definition.value.ConfigOnly === true) return applyNodeNetwork(work);
   if (change.action === 'update') {
-    const there = findDefinition(live.target.definitions, 'network', name);
+    const existing = findDefinition(live.target.definitions, 'network', name);
     const ingress = definition.value.Ingress === true ? live.target.ingress?.id : undefined;
-    const old = `/networks/${ingress ?? textAt(there?.value, 'Id') ?? name}`;
-    await remove(manager, old);
+    const old = `/networks/${ingress ?? textAt(existing?.value, 'Id') ?? name}`;
+    await removeEngineObject(manager, old);
     // The engine lists the old network next to the new one until the node has released it.
     const request = { purpose: 'wait until a network has gone', signal };
     const isGone = async () => !(await isFound(manager.json(old, request))) || undefined;
     await poll(isGone, { seconds: REMOVAL_SECONDS, signal });
   }
-  const freeAddresses = change.code === CODES.subnetTaken;
-  const { body } = replayBody(definition, source.names, NO_IDS, { name, freeAddresses });
-  const id = await create(work, name, body);
+  const freeAddresses = change.code === BLOCKER_CODES.subnetTaken;
+  const { body } = buildCreateRequest(definition, source.names, NO_IDS, { name, freeAddresses });
+  const id = await createNetwork(work, name, body);
   // Networks with other drivers are created on each node when they are used.
   if (textAt(body, 'Driver') !== 'overlay') return 'Created.';
   const network = await poll(
@@ -73,15 +73,19 @@ export async function applyNetwork(work: Work): Promise<string> {
     { seconds: ALLOCATION_SECONDS, signal },
   );
   if (network !== undefined) return `Created with ${subnetsOf(network).join(', ')}.`;
-  await remove(manager, `/networks/${id}`);
+  await removeEngineObject(manager, `/networks/${id}`);
   throw swarmErrors.subnetTaken({
     message: `The network ${name} got no addresses within ${ALLOCATION_SECONDS} seconds: ${subnetsOf(definition.value).join(', ') || 'its subnet'} is in use. The network was removed again.`,
   });
 }
 
-async function create({ manager, context, change }: Work, name: string, body: JsonObject) {
+async function createNetwork(
+  { manager, context, change }: ChangeTask,
+  name: string,
+  body: JsonObject,
+) {
   const { signal } = context;
-  const end = Date.now() + REMOVAL_SECONDS * 1000;
+  const deadline = Date.now() + REMOVAL_SECONDS * 1000;
   for (;;) {
     try {
       const purpose = `create the network ${name}`;
@@ -89,8 +93,8 @@ async function create({ manager, context, change }: Work, name: string, body: Js
       return (await manager.json('/networks/create', request, createdSchema)).Id;
     } catch (error) {
       // The deleted network takes a moment to disappear from the swarm.
-      const isLate = change.action === 'update' && isStatus(error, 409, 500);
-      if (!isLate || Date.now() > end) throw error;
+      const isStillDeleting = change.action === 'update' && isStatus(error, 409, 500);
+      if (!isStillDeleting || Date.now() > deadline) throw error;
       await sleep(500, undefined, { signal });
     }
   }

@@ -5,82 +5,82 @@ import type { PlannedChange } from '../../../core/plan';
 import type { RunContext } from '../../../core/ports';
 import type { ReachedEngines } from '../../shared/docker/cluster/engines';
 import { EngineStatusError } from '../../shared/docker/engine/errors';
-import { objectAt, picked, textAt, type JsonObject } from '../archive/jsonValues';
+import { objectAt, pickKeys, textAt, type JsonObject } from '../archive/jsonValues';
 import type { Definition, DefinitionKind } from '../archive/layout';
 import { findDefinition } from '../archive/layout';
 import type { SwarmConnections } from '../connections';
-import { namesVolume } from '../volumes';
-import { labelsIn, NO_IDS, nodeBody, swarmSpec } from './decideSwarm';
-import { serviceOptions, valueOf } from './expected';
-import type { Source } from './model';
-import { nodeOf } from './planner';
+import { mountMatchesVolume } from '../volumes';
+import { specLabels, NO_IDS, nodeBody, swarmSpec } from './decideSwarm';
+import { serviceOptions, cloneDefinitionValue } from './expected';
+import type { RestoreSource } from './model';
+import { targetNodeFor } from './planner';
 import type { LiveTarget } from './target';
-import { poll, targetName, type Work } from './work';
-import { replayBody, type TargetIds } from '../archive/replayBody';
+import { poll, targetName, type ChangeTask } from './work';
+import { buildCreateRequest, type TargetIds } from '../archive/replayBody';
 
 /** The maximum number of attempts when an update conflicts with another one. */
-const UPDATE_TRIES = 5;
+const MAX_UPDATE_ATTEMPTS = 5;
 
 /** Returns the version that an update of the object must specify. */
-export function versionOf(value: unknown): string {
+export function objectVersion(value: unknown): string {
   const index = objectAt(value, 'Version')['Index'];
   return typeof index === 'number' || typeof index === 'bigint' ? String(index) : '';
 }
 
 /** Reads an object, changes it and writes it back. Retries if it was changed meanwhile. */
-export async function update(
-  { manager, context: { signal } }: Pick<Work, 'manager' | 'context'>,
+export async function updateObject(
+  { manager, context: { signal } }: Pick<ChangeTask, 'manager' | 'context'>,
   path: string,
   purpose: string,
   change: (live: JsonObject) => JsonObject,
 ): Promise<void> {
-  for (let tries = 1; ; tries++) {
+  for (let attempt = 1; ; attempt++) {
     const live = await manager.json<JsonObject>(path, { purpose, signal });
-    const query = { version: versionOf(live) };
+    const query = { version: objectVersion(live) };
     try {
       const body = change(live);
       await manager.json(`${path}/update`, { method: 'POST', query, purpose, signal, body });
       return;
     } catch (error) {
       const isStale = error instanceof EngineStatusError && /out of sequence/.test(error.message);
-      if (!isStale || tries >= UPDATE_TRIES) throw error;
-      await sleep(100 * tries, undefined, { signal });
+      if (!isStale || attempt >= MAX_UPDATE_ATTEMPTS) throw error;
+      await sleep(100 * attempt, undefined, { signal });
     }
   }
 }
 
 /** Restores a node's labels and availability. */
-export async function applyNode(work: Work): Promise<string> {
+export async function applyNode(work: ChangeTask): Promise<string> {
   const { change, definition, live, choices, source } = work;
-  const node = nodeOf(change.name, { source, target: live.target, choices });
+  const node = targetNodeFor(change.name, { source, target: live.target, choices });
   if (node?.id === undefined) {
     throw coreErrors.planChanged({
       message: `The target has no node ${targetName(work)} any more.`,
     });
   }
-  await update(work, `/nodes/${node.id}`, `change the node ${node.name}`, (now) =>
+  await updateObject(work, `/nodes/${node.id}`, `change the node ${node.name}`, (now) =>
     nodeBody(definition, objectAt(now, 'Spec'), change.destructive === true),
   );
   return `${node.name} has the labels of the backup.`;
 }
 
 /** Creates a secret or config, or updates its labels. */
-export async function applyData(work: Work): Promise<string> {
-  const { change, definition, source, manager, payload, context, live } = work;
+export async function applySecretOrConfig(work: ChangeTask): Promise<string> {
+  const { change, definition, source, manager, secretValue, context, live } = work;
   const { signal } = context;
   const name = targetName(work);
   const kind = change.kind === 'secret' ? 'secret' : 'config';
   if (change.action === 'update') {
-    const there = findDefinition(live.target.definitions, kind, name);
-    const id = textAt(there?.value, 'ID') ?? '';
-    await update(work, `/${kind}s/${id}`, `label the ${kind} ${name}`, (now) => ({
+    const existing = findDefinition(live.target.definitions, kind, name);
+    const id = textAt(existing?.value, 'ID') ?? '';
+    await updateObject(work, `/${kind}s/${id}`, `label the ${kind} ${name}`, (now) => ({
       ...objectAt(now, 'Spec'),
-      Labels: { ...labelsIn(objectAt(definition.value, 'Spec')) },
+      Labels: { ...specLabels(objectAt(definition.value, 'Spec')) },
     }));
     return 'It has the labels of the backup.';
   }
-  const options = payload === undefined ? { name } : { name, data: payload };
-  const { body } = replayBody(definition, source.names, NO_IDS, options);
+  const options = secretValue === undefined ? { name } : { name, data: secretValue };
+  const { body } = buildCreateRequest(definition, source.names, NO_IDS, options);
   const purpose = `create the ${kind} ${name}`;
   await manager.json(`/${kind}s/create`, { method: 'POST', body, purpose, signal });
   return 'Created.';
@@ -92,8 +92,8 @@ export class TargetNames {
 
   constructor(changes: readonly PlannedChange[]) {
     for (const { id, chosen, action, target } of changes) {
-      const isThere = action === 'create' || action === 'update' || action === 'leave';
-      if (chosen && isThere && target !== undefined) this.names.set(id, target);
+      const exists = action === 'create' || action === 'update' || action === 'leave';
+      if (chosen && exists && target !== undefined) this.names.set(id, target);
     }
   }
 
@@ -102,9 +102,9 @@ export class TargetNames {
   }
 
   /** Returns a volume's new name, if it has one on any node. */
-  volume(name: string, source: Source): string | undefined {
-    for (const { kind, name: own, id } of source.definitions) {
-      const target = kind === 'volume' && own === name ? this.names.get(id) : undefined;
+  volume(name: string, source: RestoreSource): string | undefined {
+    for (const { kind, name: sourceName, id } of source.definitions) {
+      const target = kind === 'volume' && sourceName === name ? this.names.get(id) : undefined;
       if (target !== undefined) return target;
     }
     return undefined;
@@ -113,7 +113,7 @@ export class TargetNames {
 
 /** Returns lookups for the current IDs on the target. */
 export function targetIds(
-  source: Source,
+  source: RestoreSource,
   { target }: LiveTarget,
   names: TargetNames,
   choices: RestoreChoices,
@@ -123,8 +123,8 @@ export function targetIds(
     const id = textAt(value, kind === 'network' ? 'Id' : 'ID');
     if (id !== undefined) ids.set(`${kind}/${name}`, id);
   }
-  const find = (kind: 'network' | 'secret' | 'config') => (wanted: string) => {
-    const name = names.of(kind, wanted);
+  const find = (kind: 'network' | 'secret' | 'config') => (backupName: string) => {
+    const name = names.of(kind, backupName);
     const id = ids.get(`${kind}/${name}`);
     return id === undefined ? undefined : { id, name };
   };
@@ -132,21 +132,21 @@ export function targetIds(
     network: find('network'),
     secret: find('secret'),
     config: find('config'),
-    node: (wanted) => {
-      const node = nodeOf(wanted, { source, target, choices });
+    node: (backupName) => {
+      const node = targetNodeFor(backupName, { source, target, choices });
       return node?.id === undefined ? undefined : { id: node.id, name: node.name };
     },
-    volume: (wanted) => names.volume(wanted, source),
+    volume: (backupName) => names.volume(backupName, source),
   };
 }
 
 /** Creates a service, or updates it to the settings in the backup. */
-export async function applyService(work: Work, ids: TargetIds): Promise<string> {
+export async function applyService(work: ChangeTask, ids: TargetIds): Promise<string> {
   const { change, definition, source, manager, choices, context, live } = work;
   const { signal } = context;
   const name = targetName(work);
   const options = { ...serviceOptions({ choices }), name };
-  const { body, unresolved } = replayBody(definition, source.names, ids, options);
+  const { body, unresolved } = buildCreateRequest(definition, source.names, ids, options);
   // A missing node only leaves a constraint unmet, which the user accepted with the plan.
   const missing = unresolved.filter(({ kind }) => kind !== 'node');
   if (missing.length > 0) {
@@ -159,15 +159,15 @@ export async function applyService(work: Work, ids: TargetIds): Promise<string> 
     await manager.json('/services/create', { method: 'POST', body, purpose, signal });
     return 'Created.';
   }
-  const there = findDefinition(live.target.definitions, 'service', name);
-  const id = textAt(there?.value, 'ID') ?? '';
+  const existing = findDefinition(live.target.definitions, 'service', name);
+  const id = textAt(existing?.value, 'ID') ?? '';
   // Replaces the whole spec, so tasks are recreated as they are with Docker's own tools.
-  await update(work, `/services/${id}`, `update the service ${name}`, () => body);
+  await updateObject(work, `/services/${id}`, `update the service ${name}`, () => body);
   return 'Updated.';
 }
 
 /** Lists the IDs of the backup's objects that a service needs. */
-export function needsOf(definition: Definition, source: Source): string[] {
+export function serviceDependencies(definition: Definition, source: RestoreSource): string[] {
   const needs: string[] = [];
   const note = (kind: 'network' | 'secret' | 'config') => (name: string) => {
     needs.push(`${kind}/${name}`);
@@ -181,13 +181,13 @@ export function needsOf(definition: Definition, source: Source): string[] {
     volume: (name) => {
       needs.push(
         ...source.definitions.flatMap((one) =>
-          one.kind === 'volume' && namesVolume(name, one.name) ? [one.id] : [],
+          one.kind === 'volume' && mountMatchesVolume(name, one.name) ? [one.id] : [],
         ),
       );
       return undefined;
     },
   };
-  replayBody(definition, source.names, target);
+  buildCreateRequest(definition, source.names, target);
   return needs;
 }
 
@@ -204,20 +204,21 @@ export async function createSwarm(
   swarm: SwarmConnections,
   { main }: ReachedEngines,
   definition: Definition | undefined,
-  source: Source,
+  source: RestoreSource,
   address: string,
   context: RunContext,
 ): Promise<ReachedEngines> {
   const { signal } = context;
   const pool =
-    definition && picked(valueOf(definition), 'DefaultAddrPool', 'SubnetSize', 'DataPathPort');
+    definition &&
+    pickKeys(cloneDefinitionValue(definition), 'DefaultAddrPool', 'SubnetSize', 'DataPathPort');
   await main.engine.json('/swarm/init', {
     method: 'POST',
     purpose: 'create a swarm',
     signal,
     timeout: LEADER_SECONDS,
     body: {
-      ...(pool && used(pool)),
+      ...(pool && withoutEmptySettings(pool)),
       ListenAddr: '0.0.0.0:2377',
       AdvertiseAddr: address,
       Spec: definition && swarmSpec(definition, source.names, {}),
@@ -243,7 +244,7 @@ export async function createSwarm(
 }
 
 /** Removes zero and empty settings, so that the engine uses its defaults. */
-function used(value: JsonObject): JsonObject {
+function withoutEmptySettings(value: JsonObject): JsonObject {
   return Object.fromEntries(
     Object.entries(value).filter(
       ([, item]) => item !== 0 && !(Array.isArray(item) && !item.length),
@@ -252,12 +253,17 @@ function used(value: JsonObject): JsonObject {
 }
 
 /** Updates the swarm to the settings in the backup. Tokens and autolock are not changed. */
-export async function updateSwarm({ definition, source, manager, context }: Work): Promise<string> {
+export async function updateSwarm({
+  definition,
+  source,
+  manager,
+  context,
+}: ChangeTask): Promise<string> {
   const { signal } = context;
   const live = await manager.json<JsonObject>('/swarm', { purpose: 'describe its swarm', signal });
   await manager.json('/swarm/update', {
     method: 'POST',
-    query: { version: versionOf(live) },
+    query: { version: objectVersion(live) },
     purpose: 'change the settings of the swarm',
     signal,
     body: swarmSpec(definition, source.names, objectAt(live, 'Spec')),

@@ -1,19 +1,19 @@
 import { BlockList, isIP } from 'node:net';
-import { policyOf } from '../../../core/restoreChoices';
-import { someText } from '../../../text/figures';
+import { conflictPolicyOf } from '../../../core/restoreChoices';
+import { truncatedListText } from '../../../text/figures';
 import { listAt, objectAt, textAt, type JsonObject } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
 import { ON_NODES } from '../archive/portable';
 import { isPredefinedNetwork } from '../definitions';
-import { settingsOf } from '../scope';
-import { differencesAs } from './expected';
+import { configNetworkOf } from '../scope';
+import { differencesUnderName } from './expected';
 import {
-  accepts,
-  cannot,
-  CODES,
-  decideBy,
-  overwrite,
-  withoutNode,
+  acceptsBlocker,
+  cannotRestore,
+  BLOCKER_CODES,
+  decideByRules,
+  decideOverwrite,
+  decideMissingNode,
   type Decision,
   type Planning,
 } from './model';
@@ -26,13 +26,13 @@ export function subnetsOf(network: unknown): string[] {
   });
 }
 
-interface Range {
+interface Subnet {
   address: string;
   prefix: number;
   family: 'ipv4' | 'ipv6';
 }
 
-function parse(subnet: string): Range | undefined {
+function parseSubnet(subnet: string): Subnet | undefined {
   const [address = '', bits = ''] = subnet.split('/');
   const version = isIP(address);
   const prefix = Number(bits);
@@ -40,44 +40,47 @@ function parse(subnet: string): Range | undefined {
   return { address, prefix, family: version === 4 ? 'ipv4' : 'ipv6' };
 }
 
-function holds(range: Range, other: Range): boolean {
-  const list = new BlockList();
-  list.addSubnet(range.address, range.prefix, range.family);
-  return list.check(other.address, other.family);
+function containsAddress(range: Subnet, other: Subnet): boolean {
+  const shortListText = new BlockList();
+  shortListText.addSubnet(range.address, range.prefix, range.family);
+  return shortListText.check(other.address, other.family);
 }
 
 /** Whether two CIDR subnets have an address in common. False if either is invalid. */
-export function overlap(one: string, other: string): boolean {
-  const a = parse(one);
-  const b = parse(other);
+export function subnetsOverlap(one: string, other: string): boolean {
+  const a = parseSubnet(one);
+  const b = parseSubnet(other);
   if (a === undefined || b === undefined || a.family !== b.family) return false;
   // If two subnets overlap, the wider one contains the first address of the narrower one.
-  return a.prefix <= b.prefix ? holds(a, b) : holds(b, a);
+  return a.prefix <= b.prefix ? containsAddress(a, b) : containsAddress(b, a);
 }
 
 /** Returns one node's version of a config-only network, if it has one. */
-export function ownOf(definition: Definition | undefined, node: string): Definition | undefined {
-  const own = objectAt(definition?.value, ON_NODES)[node];
-  if (definition === undefined || own === undefined) return undefined;
-  return { ...definition, value: own as JsonObject };
+export function networkOnNode(
+  definition: Definition | undefined,
+  node: string,
+): Definition | undefined {
+  const nodeNetwork = objectAt(definition?.value, ON_NODES)[node];
+  if (definition === undefined || nodeNetwork === undefined) return undefined;
+  return { ...definition, value: nodeNetwork as JsonObject };
 }
 
 /** Decides how to restore a config-only network. Each node has its own, which is created where it is missing. */
 function decideNodeNetwork(definition: Definition, planning: Planning): Decision {
   const { name } = definition;
-  const live = planning.live('network', name);
+  const live = planning.findLive('network', name);
   const missing: string[] = [];
   const unreached: string[] = [];
   const differing: string[] = [];
   for (const from of Object.keys(objectAt(definition.value, ON_NODES))) {
     const node = planning.nodeFor(from);
-    const own = ownOf(definition, from);
-    if (own === undefined) continue;
-    const there = node === undefined ? undefined : ownOf(live, node.name);
+    const nodeNetwork = networkOnNode(definition, from);
+    if (nodeNetwork === undefined) continue;
+    const existing = node === undefined ? undefined : networkOnNode(live, node.name);
     if (node?.reached !== true) unreached.push(node?.name ?? from);
-    else if (there === undefined) missing.push(node.name);
+    else if (existing === undefined) missing.push(node.name);
     else {
-      const paths = differencesAs(own, name, there, planning);
+      const paths = differencesUnderName(nodeNetwork, name, existing, planning);
       differing.push(...paths.map((path) => `${node.name}: ${path}`));
     }
   }
@@ -91,16 +94,16 @@ function decideNodeNetwork(definition: Definition, planning: Planning): Decision
   if (differing.length > 0) {
     return {
       action: 'conflict',
-      code: CODES.differs,
+      code: BLOCKER_CODES.differs,
       differences: differing,
       reason: 'Other networks use its settings, so it is not replaced.',
     };
   }
   if (live !== undefined) return { action: 'leave' };
-  return { action: 'cannot', code: CODES.nodeMissing, reason: byHand.trim() };
+  return { action: 'cannot', code: BLOCKER_CODES.nodeMissing, reason: byHand.trim() };
 }
 
-const ADDRESSES = /^IPAM\.Config/;
+const ADDRESS_PATHS = /^IPAM\.Config/;
 
 /** Decides how to restore a network. It can't be changed in place, so replacing it deletes it first. */
 export function decideNetwork(definition: Definition, planning: Planning): Decision {
@@ -111,67 +114,69 @@ export function decideNetwork(definition: Definition, planning: Planning): Decis
     if (isPredefinedNetwork(definition)) return { action: 'leave' };
     if (definition.value.ConfigOnly === true) return decideNodeNetwork(definition, planning);
     if (definition.value.Ingress === true) return decideIngress(definition, planning);
-  } else if (node?.reached !== true) return withoutNode(definition, node);
-  return decideBy(definition, planning, {
-    live: planning.live('network', name, node?.name),
-    differences: (live, isRenamed) => differences(definition, live.name, live, planning, isRenamed),
-    create: (target, isRenamed) => create(definition, target, planning, isRenamed, node?.name),
+  } else if (node?.reached !== true) return decideMissingNode(definition, node);
+  return decideByRules(definition, planning, {
+    findLive: planning.findLive('network', name, node?.name),
+    differences: (live, isRenamed) =>
+      networkDifferences(definition, live.name, live, planning, isRenamed),
+    create: (target, isRenamed) =>
+      decideCreation(definition, target, planning, isRenamed, node?.name),
     refusal() {
       const users = planning.target.networkUsers.get(name) ?? [];
-      const reason = `A network can be replaced only when it is not in use. Used by: ${list(users)}.`;
-      return users.length > 0 ? cannot(CODES.inUse, reason) : undefined;
+      const reason = `A network can be replaced only when it is not in use. Used by: ${shortListText(users)}.`;
+      return users.length > 0 ? cannotRestore(BLOCKER_CODES.inUse, reason) : undefined;
     },
     replacing: () => ({ reason: 'It is removed, then created from the backup.' }),
   });
 }
 
-function differences(
+function networkDifferences(
   definition: Definition,
   name: string,
   live: Definition,
   planning: Planning,
-  besides = false,
+  isRenamed = false,
 ): string[] {
-  const found = differencesAs(definition, name, live, planning);
+  const found = differencesUnderName(definition, name, live, planning);
   // Addresses are expected to differ if the user let the engine choose them.
-  const isFree = besides || accepts(planning.choices, CODES.subnetTaken);
-  return isFree ? found.filter((path) => !ADDRESSES.test(path)) : found;
+  const isFree = isRenamed || acceptsBlocker(planning.choices, BLOCKER_CODES.subnetTaken);
+  return isFree ? found.filter((path) => !ADDRESS_PATHS.test(path)) : found;
 }
 
 /** @param node the target node, for a network of a single engine */
-function create(
+function decideCreation(
   definition: Definition,
   target: string,
   planning: Planning,
-  besides = false,
+  isRenamed = false,
   node?: string,
 ): Decision {
-  const from = settingsOf(definition);
+  const from = configNetworkOf(definition);
   const lacks = (name: string, on?: string) =>
-    planning.available('network', name, on) === undefined;
+    planning.targetNameOf('network', name, on) === undefined;
   if (from !== undefined && lacks(from) && lacks(from, definition.node)) {
     const reason =
       node === undefined
         ? `It uses the settings of ${from}, a network on each node, which does not exist and is not ` +
           `restored. Create it on each node: docker network create --config-only ${from}`
         : `It takes its settings from the network ${from}, which does not exist and is not restored.`;
-    return cannot(CODES.dependencyMissing, reason);
+    return cannotRestore(BLOCKER_CODES.dependencyMissing, reason);
   }
   const others = usedSubnets(planning, node).filter(({ network }) => network !== target);
   for (const subnet of subnetsOf(definition.value)) {
-    const network = others.find((one) => overlap(one.subnet, subnet))?.network;
+    const network = others.find((one) => subnetsOverlap(one.subnet, subnet))?.network;
     if (network === undefined) continue;
-    if (besides || accepts(planning.choices, CODES.subnetTaken)) {
+    if (isRenamed || acceptsBlocker(planning.choices, BLOCKER_CODES.subnetTaken)) {
       const owner = node === undefined ? network : `the network ${network}`;
       const reason = `Its subnet ${subnet} is that of ${owner}: it gets other addresses.`;
-      return { action: 'create', code: CODES.subnetTaken, reason };
+      return { action: 'create', code: BLOCKER_CODES.subnetTaken, reason };
     }
     const taken = `Its subnet ${subnet} is that of the network ${network}`;
     const reason =
       node === undefined
         ? `${taken}: Docker would create it, but it would never start. If you accept this, it gets other addresses.`
         : `${taken}. If you accept this, it gets other addresses, and containers with a fixed address can't join it.`;
-    return cannot(CODES.subnetTaken, reason, { acceptable: true });
+    return cannotRestore(BLOCKER_CODES.subnetTaken, reason, { acceptable: true });
   }
   return { action: 'create' };
 }
@@ -191,29 +196,34 @@ function usedSubnets({ target }: Planning, node: string | undefined) {
 function decideIngress(definition: Definition, planning: Planning): Decision {
   const { name } = definition;
   const { ingress } = planning.target;
-  if (ingress === undefined) return create(definition, name, planning);
-  const live = planning.live('network', ingress.name);
-  const found = live === undefined ? ['Name'] : differences(definition, name, live, planning);
+  if (ingress === undefined) return decideCreation(definition, name, planning);
+  const live = planning.findLive('network', ingress.name);
+  const found =
+    live === undefined ? ['Name'] : networkDifferences(definition, name, live, planning);
   if (found.length === 0) return { action: 'leave' };
   const reason = `The swarm has ${ingress.name} as its ingress network, and a swarm can have only one.`;
-  if (policyOf(planning.choices, definition.id) !== 'replace') {
-    return { action: 'conflict', code: CODES.differs, differences: found, reason };
+  if (conflictPolicyOf(planning.choices, definition.id) !== 'replace') {
+    return { action: 'conflict', code: BLOCKER_CODES.differs, differences: found, reason };
   }
   const users = planning.target.definitions.flatMap(({ kind, name: service, value }) =>
-    kind === 'service' && publishes(value) ? [service] : [],
+    kind === 'service' && publishesIngressPort(value) ? [service] : [],
   );
   if (users.length > 0) {
-    return cannot(CODES.inUse, `${reason} Ports are published through it by ${list(users)}.`, {
-      differences: found,
-    });
+    return cannotRestore(
+      BLOCKER_CODES.inUse,
+      `${reason} Ports are published through it by ${shortListText(users)}.`,
+      {
+        differences: found,
+      },
+    );
   }
-  return overwrite(found, `It replaces ${ingress.name}.`);
+  return decideOverwrite(found, `It replaces ${ingress.name}.`);
 }
 
-function publishes(service: unknown): boolean {
+function publishesIngressPort(service: unknown): boolean {
   const ports = listAt(service, 'Spec', 'EndpointSpec', 'Ports');
   return ports.some((port) => textAt(port, 'PublishMode') !== 'host');
 }
 
 /** Lists up to three names, and counts the rest. */
-export const list = (names: readonly string[]): string => someText(names, 3);
+export const shortListText = (names: readonly string[]): string => truncatedListText(names, 3);

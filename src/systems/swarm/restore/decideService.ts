@@ -1,64 +1,67 @@
 import { listAt, objectAt, textAt, valueAt, type JsonObject } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
-import { namesVolume } from '../volumes';
-import { list } from './decideNetwork';
-import { differsFrom, expectedService, serviceOptions } from './expected';
+import { mountMatchesVolume } from '../volumes';
+import { shortListText } from './decideNetwork';
+import { differencesFromLive, expectedService, serviceOptions } from './expected';
 import {
-  cannot,
-  CODES,
-  createUnless,
-  decideBy,
+  cannotRestore,
+  BLOCKER_CODES,
+  createUnlessBlocked,
+  decideByRules,
   type Decision,
-  type Hindrance,
+  type ObjectBlocker,
   type Planning,
 } from './model';
-import { hasNewName, mountsOf, unnamedOf, type UnnamedVolume } from './unnamed';
+import { hasNewName, serviceMounts, unnamedVolumesByService, type UnnamedVolume } from './unnamed';
 import type { TargetNode } from './model';
 
 /** Returns a blocker if a mount would not find its volume from the backup. @param source may be a template */
-function mountProblem(source: string, planning: Planning): Hindrance | undefined {
+function mountBlocker(source: string, planning: Planning): ObjectBlocker | undefined {
   const volumes = planning.source.definitions.filter(
-    ({ kind, name }) => kind === 'volume' && namesVolume(source, name),
+    ({ kind, name }) => kind === 'volume' && mountMatchesVolume(source, name),
   );
   const restored = volumes.flatMap(({ name, node }) => {
-    const target = planning.available('volume', name, node);
+    const target = planning.targetNameOf('volume', name, node);
     return target === undefined ? [] : [{ name, node, target }];
   });
   if (source.includes('{{')) {
     // A templated name can't be changed for a single task.
     const renamed = restored.filter(({ name, target }) => target !== name);
     if (renamed.length === 0) return undefined;
-    const names = list(renamed.map(({ name, target }) => `${name} (as ${target})`));
+    const names = shortListText(renamed.map(({ name, target }) => `${name} (as ${target})`));
     const reason = `It mounts ${source}, a name for each task, and ${names} gets another name, so its task would not find it.`;
-    return { code: CODES.volumeSplit, acceptable: true, reason };
+    return { code: BLOCKER_CODES.volumeSplit, acceptable: true, reason };
   }
   if (volumes.length > 0 && restored.length === 0) {
     const reason = `It mounts the volume ${source}, which is not restored: the engine would create an empty one.`;
-    return { code: CODES.volumeMissing, acceptable: true, reason };
+    return { code: BLOCKER_CODES.volumeMissing, acceptable: true, reason };
   }
   // A mount has one name on all nodes. If its volumes get different names, some node gets an empty volume.
   if (new Set(restored.map(({ target }) => target)).size < 2) return undefined;
-  const words = restored.map(({ target, node = '' }) => `${target} on ${node}`);
+  const locations = restored.map(({ target, node = '' }) => `${target} on ${node}`);
   const reason =
-    `It mounts the volume ${source}, which would be ${words.join(' and ')}, and a mount has one name on all nodes. ` +
+    `It mounts the volume ${source}, which would be ${locations.join(' and ')}, and a mount has one name on all nodes. ` +
     'Give it the same new name on each node; otherwise the engine creates an empty one where the name differs.';
-  return { code: CODES.volumeSplit, acceptable: true, reason };
+  return { code: BLOCKER_CODES.volumeSplit, acceptable: true, reason };
 }
 
 /** Decides how to restore a service. Its dependencies must be decided first. */
 export function decideService(definition: Definition, planning: Planning): Decision {
   const { name } = definition;
   const note = isJob(definition) ? 'It is a job: it runs again.' : undefined;
-  return decideBy(definition, planning, {
-    live: planning.live('service', name),
+  return decideByRules(definition, planning, {
+    findLive: planning.findLive('service', name),
     differences(live) {
       const { expected } = expectedService(definition, live.name, planning);
-      return differsFrom(expected, live, planning.target.names);
+      return differencesFromLive(expected, live, planning.target.names);
     },
-    create: (target) => createUnless(hindrancesOf(definition, target, planning), planning, note),
+    create: (target) =>
+      createUnlessBlocked(serviceBlockers(definition, target, planning), planning, note),
     refusal(live) {
-      const reason = `It is ${modeOf(live)} and was ${modeOf(definition)}. Docker can't change that. Remove the service first.`;
-      return modeOf(definition) === modeOf(live) ? undefined : cannot(CODES.modeDiffers, reason);
+      const reason = `It is ${modeText(live)} and was ${modeText(definition)}. Docker can't change that. Remove the service first.`;
+      return modeText(definition) === modeText(live)
+        ? undefined
+        : cannotRestore(BLOCKER_CODES.modeDiffers, reason);
     },
     // After scaling to zero, tasks are numbered from 1 again, like their volumes.
     replacing: () => (taskVolumes(definition, planning).length > 0 ? { stops: [name] } : {}),
@@ -67,27 +70,31 @@ export function decideService(definition: Definition, planning: Planning): Decis
 
 /** Lists the service's per-task unnamed volumes that were given a name. */
 function taskVolumes({ name }: Definition, { source }: Planning): UnnamedVolume[] {
-  return (unnamedOf(source).get(name) ?? []).filter(
+  return (unnamedVolumesByService(source).get(name) ?? []).filter(
     ({ id, slot }) =>
       slot !== undefined && source.definitions.some((one) => one.id === id && hasNewName(one)),
   );
 }
 
-function hindrancesOf(definition: Definition, target: string, planning: Planning): Hindrance[] {
+function serviceBlockers(
+  definition: Definition,
+  target: string,
+  planning: Planning,
+): ObjectBlocker[] {
   const { expected, missing, spec } = expectedService(definition, target, planning);
-  const found: Hindrance[] = [];
+  const found: ObjectBlocker[] = [];
   for (const { kind, name } of missing.filter((one) => one.kind !== 'node')) {
     found.push({
-      code: CODES.dependencyMissing,
+      code: BLOCKER_CODES.dependencyMissing,
       reason: `It needs the ${kind} ${name}, which is not there and is not restored.`,
     });
   }
   const port = takenPort(expected.body, target, planning);
-  if (port !== undefined) found.push({ code: CODES.portTaken, reason: port });
-  for (const mount of mountsOf(definition)) {
+  if (port !== undefined) found.push({ code: BLOCKER_CODES.portTaken, reason: port });
+  for (const mount of serviceMounts(definition)) {
     const [source, type] = [textAt(mount, 'Source'), textAt(mount, 'Type')];
     if ((type !== 'volume' && type !== 'cluster') || source === undefined) continue;
-    const problem = mountProblem(source, planning);
+    const problem = mountBlocker(source, planning);
     if (problem !== undefined) found.push(problem);
   }
   // The swarm schedules each task again, possibly on another node.
@@ -95,14 +102,14 @@ function hindrancesOf(definition: Definition, target: string, planning: Planning
   const nodes = [...new Set(volumes.map(({ node }) => planning.nodeFor(node)?.name ?? node))];
   if (nodes.length > 1) {
     const reason =
-      `Its tasks had volumes without a name on ${list(nodes)}. A task that starts on another node than before finds ` +
+      `Its tasks had volumes without a name on ${shortListText(nodes)}. A task that starts on another node than before finds ` +
       'an empty volume, or that of another task.';
-    found.push({ code: CODES.volumeSplit, acceptable: true, reason });
+    found.push({ code: BLOCKER_CODES.volumeSplit, acceptable: true, reason });
   }
-  const image = imageOf(definition, planning);
+  const image = serviceImage(definition, planning);
   if (image !== undefined && planning.facts.images.get(image) === 'missing') {
     found.push({
-      code: CODES.imageMissing,
+      code: BLOCKER_CODES.imageMissing,
       acceptable: true,
       reason: `The image ${image} is on no engine, and its registry does not provide it, so no task can start.`,
     });
@@ -110,7 +117,7 @@ function hindrancesOf(definition: Definition, target: string, planning: Planning
   const gone = unmetConstraints(spec, planning);
   if (gone.length > 0) {
     found.push({
-      code: CODES.nodeLabelGone,
+      code: BLOCKER_CODES.nodeLabelGone,
       acceptable: true,
       reason: `No node of the target meets ${gone.join(', ')}, so its tasks would not start.`,
     });
@@ -119,7 +126,7 @@ function hindrancesOf(definition: Definition, target: string, planning: Planning
 }
 
 /** Returns the image reference that the restored service will use. */
-export function imageOf(
+export function serviceImage(
   definition: Definition,
   planning: Pick<Planning, 'choices'>,
 ): string | undefined {
@@ -157,25 +164,25 @@ const MODES = [
   ['Global', 'global'],
 ] as const;
 
-function modeOf(definition: Definition): string {
+function modeText(definition: Definition): string {
   const mode = objectAt(definition.value, 'Spec', 'Mode');
   return MODES.find(([key]) => mode[key] !== undefined && mode[key] !== null)?.[1] ?? 'replicated';
 }
 
 export function isJob(definition: Definition): boolean {
-  return modeOf(definition).endsWith('job');
+  return modeText(definition).endsWith('job');
 }
 
 const CONSTRAINT = /^\s*([^=!\s]+)\s*(==|!=)\s*(.*?)\s*$/s;
 
 /** Lists a service's placement constraints. */
-function placementOf(spec: unknown): string[] {
+function placementConstraints(spec: unknown): string[] {
   const placement = objectAt(spec, 'TaskTemplate', 'Placement');
   return listAt(placement, 'Constraints').filter((item) => typeof item === 'string');
 }
 
 /** Whether a node meets a constraint. Unknown keys count as met. Follows swarmkit `manager/constraint`. */
-function meets(
+function meetsConstraint(
   constraint: string,
   node: TargetNode,
   labels: Readonly<Record<string, string>>,
@@ -197,12 +204,13 @@ function meets(
  * Lists the constraints that keep a service off every node: those that no node meets, or all of them if only their
  * combination excludes every node.
  */
-function unmet(
+function unsatisfiable(
   constraints: readonly string[],
   nodes: readonly TargetNode[],
   labelsOf: (node: TargetNode) => Readonly<Record<string, string>>,
 ): string[] {
-  const test = (constraint: string, node: TargetNode) => meets(constraint, node, labelsOf(node));
+  const test = (constraint: string, node: TargetNode) =>
+    meetsConstraint(constraint, node, labelsOf(node));
   if (nodes.some((node) => constraints.every((constraint) => test(constraint, node)))) return [];
   const alone = constraints.filter((constraint) => !nodes.some((node) => test(constraint, node)));
   return alone.length > 0 ? alone : [...constraints];
@@ -212,10 +220,10 @@ function unmet(
  * Returns the constraints to test nodes against, and the required nodes that do not exist. In this spec, `node.id`
  * constraints contain node names, which are converted back to IDs. Every node meets `!=` for a node that has left.
  */
-function constraintsOf(spec: JsonObject, { target, source }: Planning) {
+function resolveConstraints(spec: JsonObject, { target, source }: Planning) {
   const constraints: string[] = [];
   const gone: string[] = [];
-  for (const constraint of placementOf(spec)) {
+  for (const constraint of placementConstraints(spec)) {
     const [, head, operator, name = ''] =
       /^(\s*node\.id\s*(==|!=)\s*)(\S+)\s*$/i.exec(constraint) ?? [];
     const node = target.nodes.find((one) => one.name === name);
@@ -230,7 +238,7 @@ function constraintsOf(spec: JsonObject, { target, source }: Planning) {
 
 /** Lists the placement requirements that no target node meets. The service's tasks would stay pending. */
 function unmetConstraints(spec: JsonObject, planning: Planning): string[] {
-  const { constraints, gone } = constraintsOf(spec, planning);
+  const { constraints, gone } = resolveConstraints(spec, planning);
   const labels = (node: TargetNode) => planning.labelsOf(node);
-  return [...gone, ...unmet(constraints, planning.target.nodes, labels)];
+  return [...gone, ...unsatisfiable(constraints, planning.target.nodes, labels)];
 }

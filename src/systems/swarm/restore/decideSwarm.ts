@@ -1,22 +1,27 @@
 import { defined } from '../../../core/defined';
-import { policyOf } from '../../../core/restoreChoices';
-import { objectAt, picked, textAt, without, type JsonObject } from '../archive/jsonValues';
+import { conflictPolicyOf } from '../../../core/restoreChoices';
+import { objectAt, pickKeys, textAt, omitKeys, type JsonObject } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
-import { differences, portable } from '../archive/portable';
+import { differingPaths, portable } from '../archive/portable';
 import {
-  cannot,
-  CODES,
-  overwrite,
-  withoutNode,
+  cannotRestore,
+  BLOCKER_CODES,
+  decideOverwrite,
+  decideMissingNode,
   type Decision,
   type Planning,
   type TargetNode,
 } from './model';
-import { replayBody, type TargetIds } from '../archive/replayBody';
+import { buildCreateRequest, type TargetIds } from '../archive/replayBody';
 
-const nobody = (): undefined => undefined;
+const notFound = (): undefined => undefined;
 /** Lookups for definitions that refer to no IDs. */
-export const NO_IDS: TargetIds = { network: nobody, secret: nobody, config: nobody, node: nobody };
+export const NO_IDS: TargetIds = {
+  network: notFound,
+  secret: notFound,
+  config: notFound,
+  node: notFound,
+};
 
 /**
  * Builds the swarm spec that a restore writes. Autolock, the name and the certificate authority keep their values from
@@ -28,12 +33,12 @@ export function swarmSpec(
   names: Planning['source']['names'],
   live: JsonObject,
 ): JsonObject {
-  const { body } = replayBody(definition, names, NO_IDS);
-  const spec = without(body, 'EncryptionConfig', 'Name', 'JoinTokens', 'CAConfig');
-  const kept = picked(live, 'EncryptionConfig');
+  const { body } = buildCreateRequest(definition, names, NO_IDS);
+  const spec = omitKeys(body, 'EncryptionConfig', 'Name', 'JoinTokens', 'CAConfig');
+  const kept = pickKeys(live, 'EncryptionConfig');
   const authority = {
     ...objectAt(live, 'CAConfig'),
-    ...picked(objectAt(body, 'CAConfig'), 'NodeCertExpiry'),
+    ...pickKeys(objectAt(body, 'CAConfig'), 'NodeCertExpiry'),
   };
   // Keep settings that are missing from the backup because its engine was older.
   return {
@@ -46,14 +51,14 @@ export function swarmSpec(
 }
 
 /** Lists the settings that would change. */
-function differencesOfSwarm(
+function swarmDifferences(
   definition: Definition,
   live: Definition,
   { source, target }: Pick<Planning, 'source' | 'target'>,
 ): string[] {
   const spec = swarmSpec(definition, source.names, objectAt(live.value, 'Spec'));
   const expected = portable({ ...definition, value: { Spec: spec } }, source.names);
-  return differences(expected, portable(live, target.names));
+  return differingPaths(expected, portable(live, target.names));
 }
 
 /**
@@ -66,7 +71,7 @@ export function decideSwarm(definition: Definition, planning: Planning): Decisio
   if (!target.swarm) {
     const address = choices.answers?.initSwarm ?? '';
     if (target.state !== 'inactive' || address === '') {
-      return cannot('notInSwarm', 'The engine is in no swarm.');
+      return cannotRestore('notInSwarm', 'The engine is in no swarm.');
     }
     return {
       action: 'create',
@@ -74,8 +79,8 @@ export function decideSwarm(definition: Definition, planning: Planning): Decisio
       reason: `A swarm with the settings of the backup is created on ${target.engine.name}, at the address ${address}.`,
     };
   }
-  const live = planning.live('swarm', 'swarm');
-  const found = live === undefined ? [] : differencesOfSwarm(definition, live, planning);
+  const live = planning.findLive('swarm', 'swarm');
+  const found = live === undefined ? [] : swarmDifferences(definition, live, planning);
   if (found.length === 0) return { action: 'leave' };
   const byName = choices.only?.some(({ kind }) => kind === 'swarm') === true;
   if (!byName) {
@@ -89,13 +94,13 @@ export function decideSwarm(definition: Definition, planning: Planning): Decisio
 }
 
 /** Whether a swarm needs its unlock key after a restart. */
-export function isAutolocked(spec: JsonObject): boolean {
+export function hasAutolock(spec: JsonObject): boolean {
   return objectAt(spec, 'EncryptionConfig').AutoLockManagers === true;
 }
 
 export type Labels = Readonly<Record<string, string>>;
 
-export function labelsIn(spec: unknown): Labels {
+export function specLabels(spec: unknown): Labels {
   const labels = Object.entries(objectAt(spec, 'Labels'));
   return Object.fromEntries(
     labels.flatMap(([key, value]) => (typeof value === 'string' ? [[key, value]] : [])),
@@ -109,33 +114,33 @@ export function labelsIn(spec: unknown): Labels {
 export function decideNode(definition: Definition, planning: Planning): Decision {
   const { choices, target } = planning;
   const node = planning.nodeFor(definition.name);
-  if (node === undefined) return withoutNode({ node: definition.name }, node);
+  if (node === undefined) return decideMissingNode({ node: definition.name }, node);
   const mapped = node.name === definition.name ? {} : { target: node.name };
-  const wanted = objectAt(definition.value, 'Spec');
-  const live = objectAt(planning.live('node', node.name)?.value, 'Spec');
-  const found = differencesOf(wanted, live);
-  const role = roleNote(wanted, live);
-  const decided = (decision: Decision): Decision => {
+  const backupSpec = objectAt(definition.value, 'Spec');
+  const live = objectAt(planning.findLive('node', node.name)?.value, 'Spec');
+  const found = nodeDifferences(backupSpec, live);
+  const role = roleNote(backupSpec, live);
+  const withNodeDetails = (decision: Decision): Decision => {
     const reason = [decision.reason, role].filter((part) => part !== undefined).join(' ');
     return { ...decision, ...mapped, ...defined({ reason: reason || undefined }) };
   };
-  if (found.length === 0) return decided({ action: 'leave' });
+  if (found.length === 0) return withNodeDetails({ action: 'leave' });
   const adds = found.filter(({ change }) => change === 'adds').map(({ path }) => path);
   const differences = found.map(({ path }) => path);
   // A node that this restore creates has no settings to preserve.
   if (!target.swarm || adds.length === found.length) {
     const reason = `It gets ${adds.join(', ') || 'its availability'}.`;
-    return decided({ action: 'update', differences, reason });
+    return withNodeDetails({ action: 'update', differences, reason });
   }
-  if (policyOf(choices, definition.id) === 'replace') {
+  if (conflictPolicyOf(choices, definition.id) === 'replace') {
     const reason = 'Its labels and availability are changed to those in the backup.';
-    return decided(overwrite(differences, reason));
+    return withNodeDetails(decideOverwrite(differences, reason));
   }
-  return decided({ action: 'conflict', code: CODES.differs, differences });
+  return withNodeDetails({ action: 'conflict', code: BLOCKER_CODES.differs, differences });
 }
 
-function differencesOf(wanted: JsonObject, live: JsonObject) {
-  const [before, after] = [labelsIn(live), labelsIn(wanted)];
+function nodeDifferences(backupSpec: JsonObject, live: JsonObject) {
+  const [before, after] = [specLabels(live), specLabels(backupSpec)];
   const found: { path: string; change: 'adds' | 'changes' }[] = [];
   for (const [key, value] of Object.entries(after)) {
     if (before[key] === value) continue;
@@ -144,30 +149,34 @@ function differencesOf(wanted: JsonObject, live: JsonObject) {
       change: before[key] === undefined ? 'adds' : 'changes',
     });
   }
-  const availability = textAt(wanted, 'Availability');
+  const availability = textAt(backupSpec, 'Availability');
   if (availability !== undefined && availability !== (textAt(live, 'Availability') ?? 'active')) {
     found.push({ path: 'Availability', change: 'changes' });
   }
   return found;
 }
 
-function roleNote(wanted: JsonObject, live: JsonObject): string | undefined {
-  const [was, is] = [textAt(wanted, 'Role'), textAt(live, 'Role')];
-  if (was === undefined || is === undefined || was === is) return undefined;
-  return `It was a ${was} and is a ${is}; roles are not changed.`;
+function roleNote(backupSpec: JsonObject, live: JsonObject): string | undefined {
+  const [backupRole, liveRole] = [textAt(backupSpec, 'Role'), textAt(live, 'Role')];
+  if (backupRole === undefined || liveRole === undefined || backupRole === liveRole)
+    return undefined;
+  return `It was a ${backupRole} and is a ${liveRole}; roles are not changed.`;
 }
 
 /** Builds the request body that updates a node. */
 export function nodeBody(definition: Definition, live: JsonObject, replace: boolean): JsonObject {
-  const wanted = objectAt(definition.value, 'Spec');
-  const labels = replace ? labelsIn(wanted) : { ...labelsIn(live), ...labelsIn(wanted) };
-  const availability = textAt(wanted, 'Availability') ?? textAt(live, 'Availability') ?? 'active';
+  const backupSpec = objectAt(definition.value, 'Spec');
+  const labels = replace
+    ? specLabels(backupSpec)
+    : { ...specLabels(live), ...specLabels(backupSpec) };
+  const availability =
+    textAt(backupSpec, 'Availability') ?? textAt(live, 'Availability') ?? 'active';
   return { ...live, Labels: { ...labels }, Availability: availability };
 }
 
 /** Returns a node's labels after the decision is applied. */
 export function labelsAfter(node: TargetNode, { value }: Definition, decision: Decision): Labels {
   if (decision.action !== 'update') return node.labels;
-  const wanted = labelsIn(value.Spec);
-  return decision.destructive === true ? wanted : { ...node.labels, ...wanted };
+  const backupSpec = specLabels(value.Spec);
+  return decision.destructive === true ? backupSpec : { ...node.labels, ...backupSpec };
 }

@@ -4,25 +4,28 @@ import type { ChangeResult, ItemSelector } from '../../../core/model';
 import type { PlannedChange } from '../../../core/plan';
 import { info } from '../../../core/planLines';
 import type { ItemisedAdapter, ItemisedPlan, RunContext } from '../../../core/ports';
-import { isActive } from '../../../core/restoreChoices';
+import { isActiveChange } from '../../../core/restoreChoices';
 import { swarmErrors } from '../../shared/docker/cluster/errors';
 import { RunHelpers } from '../../shared/docker/cluster/helperContainers';
 import { walkSwarmArchive } from '../archive/walkArchive';
 import type { SwarmConnections } from '../connections';
 import { decideFiles } from './decideFiles';
-import { FilesFill } from './filesFill';
+import { FilesSink } from './filesFill';
 import { VolumeFiles } from './liveFiles';
-import type { Source } from './model';
-import { nodeOf } from './planner';
-import { untouched } from './results';
-import { fileId, FileSelection, PICKED, readSavedFiles } from './savedFiles';
-import { sourceOf } from './source';
+import type { RestoreSource } from './model';
+import { targetNodeFor } from './planner';
+import { inactiveResult } from './results';
+import { fileId, FileSelection, FILE_RESTORE_LIMITS, readSavedFiles } from './savedFiles';
+import { buildRestoreSource } from './source';
 import { readTarget } from './target';
 
 type Request = Pick<Parameters<ItemisedAdapter['planChanges']>[0], 'choices' | 'content'>;
 
 /** Whether the selection is of files inside volumes, whose paths extend a volume's ID. */
-export function areFiles(only: readonly ItemSelector[] | undefined, source: Source): boolean {
+export function selectsVolumeFiles(
+  only: readonly ItemSelector[] | undefined,
+  source: RestoreSource,
+): boolean {
   const isFile = ({ kind, name }: ItemSelector) =>
     [...source.contents.keys()].some((id) => `${kind}/${name}`.startsWith(`${id}/`));
   if (only?.some(isFile) !== true) return false;
@@ -36,7 +39,7 @@ export function areFiles(only: readonly ItemSelector[] | undefined, source: Sour
 /** Plans the restore of single files and folders by comparing each with the existing one. */
 export async function planFiles(
   swarm: SwarmConnections,
-  source: Source,
+  source: RestoreSource,
   { choices, content, open }: Request & { open: () => Promise<Readable> },
   context: RunContext,
 ): Promise<ItemisedPlan> {
@@ -49,7 +52,7 @@ export async function planFiles(
       context.progress({ phase: `Comparing the files of ${id}` });
       try {
         const { paths } = new FileSelection(id, choices.only);
-        const live = await (await volumes.open(id)).look(saved, paths.keys());
+        const live = await (await volumes.open(id)).readCurrent(saved, paths.keys());
         for (const change of decideFiles(id, saved, live, choices)) changes.push(change);
       } catch (error) {
         if (context.signal.aborted || isCancellation(error)) throw error;
@@ -65,8 +68,8 @@ export async function planFiles(
   } finally {
     await volumes.close();
   }
-  const replaced = changes.filter((change) => isActive(change) && change.action === 'update');
-  const touched = new Set(replaced.flatMap(({ id }) => volumes.nameOf(volumeOf(id)) ?? []));
+  const replaced = changes.filter((change) => isActiveChange(change) && change.action === 'update');
+  const touched = new Set(replaced.flatMap(({ id }) => volumes.nameOf(volumeIdOf(id)) ?? []));
   return {
     changes,
     items: [
@@ -84,12 +87,12 @@ export async function planFiles(
 }
 
 /** Whether these changes come from `planFiles`. A volume's own ID has only three segments. */
-export function isOfFiles(changes: readonly PlannedChange[]): boolean {
+export function areVolumeFileChanges(changes: readonly PlannedChange[]): boolean {
   return changes.some(({ id, kind }) => kind === 'volume' && id.split('/').length > 3);
 }
 
 /** Returns `volume/node1/data` for `volume/node1/data/etc/app.conf`. */
-function volumeOf(id: string): string {
+function volumeIdOf(id: string): string {
   return id.split('/').slice(0, 3).join('/');
 }
 
@@ -100,31 +103,36 @@ export async function applyFiles(
   context: RunContext,
 ): Promise<ChangeResult[]> {
   const results = new Map<string, ChangeResult>();
-  let source: Source | undefined;
+  let source: RestoreSource | undefined;
   let volumes: Awaited<ReturnType<typeof openVolumes>> | undefined;
   let failure = 'It was not in the backup.';
   try {
     await walkSwarmArchive(stream, {
-      limits: PICKED,
+      limits: FILE_RESTORE_LIMITS,
       async head(head) {
-        source = sourceOf(head, content);
+        source = buildRestoreSource(head, content);
         volumes = await openVolumes(swarm, source, { choices, kind: 'restore' }, context);
       },
       async content(folder) {
         const found = [...(source?.contents ?? [])].find(([, one]) => one.folder === folder);
         const [id = '', checked] = found ?? [];
-        const own = changes.filter((change) => change.chosen && volumeOf(change.id) === id);
-        if (volumes === undefined || !own.some(isActive)) return undefined;
+        const volumeChanges = changes.filter(
+          (change) => change.chosen && volumeIdOf(change.id) === id,
+        );
+        if (volumes === undefined || !volumeChanges.some(isActiveChange)) return undefined;
         context.progress({ phase: `Restoring files of ${id}` });
-        const told = (result: ChangeResult) => void results.set(result.id, result);
+        const report = (result: ChangeResult) => void results.set(result.id, result);
         try {
           const files = await volumes.open(id);
-          return new FilesFill({ volume: id, changes: own, choices, checked, files }, told);
+          return new FilesSink(
+            { volume: id, changes: volumeChanges, choices, checked, files },
+            report,
+          );
         } catch (error) {
           if (context.signal.aborted || isCancellation(error)) throw error;
           const { message } = toErrorInfo(error);
-          for (const change of own.filter(isActive)) {
-            told({ id: change.id, result: 'failed', message });
+          for (const change of volumeChanges.filter(isActiveChange)) {
+            report({ id: change.id, result: 'failed', message });
           }
           return undefined;
         }
@@ -142,32 +150,32 @@ export async function applyFiles(
     .map((change) => {
       const { id } = change;
       const missing: ChangeResult = { id, result: 'notReached', message: failure };
-      return results.get(id) ?? (isActive(change) ? missing : untouched(change));
+      return results.get(id) ?? (isActiveChange(change) ? missing : inactiveResult(change));
     });
 }
 
 /** Gives access to the files of volumes, through one helper container per volume. */
 async function openVolumes(
   swarm: SwarmConnections,
-  source: Source,
+  source: RestoreSource,
   { choices, kind }: Pick<Request, 'choices'> & { kind: 'plan' | 'restore' },
   context: RunContext,
 ) {
   const live = await readTarget(await swarm.reach(context.signal, context.log), context);
   const helpers = new RunHelpers(swarm.journals, kind, context.log);
-  const placeOf = (volume: string) => {
+  const locate = (volume: string) => {
     const definition = source.definitions.find(({ id }) => id === volume);
-    const node = nodeOf(definition?.node ?? '', { source, target: live.target, choices });
+    const node = targetNodeFor(definition?.node ?? '', { source, target: live.target, choices });
     return { definition, node };
   };
   return {
     /** Returns a volume's name on the cluster: `node1/data`. */
     nameOf(volume: string): string | undefined {
-      const { definition, node } = placeOf(volume);
+      const { definition, node } = locate(volume);
       return definition && node && `${node.name}/${definition.name}`;
     },
     async open(volume: string): Promise<VolumeFiles> {
-      const { definition, node } = placeOf(volume);
+      const { definition, node } = locate(volume);
       const on = node && live.engines.get(node.name);
       if (definition === undefined || on === undefined) {
         throw coreErrors.planChanged({
@@ -175,9 +183,9 @@ async function openVolumes(
           next: 'Choose a replacement node with --answer node:OLD=NEW.',
         });
       }
-      const own = await helpers.on(on.engine);
+      const engineHelpers = await helpers.on(on.engine);
       const mount = { volume: definition.name, writable: kind === 'restore' };
-      const container = await own.create(mount, context.signal);
+      const container = await engineHelpers.create(mount, context.signal);
       return new VolumeFiles(on.engine, container, context.signal);
     },
     close: () => helpers.close(),

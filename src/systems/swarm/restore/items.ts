@@ -1,37 +1,37 @@
 import { defined } from '../../../core/defined';
 import type { PlannedChange, PlanQuestion, RestorePlanItem } from '../../../core/plan';
 import { blocker, info, warning } from '../../../core/planLines';
-import { isActive } from '../../../core/restoreChoices';
+import { isActiveChange } from '../../../core/restoreChoices';
 import { listAt, objectAt, valueAt } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
-import { dumpsInstead } from '../dumps/dumpsInstead';
+import { suggestDumps } from '../dumps/dumpsInstead';
 import { raftNote } from '../raftState';
-import { list } from './decideNetwork';
+import { shortListText } from './decideNetwork';
 import { isJob } from './decideService';
-import { isAutolocked } from './decideSwarm';
-import { lostItems } from './lostData';
-import { answered, CODES, type PlanInput } from './model';
-import { nodeOf, nodesOf } from './planner';
+import { hasAutolock } from './decideSwarm';
+import { lostDataNotices } from './lostData';
+import { answeredYes, BLOCKER_CODES, type PlanInput } from './model';
+import { targetNodeFor, backupNodeNames } from './planner';
 
 /** Reports which nodes replace which, and which are missing. */
-function* nodeItems(
+function* nodeNotices(
   input: PlanInput,
   changes: readonly PlannedChange[],
 ): Iterable<RestorePlanItem> {
   const { target } = input;
   const missing: string[] = [];
-  for (const name of nodesOf(input.source)) {
-    const node = nodeOf(name, input);
+  for (const name of backupNodeNames(input.source)) {
+    const node = targetNodeFor(name, input);
     if (node !== undefined && node.name !== name) {
       yield info('swarm.nodeMapped', `Node ${node.name} replaces ${name}`);
     }
-    const wanted = changes.some(
+    const isNeeded = changes.some(
       ({ id, chosen, code }) =>
         chosen &&
-        code === CODES.nodeMissing &&
+        code === BLOCKER_CODES.nodeMissing &&
         (id === `node/${name}` || id.split('/', 3)[1] === name),
     );
-    if (wanted) missing.push(name);
+    if (isNeeded) missing.push(name);
   }
   const options = target.nodes.map(({ name, reached }) => ({
     value: name,
@@ -45,7 +45,7 @@ function* nodeItems(
     }));
     yield warning(
       'swarm.nodeMissing',
-      `Missing or not connected: ${list(missing)}`,
+      `Missing or not connected: ${shortListText(missing)}`,
       'Their objects are not restored, unless you choose replacement nodes.',
       { questions },
     );
@@ -65,7 +65,7 @@ function needsSwarm({ id, kind }: PlannedChange): boolean {
 }
 
 /** Reports whether the target has a usable swarm, and how it differs from the backup's. */
-function* swarmItems(
+function* swarmNotices(
   { target, source, choices }: PlanInput,
   changes: readonly PlannedChange[],
   addresses: readonly string[],
@@ -104,17 +104,21 @@ function* swarmItems(
       return;
     }
   }
-  const was = source.manifest.swarm;
-  if (was !== undefined && target.swarmId !== undefined && was.id !== target.swarmId) {
+  const backupSwarm = source.manifest.swarm;
+  if (
+    backupSwarm !== undefined &&
+    target.swarmId !== undefined &&
+    backupSwarm.id !== target.swarmId
+  ) {
     yield info(
       'swarm.otherSwarm',
       'The backup is of another swarm',
-      `IDs are converted from swarm ${was.id} to ${target.swarmId}.`,
+      `IDs are converted from swarm ${backupSwarm.id} to ${target.swarmId}.`,
     );
   }
   const live = target.definitions.find(({ kind }) => kind === 'swarm');
-  const isLocked = live !== undefined && isAutolocked(objectAt(live.value, 'Spec'));
-  if (was?.autolock === true && !isLocked) {
+  const isLocked = live !== undefined && hasAutolock(objectAt(live.value, 'Spec'));
+  if (backupSwarm?.autolock === true && !isLocked) {
     yield warning(
       'swarm.autolock',
       'Autolock was on in the backup, and is off in this swarm',
@@ -131,31 +135,31 @@ function* swarmItems(
 }
 
 /** Lists the notices of a restore plan. A blocker among them stops the whole restore. */
-export function planItems(
+export function restorePlanNotices(
   input: PlanInput,
   changes: readonly PlannedChange[],
   addresses: readonly string[],
 ): RestorePlanItem[] {
-  const work = changes.filter(isActive);
+  const active = changes.filter(isActiveChange);
   const definitions = new Map(input.source.definitions.map((one) => [one.id, one]));
-  const services = work.flatMap(({ id, kind }) => {
+  const services = active.flatMap(({ id, kind }) => {
     const definition = definitions.get(id);
     return kind === 'service' && definition !== undefined ? [definition] : [];
   });
   return [
-    ...swarmItems(input, changes, addresses),
-    ...hostileItems(input),
-    ...versionItems(input),
-    ...nodeItems(input, changes),
-    ...leftItems(input),
-    ...dumpsInstead(input.source, changes),
-    ...secretItems(changes),
-    ...serviceItems(input, services),
-    ...lostItems(changes, input.target),
+    ...swarmNotices(input, changes, addresses),
+    ...unsafeContentNotices(input),
+    ...versionNotices(input),
+    ...nodeNotices(input, changes),
+    ...leftOutNotices(input),
+    ...suggestDumps(input.source, changes),
+    ...secretNotices(changes),
+    ...serviceNotices(input, services),
+    ...lostDataNotices(changes, input.target),
   ];
 }
 
-function hostileItems({ source }: PlanInput): RestorePlanItem[] {
+function unsafeContentNotices({ source }: PlanInput): RestorePlanItem[] {
   return [...source.contents.values()].flatMap(({ folder, refused }) =>
     refused === undefined || !/^snapshot\.(escapes|bomb|badName)\b/.test(refused)
       ? []
@@ -163,25 +167,25 @@ function hostileItems({ source }: PlanInput): RestorePlanItem[] {
   );
 }
 
-function* versionItems({ source, target }: PlanInput): Iterable<RestorePlanItem> {
-  const [was, is] = [source.manifest.engine.version, target.engine.version];
+function* versionNotices({ source, target }: PlanInput): Iterable<RestorePlanItem> {
+  const [backupVersion, targetVersion] = [source.manifest.engine.version, target.engine.version];
   const major = (version: string) => version.split('.').slice(0, 2).join('.');
-  if (major(was) === major(is)) return;
-  const isOlder = is.localeCompare(was, 'en', { numeric: true }) < 0;
+  if (major(backupVersion) === major(targetVersion)) return;
+  const isOlder = targetVersion.localeCompare(backupVersion, 'en', { numeric: true }) < 0;
   yield {
     severity: isOlder ? 'warning' : 'info',
     code: 'swarm.engineVersion',
-    title: `The backup was made with Docker ${was}, and the target has ${is}`,
+    title: `The backup was made with Docker ${backupVersion}, and the target has ${targetVersion}`,
     detail: isOlder
       ? 'An older engine may ignore newer settings. Differences are reported after the restore.'
       : 'Differences are reported after the restore.',
   };
 }
 
-function* leftItems({ source }: PlanInput): Iterable<RestorePlanItem> {
+function* leftOutNotices({ source }: PlanInput): Iterable<RestorePlanItem> {
   const { left } = source.manifest;
   if (left.length === 0) return;
-  const words = left.map(({ kind, name, node, message }) => {
+  const lines = left.map(({ kind, name, node, message }) => {
     const where = node === undefined ? '' : ` on ${node}`;
     return `${kind} ${name}${where}: ${message}`;
   });
@@ -189,33 +193,35 @@ function* leftItems({ source }: PlanInput): Iterable<RestorePlanItem> {
     severity: left.some(({ reason }) => reason !== 'notChosen') ? 'warning' : 'info',
     code: 'swarm.left',
     title: `The backup does not contain the whole cluster (missing: ${left.length})`,
-    detail: words.join('; '),
+    detail: lines.join('; '),
   };
 }
 
-function* secretItems(changes: readonly PlannedChange[]): Iterable<RestorePlanItem> {
-  const missing = changes.filter(({ chosen, code }) => chosen && code === CODES.payloadMissing);
+function* secretNotices(changes: readonly PlannedChange[]): Iterable<RestorePlanItem> {
+  const missing = changes.filter(
+    ({ chosen, code }) => chosen && code === BLOCKER_CODES.payloadMissing,
+  );
   if (missing.length === 0) return;
   yield warning(
     'swarm.secretsNeeded',
     missing.length === 1
       ? 'The value of one secret is needed'
       : `The values of ${missing.length} secrets are needed`,
-    `Docker never reveals ${missing.length === 1 ? 'it' : 'them'}: ${list(missing.map(({ name }) => name))}.`,
+    `Docker never reveals ${missing.length === 1 ? 'it' : 'them'}: ${shortListText(missing.map(({ name }) => name))}.`,
   );
 }
 
-function* serviceItems(
+function* serviceNotices(
   { choices }: PlanInput,
   services: readonly Definition[],
 ): Iterable<RestorePlanItem> {
-  const dynamic = answered(choices, 'pinPorts') ? [] : services.filter(hasDynamicPort);
+  const dynamic = answeredYes(choices, 'pinPorts') ? [] : services.filter(hasDynamicPort);
   if (dynamic.length > 0) {
     const question = { answer: 'pinPorts', title: 'Publish the same ports', value: 'yes' };
     yield info(
       'swarm.dynamicPorts',
       'Some services get different ports',
-      `Docker chose the ports, and will choose again: ${list(dynamic.map(({ name }) => name))}.`,
+      `Docker chose the ports, and will choose again: ${shortListText(dynamic.map(({ name }) => name))}.`,
       { questions: [{ ...question, action: 'Keep the Ports' }] },
     );
   }
@@ -224,7 +230,7 @@ function* serviceItems(
     yield warning(
       'swarm.jobs',
       'Jobs run again',
-      `${list(jobs.map(({ name }) => name))}. Creating a job also runs it.`,
+      `${shortListText(jobs.map(({ name }) => name))}. Creating a job also runs it.`,
     );
   }
 }

@@ -2,11 +2,11 @@ import type { Readable } from 'node:stream';
 import * as z from 'zod';
 import { pathBytes } from '../../../core/contents/pathName';
 import { hasCode } from '../../../core/errors';
-import { MOUNT } from '../../shared/docker/cluster/helperContainers';
+import { HELPER_MOUNT } from '../../shared/docker/cluster/helperContainers';
 import type { DockerEngine, EngineReply } from '../../shared/docker/engine/engine';
 import { unlessNotFound } from '../../shared/docker/engine/errors';
-import { EntryStates, type EntryState } from '../../shared/tar/entryStates';
-import { foldersAbove, type SavedFiles } from './savedFiles';
+import { EntryStateReader, type EntryState } from '../../shared/tar/entryStates';
+import { parentFolders, type SavedFiles } from './savedFiles';
 
 /** The current state of a file. */
 export interface LiveFile extends EntryState {
@@ -24,9 +24,9 @@ export interface LiveFiles {
 const statSchema = z.looseObject({ mode: z.number(), size: z.number() });
 
 /** The maximum number of hard link targets to look up one by one. Beyond that, each link becomes a separate file. */
-const MOST_ORIGINS = 1000;
+const MAX_LINK_TARGETS = 1000;
 /** The maximum number of attempts to read a folder. The engine cuts off the tar if a file shrinks meanwhile. */
-const TRIES = 3;
+const MAX_ATTEMPTS = 3;
 
 /** The files of one volume, reached through a container that is never started. */
 export class VolumeFiles {
@@ -45,22 +45,22 @@ export class VolumeFiles {
    * @param chosen the chosen paths, without a trailing slash
    * @throws the engine's error
    */
-  async look({ files, origins }: SavedFiles, chosen: Iterable<string>): Promise<LiveFiles> {
+  async readCurrent({ files, origins }: SavedFiles, chosen: Iterable<string>): Promise<LiveFiles> {
     this.files.clear();
     this.inFolders.clear();
-    const first = origins.size > MOST_ORIGINS ? [] : [...origins];
+    const first = origins.size > MAX_LINK_TARGETS ? [] : [...origins];
     const saved = new Map([...first, ...files]);
     const wanted = [...chosen].map((path) => pathBytes(path).toString('latin1'));
     const roots = [...new Set([...wanted, ...first.map(([path]) => path)])].sort();
-    const known = new Set(roots);
+    const rootSet = new Set(roots);
     const isCovered = (path: string) =>
-      (path !== '' && known.has('')) || foldersAbove(path).some((folder) => known.has(folder));
+      (path !== '' && rootSet.has('')) || parentFolders(path).some((folder) => rootSet.has(folder));
     for (const root of roots.filter((path) => !isCovered(path))) {
       // Go from the top down: nothing exists below a non-folder.
       let isReached = true;
-      for (const folder of foldersAbove(root).reverse()) {
+      for (const folder of parentFolders(root).reverse()) {
         if (!isReached) break;
-        if (!this.files.has(folder)) await this.lookAtFolder(folder);
+        if (!this.files.has(folder)) await this.statFolder(folder);
         isReached = this.files.get(folder)?.type === 'directory';
       }
       if (isReached) await this.readAll(root, saved);
@@ -84,15 +84,15 @@ export class VolumeFiles {
   }
 
   /** Reads the type of the entry at a folder's path, without its contents. */
-  private async lookAtFolder(path: string): Promise<void> {
+  private async statFolder(path: string): Promise<void> {
     const reply = await this.open(path, { bulk: false });
     if (reply === undefined) return;
     reply.body.destroy();
     // Go's FileMode, in the JSON of a header (moby api/types/container, PathStat).
     const stat = Buffer.from(reply.headers['x-docker-container-path-stat'] ?? '', 'base64');
     const { mode, size } = statSchema.parse(JSON.parse(stat.toString()));
-    const is = (bit: number) => Math.floor(mode / 2 ** bit) % 2 === 1;
-    const type = is(31) ? 'directory' : is(27) ? 'symlink' : 'file';
+    const hasBit = (bit: number) => Math.floor(mode / 2 ** bit) % 2 === 1;
+    const type = hasBit(31) ? 'directory' : hasBit(27) ? 'symlink' : 'file';
     const rest = {
       mode: 0,
       uid: 0,
@@ -107,15 +107,15 @@ export class VolumeFiles {
   }
 
   private async readAll(root: string, saved: ReadonlyMap<string, EntryState>): Promise<void> {
-    for (let tries = 1; ; tries++) {
+    for (let attempt = 1; ; attempt++) {
       try {
-        const further = await this.read(root, saved);
+        const unresolvedLinks = await this.read(root, saved);
         // These links point to files outside the backup or the folder. Requested alone, each is returned as a file.
-        for (const path of further) await this.read(path, saved);
+        for (const path of unresolvedLinks) await this.read(path, saved);
         return;
       } catch (error) {
         const isCut = hasCode(error, 'snapshot.truncated');
-        if (!isCut || tries === TRIES) throw error;
+        if (!isCut || attempt === MAX_ATTEMPTS) throw error;
       }
     }
   }
@@ -134,35 +134,36 @@ export class VolumeFiles {
     const { body } = reply;
     const seen = { entries: 0 };
     const links: [string, EntryState][] = [];
-    let inTheWay: string | undefined;
-    const here = (path: string) => {
+    let blockingFolder: string | undefined;
+    const toVolumePath = (path: string) => {
       if (folder !== undefined) return folder === '' ? path : `${folder}/${path}`;
       // The engine prefixes all names with the last segment of the requested path.
       const slash = path.indexOf('/');
       const rest = slash < 0 ? '' : path.slice(slash + 1);
       return root === '' || rest === '' ? root + rest : `${root}/${rest}`;
     };
-    const states = new EntryStates(
+    const states = new EntryStateReader(
       (name, state) => {
-        const path = here(name);
-        if (state.type === 'hardlink') links.push([path, { ...state, link: here(state.link) }]);
+        const path = toVolumePath(name);
+        if (state.type === 'hardlink')
+          links.push([path, { ...state, link: toVolumePath(state.link) }]);
         else this.files.set(path, { ...state, inode: `${root}\0${path}` });
       },
       {
         what: `The folder /${root} of the volume`,
         isWanted: (name, { type, size }) => {
-          const path = here(name);
+          const path = toVolumePath(name);
           seen.entries++;
           // A file outside `root` may be the target of a hard link.
           if (path !== root && root !== '' && !path.startsWith(`${root}/`)) return type === 'file';
           const before = saved.get(path);
-          if (inTheWay !== undefined && path.startsWith(`${inTheWay}/`)) {
-            const inside = this.inFolders.get(inTheWay) ?? { files: 0, bytes: 0 };
+          if (blockingFolder !== undefined && path.startsWith(`${blockingFolder}/`)) {
+            const inside = this.inFolders.get(blockingFolder) ?? { files: 0, bytes: 0 };
             const isFile = type !== 'directory';
             const bytes = inside.bytes + size;
-            this.inFolders.set(inTheWay, { files: inside.files + (isFile ? 1 : 0), bytes });
+            this.inFolders.set(blockingFolder, { files: inside.files + (isFile ? 1 : 0), bytes });
           } else if (type === 'directory' && before && before.type !== 'directory') {
-            inTheWay = path;
+            blockingFolder = path;
             this.inFolders.set(path, { files: 0, bytes: 0 });
           }
           return before !== undefined;
@@ -179,18 +180,18 @@ export class VolumeFiles {
     if (seen.entries === 0 && folder === undefined) {
       return this.read(root, saved, root.slice(0, Math.max(0, root.lastIndexOf('/'))));
     }
-    const further: string[] = [];
+    const unresolvedLinks: string[] = [];
     for (const [path, { link }] of links) {
       const first = this.files.get(link);
-      if (first === undefined) further.push(path);
+      if (first === undefined) unresolvedLinks.push(path);
       else this.files.set(path, first);
     }
-    return further;
+    return unresolvedLinks;
   }
 
   /** Requests a path's tar. Returns undefined if the path does not exist. @param bulk faster, but without headers */
   private async open(path: string, { bulk }: { bulk: boolean }): Promise<EngineReply | undefined> {
-    const full = `/${MOUNT}/${path}`.replace(/\/+/g, '/').replace(/\/$/, '');
+    const full = `/${HELPER_MOUNT}/${path}`.replace(/\/+/g, '/').replace(/\/$/, '');
     // Escape byte by byte, because not every name is UTF-8.
     const escaped = full.replace(
       /[^\w./-]/g,

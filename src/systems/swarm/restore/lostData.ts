@@ -1,12 +1,12 @@
 import type { PlannedChange, RestorePlanItem } from '../../../core/plan';
 import { info, warning } from '../../../core/planLines';
-import { isActive } from '../../../core/restoreChoices';
-import type { LiveVolume, Target } from './model';
+import { isActiveChange } from '../../../core/restoreChoices';
+import type { LiveVolume, RestoreTarget } from './model';
 
 /** Services whose containers a restore replaces: those that it stops, and those that it updates. */
 function replacedServices(changes: readonly PlannedChange[]): string[] {
   const names = changes
-    .filter(isActive)
+    .filter(isActiveChange)
     .flatMap(({ kind, action, name, target, stops = [] }) =>
       kind === 'service' && action === 'update' ? [target ?? name, ...stops] : stops,
     );
@@ -16,13 +16,16 @@ function replacedServices(changes: readonly PlannedChange[]): string[] {
 /** Unnamed volumes that the engine deletes with the containers of the services that a restore stops or updates. */
 export function lostVolumes(
   changes: readonly PlannedChange[],
-  { unnamedVolumes }: Pick<Target, 'unnamedVolumes'>,
+  { unnamedVolumes }: Pick<RestoreTarget, 'unnamedVolumes'>,
 ): LiveVolume[] {
   return replacedServices(changes).flatMap((service) => unnamedVolumes?.get(service) ?? []);
 }
 
 /** Reports the data that is deleted with replaced containers, which the changes do not show. */
-export function lostItems(changes: readonly PlannedChange[], target: Target): RestorePlanItem[] {
+export function lostDataNotices(
+  changes: readonly PlannedChange[],
+  target: RestoreTarget,
+): RestorePlanItem[] {
   const services = replacedServices(changes);
   if (services.length === 0) return [];
   const lost = services.flatMap((service) =>

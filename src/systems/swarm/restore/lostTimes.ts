@@ -1,24 +1,24 @@
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { info } from '../../../core/planLines';
-import { isActive } from '../../../core/restoreChoices';
+import { isActiveChange } from '../../../core/restoreChoices';
 import type { PlannedChange, RestorePlanItem } from '../../../core/plan';
 import { counted } from '../../../text/figures';
-import { EntryStates } from '../../shared/tar/entryStates';
+import { EntryStateReader } from '../../shared/tar/entryStates';
 import { walkSwarmArchive } from '../archive/walkArchive';
 import type { SourceContent } from './model';
 
 /** Computes a checksum of a volume's entries, with their times as they are after a restore. */
-class KeptSum {
+class RestorableChecksum {
   private readonly hash = createHash('sha256');
-  private readonly states: EntryStates;
+  private readonly states: EntryStateReader;
 
-  constructor(what: string) {
-    this.states = new EntryStates(
+  constructor(subject: string) {
+    this.states = new EntryStateReader(
       (path, state) => {
         this.hash.update(JSON.stringify([path, { ...state, hasLostTime: undefined }]));
       },
-      { what },
+      { what: subject },
     );
   }
 
@@ -39,35 +39,35 @@ class KeptSum {
  * @param open opens the backup, which is read to its end
  * @param live the volume's tar
  */
-export async function isAsRestored(
+export async function matchesRestoredContent(
   open: () => Promise<Readable>,
   { folder }: SourceContent,
   live: Readable,
 ): Promise<boolean> {
-  const now = new KeptSum(`The tar of ${folder}`);
-  for await (const chunk of live as AsyncIterable<Buffer>) now.push(chunk);
+  const liveChecksum = new RestorableChecksum(`The tar of ${folder}`);
+  for await (const chunk of live as AsyncIterable<Buffer>) liveChecksum.push(chunk);
   let saved = '';
   await walkSwarmArchive(await open(), {
     content(found) {
       if (found !== folder) return undefined;
-      const sum = new KeptSum(`The tar of ${folder}`);
+      const checksum = new RestorableChecksum(`The tar of ${folder}`);
       return {
-        write: (chunk) => sum.push(chunk),
+        write: (chunk) => checksum.push(chunk),
         end: () => {
-          saved = sum.finish();
+          saved = checksum.finish();
         },
       };
     },
   });
-  return saved === now.finish();
+  return saved === liveChecksum.finish();
 }
 
 /** Reports the restored volumes with times that can't be restored. */
-export function lostTimeItems(
+export function lostTimeNotices(
   changes: readonly PlannedChange[],
   contents: ReadonlyMap<string, SourceContent>,
 ): RestorePlanItem[] {
-  const volumes = changes.filter(isActive).flatMap(({ id }) => {
+  const volumes = changes.filter(isActiveChange).flatMap(({ id }) => {
     const { lostTimes = 0 } = contents.get(id) ?? {};
     return lostTimes === 0 ? [] : [`${id} (${counted(lostTimes, 'file')})`];
   });

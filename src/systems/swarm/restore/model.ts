@@ -2,12 +2,12 @@ import { createHash } from 'node:crypto';
 import { defined } from '../../../core/defined';
 import type { RestoreChoices } from '../../../core/model';
 import type { PlannedChange } from '../../../core/plan';
-import { policyOf } from '../../../core/restoreChoices';
+import { conflictPolicyOf } from '../../../core/restoreChoices';
 import type { Definition, DefinitionKind, SwarmManifest } from '../archive/layout';
 import type { NameMap } from '../archive/portable';
 
 /** The backup that is restored: its manifest and objects. */
-export interface Source {
+export interface RestoreSource {
   manifest: SwarmManifest;
   definitions: readonly Definition[];
   names: NameMap;
@@ -43,7 +43,7 @@ export interface TargetNode {
 }
 
 /** The current state of the cluster that is restored to. */
-export interface Target {
+export interface RestoreTarget {
   /** Whether a manager was reached, so that services can be queried. */
   swarm: boolean;
   swarmId: string | undefined;
@@ -75,7 +75,7 @@ export interface LiveVolume {
 }
 
 /** Facts about the target that take extra requests to find out. */
-export interface Facts {
+export interface TargetFacts {
   /** `stored`: no engine has the image, but the backup does. */
   images: ReadonlyMap<string, 'found' | 'missing' | 'stored' | 'unknown'>;
   /**
@@ -93,9 +93,9 @@ export interface Facts {
 export type VolumeState = 'same' | 'differs' | 'empty' | 'unknown' | 'begun' | 'restored';
 
 export interface PlanInput {
-  source: Source;
-  target: Target;
-  facts: Facts;
+  source: RestoreSource;
+  target: RestoreTarget;
+  facts: TargetFacts;
   choices: RestoreChoices;
   payloads: Readonly<Record<string, string>>;
 }
@@ -111,15 +111,15 @@ export interface Planning extends PlanInput {
   /** Returns a target node's labels after the chosen changes. */
   labelsOf(node: TargetNode): Readonly<Record<string, string>>;
   /** Returns the name that an object of the backup will have on the target, or undefined if it will not exist. */
-  available(kind: DefinitionKind, name: string, node?: string): string | undefined;
+  targetNameOf(kind: DefinitionKind, name: string, node?: string): string | undefined;
   /** Returns the existing object with this name on the target. */
-  live(kind: DefinitionKind, name: string, node?: string): Definition | undefined;
+  findLive(kind: DefinitionKind, name: string, node?: string): Definition | undefined;
   /** Whether a name exists on the target, or is assigned to another object of this restore. */
-  taken(kind: DefinitionKind, name: string, node?: string): boolean;
+  isNameTaken(kind: DefinitionKind, name: string, node?: string): boolean;
 }
 
 /** The codes that explain why a change is `cannot` or `conflict`. */
-export const CODES = {
+export const BLOCKER_CODES = {
   differs: 'differs',
   payloadMissing: 'payloadMissing',
   payloadUnusable: 'payloadUnusable',
@@ -143,7 +143,7 @@ export const CODES = {
 } as const;
 
 /** Decides on an object whose node is gone, or whose engine is not connected. @param node the target node */
-export function withoutNode(
+export function decideMissingNode(
   definition: Pick<Definition, 'node'>,
   node: TargetNode | undefined,
 ): Decision {
@@ -151,68 +151,68 @@ export function withoutNode(
     node === undefined
       ? `The target has no node ${definition.node ?? ''}. Choose a replacement node.`
       : `The engine of node ${node.name} is not connected. List it under \`engines\`, or choose a replacement node.`;
-  return cannot(CODES.nodeMissing, reason);
+  return cannotRestore(BLOCKER_CODES.nodeMissing, reason);
 }
 
 /** Whether the user has accepted a blocker. */
-export function accepts(choices: RestoreChoices, code: string): boolean {
+export function acceptsBlocker(choices: RestoreChoices, code: string): boolean {
   return choices.accept?.includes(code) === true;
 }
 
 /** Whether the user answered yes. */
-export function answered(choices: RestoreChoices, answer: string): boolean {
+export function answeredYes(choices: RestoreChoices, answer: string): boolean {
   const value = choices.answers?.[answer];
   return value !== undefined && value !== '' && value !== 'false' && value !== 'no';
 }
 
 /** The maximum length of a secret's or config's name (swarmkit api/validation). */
-const MAX_NAME = 64;
+const MAX_NAME_LENGTH = 64;
 
 /** Appends a short checksum of the content to a name, for objects that can't be changed in place. */
 export function nameByContent(name: string, content: string): string {
-  const sum = createHash('sha256').update(content).digest('hex').slice(0, 8);
-  return `${name.slice(0, MAX_NAME - sum.length - 1)}-${sum}`;
+  const checksum = createHash('sha256').update(content).digest('hex').slice(0, 8);
+  return `${name.slice(0, MAX_NAME_LENGTH - checksum.length - 1)}-${checksum}`;
 }
 
 /** Yields names for an object that is restored next to an existing one: `web-restored`, `web-restored-2`, … */
-export function* otherNames(name: string): Generator<string, never> {
+export function* candidateNames(name: string): Generator<string, never> {
   for (let n = 1; ; n++) {
     const ending = n === 1 ? '-restored' : `-restored-${n}`;
-    yield `${name.slice(0, MAX_NAME - ending.length)}${ending}`;
+    yield `${name.slice(0, MAX_NAME_LENGTH - ending.length)}${ending}`;
   }
 }
 
 /** How many names are tried to find a free one. */
-const MAX_TRIES = 100;
+const MAX_NAME_ATTEMPTS = 100;
 
 /**
  * Decides on an object that gets a new name: the user's, or the first free one. An identical object with such a name
  * comes from an earlier run, and is kept.
  */
-export function underOtherName(
+export function decideRename(
   definition: Definition,
   planning: Planning,
-  how: { same(live: Definition): boolean; create(target: string): Decision },
+  rules: { same(live: Definition): boolean; create(target: string): Decision },
 ): Decision {
   const { kind, id, name, node } = definition;
-  const place = node === undefined ? undefined : planning.nodeFor(node)?.name;
-  const wanted = planning.choices.rename?.[id];
-  const names = wanted === undefined ? otherNames(name) : [wanted];
-  let tries = 0;
+  const targetNode = node === undefined ? undefined : planning.nodeFor(node)?.name;
+  const explicitName = planning.choices.rename?.[id];
+  const names = explicitName === undefined ? candidateNames(name) : [explicitName];
+  let attempts = 0;
   for (const target of names) {
-    const live = planning.live(kind, target, place);
-    if (live !== undefined && how.same(live)) return { action: 'leave', target };
-    if (!planning.taken(kind, target, place)) return how.create(target);
-    if (++tries >= MAX_TRIES) break;
+    const live = planning.findLive(kind, target, targetNode);
+    if (live !== undefined && rules.same(live)) return { action: 'leave', target };
+    if (!planning.isNameTaken(kind, target, targetNode)) return rules.create(target);
+    if (++attempts >= MAX_NAME_ATTEMPTS) break;
   }
-  const reason = `The name ${wanted ?? `${name}-restored`} is already in use. Choose another name.`;
-  return cannot(CODES.nameTaken, reason);
+  const reason = `The name ${explicitName ?? `${name}-restored`} is already in use. Choose another name.`;
+  return cannotRestore(BLOCKER_CODES.nameTaken, reason);
 }
 
 /** The kind-specific rules for objects that are created, renamed and replaced in the same way. */
 interface KindRules {
   /** The object of the same name on the target. */
-  live: Definition | undefined;
+  findLive: Definition | undefined;
   differences(live: Definition, isRenamed: boolean): string[];
   create(name: string, isRenamed: boolean): Decision;
   /** Returns a decision if the existing object can't be replaced. */
@@ -222,51 +222,65 @@ interface KindRules {
 }
 
 /** Creates a missing object, keeps an identical one, and follows the user's choice for a different one. */
-export function decideBy(definition: Definition, planning: Planning, rules: KindRules): Decision {
+export function decideByRules(
+  definition: Definition,
+  planning: Planning,
+  rules: KindRules,
+): Decision {
   const { id, name } = definition;
-  const { live } = rules;
+  const { findLive } = rules;
   const rename = () =>
-    underOtherName(definition, planning, {
+    decideRename(definition, planning, {
       same: (other) => rules.differences(other, true).length === 0,
       create: (target) => ({ ...rules.create(target, true), target }),
     });
   if (planning.choices.rename?.[id] !== undefined) return rename();
-  if (live === undefined) return rules.create(name, false);
-  const differences = rules.differences(live, false);
+  if (findLive === undefined) return rules.create(name, false);
+  const differences = rules.differences(findLive, false);
   if (differences.length === 0) return { action: 'leave' };
-  const policy = policyOf(planning.choices, id);
+  const policy = conflictPolicyOf(planning.choices, id);
   if (policy === 'rename') return rename();
-  if (policy === 'skip') return { action: 'conflict', code: CODES.differs, differences };
-  const made = rules.refusal(live) ?? rules.create(name, false);
-  if (made.action !== 'create') return { ...made, differences };
-  return { ...made, action: 'update', differences, destructive: true, ...rules.replacing(made) };
+  if (policy === 'skip') return { action: 'conflict', code: BLOCKER_CODES.differs, differences };
+  const creation = rules.refusal(findLive) ?? rules.create(name, false);
+  if (creation.action !== 'create') return { ...creation, differences };
+  return {
+    ...creation,
+    action: 'update',
+    differences,
+    destructive: true,
+    ...rules.replacing(creation),
+  };
 }
 
 /** Returns the decision that an object can't be restored. */
-export function cannot(code: string, reason: string, more?: Partial<Decision>): Decision {
+export function cannotRestore(code: string, reason: string, more?: Partial<Decision>): Decision {
   return { action: 'cannot', code, reason, ...more };
 }
 
 /** Returns the decision to change an existing object destructively. */
-export function overwrite(differences: string[], reason: string): Decision {
+export function decideOverwrite(differences: string[], reason: string): Decision {
   return { action: 'update', differences, destructive: true, reason };
 }
 
 /** A reason not to restore a service or container. The user is asked about acceptable ones. */
-export interface Hindrance {
+export interface ObjectBlocker {
   code: string;
   reason: string;
   acceptable?: boolean;
 }
 
 /** Creates an object, unless there is a blocker that the user has not accepted. @param note added if it is created */
-export function createUnless(hindrances: Hindrance[], planning: Planning, note?: string): Decision {
-  const stop =
-    hindrances.find(({ acceptable }) => acceptable !== true) ??
-    hindrances.find(({ code }) => !accepts(planning.choices, code));
-  const reasons = hindrances.map(({ reason }) => reason);
-  if (stop !== undefined) return { action: 'cannot', ...stop, reason: reasons.join(' ') };
+export function createUnlessBlocked(
+  blockers: ObjectBlocker[],
+  planning: Planning,
+  note?: string,
+): Decision {
+  const blocking =
+    blockers.find(({ acceptable }) => acceptable !== true) ??
+    blockers.find(({ code }) => !acceptsBlocker(planning.choices, code));
+  const reasons = blockers.map(({ reason }) => reason);
+  if (blocking !== undefined) return { action: 'cannot', ...blocking, reason: reasons.join(' ') };
   if (note !== undefined) reasons.push(note);
   const reason = reasons.join(' ') || undefined;
-  return { action: 'create', ...defined({ code: hindrances[0]?.code, reason }) };
+  return { action: 'create', ...defined({ code: blockers[0]?.code, reason }) };
 }

@@ -1,5 +1,5 @@
 import { defined } from '../../../core/defined';
-import { isActive, isChosen } from '../../../core/restoreChoices';
+import { isActiveChange, isChosen } from '../../../core/restoreChoices';
 import type { PlannedChange } from '../../../core/plan';
 import {
   DEFINITION_KINDS,
@@ -8,18 +8,18 @@ import {
   type DefinitionKind,
 } from '../archive/layout';
 import { decideContainer } from '../containers/decide';
-import { decideFile } from '../containers/decideFile';
+import { decideMountedFile } from '../containers/decideFile';
 import { isMountedFile } from '../containers/mountedFiles';
-import { inOrderOfNeed } from '../containers/order';
-import { notRehearsed } from '../containers/rehearsed';
-import { decideData } from './decideData';
+import { sortByDependencies } from '../containers/order';
+import { skippedInRehearsal } from '../containers/rehearsed';
+import { decideSecretOrConfig } from './decideData';
 import { decideNetwork } from './decideNetwork';
 import { decideNode, decideSwarm, labelsAfter } from './decideSwarm';
 import { decideService } from './decideService';
 import { decideVolume } from './decideVolume';
 import {
-  cannot,
-  CODES,
+  cannotRestore,
+  BLOCKER_CODES,
   type Decision,
   type PlanInput,
   type Planning,
@@ -27,12 +27,15 @@ import {
 } from './model';
 import { hasNewName, nameInBackup, withUnnamedNote } from './unnamed';
 
-const DECIDE: Record<DefinitionKind, (definition: Definition, planning: Planning) => Decision> = {
+const DECIDE_BY_KIND: Record<
+  DefinitionKind,
+  (definition: Definition, planning: Planning) => Decision
+> = {
   swarm: decideSwarm,
   node: decideNode,
   network: decideNetwork,
-  secret: decideData,
-  config: decideData,
+  secret: decideSecretOrConfig,
+  config: decideSecretOrConfig,
   volume: decideVolume,
   service: decideService,
   container: decideContainer,
@@ -47,14 +50,14 @@ function hasFixedName(definition: Definition): boolean {
 
 /** Decides how to restore each object of a backup, in creation order. It makes no requests. */
 export function planObjects(input: PlanInput): PlannedChange[] {
-  return new Plan(input).changes;
+  return new Planner(input).changes;
 }
 
 /**
  * Returns the target node for a node of the backup: the user's answer, the node with the same name, or the only node.
  * An ID without a node in the backup belongs to a node that had already left, and matches only that same node.
  */
-export function nodeOf(
+export function targetNodeFor(
   name: string,
   { source, target, choices }: Pick<PlanInput, 'source' | 'target' | 'choices'>,
 ): TargetNode | undefined {
@@ -63,18 +66,20 @@ export function nodeOf(
     return target.nodes.find((node) => node.name === answer);
   const same = target.nodes.find((node) => node.name === name || node.id === name);
   if (same !== undefined || target.nodes.length !== 1) return same;
-  const known = nodesOf(source);
-  return known.size === 1 && known.has(name) ? target.nodes[0] : undefined;
+  const backupNodes = backupNodeNames(source);
+  return backupNodes.size === 1 && backupNodes.has(name) ? target.nodes[0] : undefined;
 }
 
 /** Returns the names of the nodes that a backup mentions. */
-export function nodesOf({ definitions }: Pick<PlanInput['source'], 'definitions'>): Set<string> {
+export function backupNodeNames({
+  definitions,
+}: Pick<PlanInput['source'], 'definitions'>): Set<string> {
   return new Set(
     definitions.flatMap(({ kind, name, node }) => (kind === 'node' ? [name] : (node ?? []))),
   );
 }
 
-class Plan implements Planning {
+class Planner implements Planning {
   readonly changes: PlannedChange[] = [];
   readonly source: PlanInput['source'];
   readonly target: PlanInput['target'];
@@ -96,7 +101,9 @@ class Plan implements Planning {
     const order = ({ kind, value }: Definition) =>
       DEFINITION_KINDS.indexOf(kind) - (value.ConfigOnly === true ? 0.5 : 0);
     const { definitions, names } = input.source;
-    const inOrder = inOrderOfNeed(definitions, names.container).sort((a, b) => order(a) - order(b));
+    const inOrder = sortByDependencies(definitions, names.container).sort(
+      (a, b) => order(a) - order(b),
+    );
     for (const definition of inOrder) this.decide(definition);
     const all = [...this.changes];
     inOrder.forEach((definition, index) => {
@@ -107,63 +114,64 @@ class Plan implements Planning {
   }
 
   nodeFor(name: string): TargetNode | undefined {
-    return nodeOf(name, this);
+    return targetNodeFor(name, this);
   }
 
   labelsOf(node: TargetNode): Readonly<Record<string, string>> {
     return this.labels.get(node.name) ?? node.labels;
   }
 
-  live(kind: DefinitionKind, name: string, node?: string): Definition | undefined {
+  findLive(kind: DefinitionKind, name: string, node?: string): Definition | undefined {
     return this.byId.get(definitionId(kind, name, node));
   }
 
-  available(kind: DefinitionKind, name: string, node?: string): string | undefined {
-    const place = node === undefined ? undefined : this.nodeFor(node)?.name;
+  targetNameOf(kind: DefinitionKind, name: string, node?: string): string | undefined {
+    const targetNode = node === undefined ? undefined : this.nodeFor(node)?.name;
     const change = this.decided.get(definitionId(kind, name, node));
-    const isThere = () => (this.live(kind, name, place) === undefined ? undefined : name);
-    if (change?.chosen !== true) return isThere();
+    const existingName = () =>
+      this.findLive(kind, name, targetNode) === undefined ? undefined : name;
+    if (change?.chosen !== true) return existingName();
     const { action, target } = change;
     if (action === 'create' || action === 'update' || action === 'leave') return target ?? name;
-    return isThere();
+    return existingName();
   }
 
-  taken(kind: DefinitionKind, name: string, node?: string): boolean {
-    if (this.live(kind, name, node) !== undefined) return true;
-    const isPlaced = (one: Definition) =>
+  isNameTaken(kind: DefinitionKind, name: string, node?: string): boolean {
+    if (this.findLive(kind, name, node) !== undefined) return true;
+    const isOnNode = (one: Definition) =>
       node === undefined || this.nodeFor(one.node ?? '')?.name === node;
     // The names of objects that are still undecided are reserved for them.
     return this.source.definitions.some(
       (one) =>
         one.kind === kind &&
-        isPlaced(one) &&
+        isOnNode(one) &&
         (one.name === name || this.decided.get(one.id)?.target === name),
     );
   }
 
   /** Prevents two objects of the backup from becoming the same one: a volume with one name on one node, or one node. */
-  private withoutTwin(definition: Definition, change: PlannedChange): PlannedChange {
+  private resolveDuplicate(definition: Definition, change: PlannedChange): PlannedChange {
     const { kind, node } = definition;
-    if (!isActive(change) || (kind !== 'volume' && kind !== 'node')) return change;
-    const place = kind === 'volume' ? this.nodeFor(node ?? '')?.name : undefined;
-    const twin = this.changes.find(
+    if (!isActiveChange(change) || (kind !== 'volume' && kind !== 'node')) return change;
+    const targetNode = kind === 'volume' ? this.nodeFor(node ?? '')?.name : undefined;
+    const duplicate = this.changes.find(
       (one) =>
         one.kind === kind &&
-        (isActive(one) || (one.chosen && one.action === 'leave')) &&
+        (isActiveChange(one) || (one.chosen && one.action === 'leave')) &&
         (one.target ?? one.name) === (change.target ?? change.name) &&
-        (kind === 'node' || this.nodeFor(this.placeOf(one.id))?.name === place),
+        (kind === 'node' || this.nodeFor(this.nodeOfVolume(one.id))?.name === targetNode),
     );
-    if (twin === undefined) return change;
+    if (duplicate === undefined) return change;
     const name = change.target ?? change.name;
     if (kind === 'node') {
-      const reason = `${name} also replaces ${twin.name}, and gets the settings of that node.`;
+      const reason = `${name} also replaces ${duplicate.name}, and gets the settings of that node.`;
       return { ...change, action: 'leave', reason };
     }
-    const reason = `${twin.id} gets the name ${name} on ${place ?? 'its node'} as well. Give one of them another name.`;
-    return { ...change, ...cannot(CODES.nameTaken, reason) };
+    const reason = `${duplicate.id} gets the name ${name} on ${targetNode ?? 'its node'} as well. Give one of them another name.`;
+    return { ...change, ...cannotRestore(BLOCKER_CODES.nameTaken, reason) };
   }
 
-  private placeOf(volume: string): string {
+  private nodeOfVolume(volume: string): string {
     return this.source.definitions.find(({ id }) => id === volume)?.node ?? '';
   }
 
@@ -177,9 +185,9 @@ class Plan implements Planning {
       ...defined({ group: stack }),
       ...(!hasFixedName(definition) && { renamable: true }),
     };
-    const decide = isMountedFile(definition) ? decideFile : DECIDE[kind];
-    const decision = notRehearsed(definition, this.choices) ?? decide(definition, this);
-    const change = this.withoutTwin(definition, {
+    const decide = isMountedFile(definition) ? decideMountedFile : DECIDE_BY_KIND[kind];
+    const decision = skippedInRehearsal(definition, this.choices) ?? decide(definition, this);
+    const change = this.resolveDuplicate(definition, {
       ...base,
       chosen: isChosen(this.choices, base),
       ...(hasNewName(definition) && { target: definition.name }),
@@ -188,7 +196,7 @@ class Plan implements Planning {
     this.changes.push(change);
     this.decided.set(id, change);
     this.decided.set(definitionId(kind, definition.name, definition.node), change);
-    if (kind !== 'node' || !isActive(change)) return;
+    if (kind !== 'node' || !isActiveChange(change)) return;
     const node = this.nodeFor(name);
     if (node !== undefined) this.labels.set(node.name, labelsAfter(node, definition, decision));
   }

@@ -2,43 +2,43 @@ import { defined } from '../../../core/defined';
 import type { PlannedChange } from '../../../core/plan';
 import type { ChangeResult } from '../../../core/model';
 import type { RunContext } from '../../../core/ports';
-import { isActive } from '../../../core/restoreChoices';
+import { isActiveChange } from '../../../core/restoreChoices';
 import type { ReachedEngines } from '../../shared/docker/cluster/engines';
 import { nodesSchema, serviceStatesSchema } from '../../shared/docker/cluster/wire';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { definitionId } from '../archive/layout';
-import { CODES, type PlanInput, type Source, type VolumeState } from './model';
-import { nodeOf, planObjects } from './planner';
+import { BLOCKER_CODES, type PlanInput, type RestoreSource, type VolumeState } from './model';
+import { targetNodeFor, planObjects } from './planner';
 import { poll } from './work';
-import { isUnnamed } from '../unnamedVolumes';
-import { isMounted, mountText, NOBODY } from './unnamed';
+import { isUnnamedVolume } from '../unnamedVolumes';
+import { isMountedByService, unnamedMountText, UNKNOWN_SERVICE_NOTE } from './unnamed';
 
 /** Collects the result of each chosen change. */
-export class Results {
-  private readonly found = new Map<string, ChangeResult>();
+export class RestoreResults {
+  private readonly byId = new Map<string, ChangeResult>();
   private readonly chosen: readonly PlannedChange[];
 
   constructor(changes: readonly PlannedChange[]) {
     this.chosen = changes.filter(({ chosen }) => chosen);
-    for (const change of this.chosen) if (!isActive(change)) this.set(untouched(change));
+    for (const change of this.chosen) if (!isActiveChange(change)) this.set(inactiveResult(change));
   }
 
   /** The number of results so far. */
   get count(): number {
-    return this.found.size;
+    return this.byId.size;
   }
 
   has(id: string): boolean {
-    return this.found.has(id);
+    return this.byId.has(id);
   }
 
   isDone(id: string): boolean {
-    return this.found.get(id)?.result === 'done';
+    return this.byId.get(id)?.result === 'done';
   }
 
   /** Returns why a change was not applied. Undefined if it was applied or is still pending. */
   failure(id: string): string | undefined {
-    const found = this.found.get(id);
+    const found = this.byId.get(id);
     const isMissing = found?.result === 'failed' || found?.result === 'notReached';
     return isMissing ? (found.message ?? '') : undefined;
   }
@@ -57,34 +57,34 @@ export class Results {
   }
 
   /** Appends to the message of a change's result. */
-  add(id: string, more: string): void {
-    const found = this.found.get(id);
+  appendMessage(id: string, more: string): void {
+    const found = this.byId.get(id);
     if (found !== undefined)
       this.set({ ...found, message: `${found.message ?? ''} ${more}`.trim() });
   }
 
   /** Marks all pending changes as not reached. */
-  rest(message: string): void {
+  markRestNotReached(message: string): void {
     for (const { id } of this.chosen) this.notReached(id, message);
   }
 
   doneIds(): string[] {
-    return [...this.found.values()].flatMap(({ id, result }) => (result === 'done' ? [id] : []));
+    return [...this.byId.values()].flatMap(({ id, result }) => (result === 'done' ? [id] : []));
   }
 
   /** Returns all results in the order of the plan. */
   all(): ChangeResult[] {
-    this.rest('It was not in the backup.');
-    return this.chosen.flatMap(({ id }) => this.found.get(id) ?? []);
+    this.markRestNotReached('It was not in the backup.');
+    return this.chosen.flatMap(({ id }) => this.byId.get(id) ?? []);
   }
 
   private set(result: ChangeResult): void {
-    this.found.set(result.id, result);
+    this.byId.set(result.id, result);
   }
 }
 
 /** Returns the result for a change that needs nothing done, or can't be applied. */
-export function untouched({ id, action, reason }: PlannedChange): ChangeResult {
+export function inactiveResult({ id, action, reason }: PlannedChange): ChangeResult {
   if (action === 'cannot') {
     return { id, result: 'notReached', ...defined({ message: reason }) };
   }
@@ -102,39 +102,39 @@ export function untouched({ id, action, reason }: PlannedChange): ChangeResult {
 export function checkApplied(
   input: Omit<PlanInput, 'facts'>,
   active: readonly PlannedChange[],
-  results: Results,
+  results: RestoreResults,
 ): void {
   const contents = new Map<string, VolumeState>();
   for (const { id, kind, name, target } of active) {
     const definition = input.source.definitions.find((one) => one.id === id);
     if (kind !== 'volume' || definition === undefined) continue;
-    const node = nodeOf(definition.node ?? '', input)?.name ?? '';
+    const node = targetNodeFor(definition.node ?? '', input)?.name ?? '';
     // The engine has accepted the whole content. Later writes by a service are not a failure of the restore.
     contents.set(definitionId('volume', target ?? name, node), 'same');
   }
-  const now = planObjects({ ...input, facts: { images: new Map(), contents } });
+  const replanned = planObjects({ ...input, facts: { images: new Map(), contents } });
   for (const { id } of active) {
-    const change = now.find((one) => one.id === id);
+    const change = replanned.find((one) => one.id === id);
     if (!results.isDone(id) || change === undefined || change.action === 'leave') continue;
-    const where = change.differences?.join(', ') ?? change.reason ?? 'it does not exist';
-    results.failed(id, `It was restored, but differs from the backup: ${where}.`);
+    const differences = change.differences?.join(', ') ?? change.reason ?? 'it does not exist';
+    results.failed(id, `It was restored, but differs from the backup: ${differences}.`);
   }
 }
 
 /** The time that services get to start before the restore ends. */
-const START_SECONDS = 30;
+const START_TIMEOUT_SECONDS = 30;
 
 /** The numbers of running and desired tasks. */
-interface Running {
+interface TaskCounts {
   running: number;
   desired: number;
 }
 
 /** Waits briefly, then adds the number of running tasks to the result of each restored service that can start. */
-export async function tellRunning(
+export async function reportRunningTasks(
   { manager }: ReachedEngines,
   active: readonly PlannedChange[],
-  results: Results,
+  results: RestoreResults,
   context: RunContext,
 ): Promise<void> {
   if (manager === undefined) return;
@@ -142,8 +142,8 @@ export async function tellRunning(
     ({ id, kind, code }) =>
       kind === 'service' &&
       results.isDone(id) &&
-      code !== CODES.imageMissing &&
-      code !== CODES.nodeLabelGone,
+      code !== BLOCKER_CODES.imageMissing &&
+      code !== BLOCKER_CODES.nodeLabelGone,
   );
   const nameOf = ({ name, target }: PlannedChange) => target ?? name;
   const nodes = await manager.engine.json(
@@ -151,13 +151,13 @@ export async function tellRunning(
     { purpose: 'see whether a node takes tasks', signal: context.signal },
     nodesSchema,
   );
-  const isOpen = nodes.some(({ Spec }) => Spec.Availability === 'active');
-  const seconds = isOpen ? START_SECONDS : 0;
+  const hasActiveNode = nodes.some(({ Spec }) => Spec.Availability === 'active');
+  const seconds = hasActiveNode ? START_TIMEOUT_SECONDS : 0;
   const states = await waitForServices(manager.engine, startable.map(nameOf), context, seconds);
   for (const change of startable) {
     const state = states.get(nameOf(change));
     if (state === undefined) continue;
-    results.add(change.id, `${state.running} of ${state.desired} tasks run.`);
+    results.appendMessage(change.id, `${state.running} of ${state.desired} tasks run.`);
   }
 }
 
@@ -167,8 +167,8 @@ async function waitForServices(
   names: readonly string[],
   { signal, progress }: Pick<RunContext, 'signal' | 'progress'>,
   seconds: number,
-): Promise<Map<string, Running>> {
-  const states = new Map<string, Running>();
+): Promise<Map<string, TaskCounts>> {
+  const states = new Map<string, TaskCounts>();
   if (names.length === 0) return states;
   const wanted = new Set(names);
   await poll(
@@ -192,21 +192,21 @@ async function waitForServices(
 }
 
 /** Adds to the results of unnamed volumes which service mounts them now. */
-export function tellMounts(
-  source: Source,
+export function reportUnnamedMounts(
+  source: RestoreSource,
   active: readonly PlannedChange[],
-  results: Results,
+  results: RestoreResults,
 ): void {
   for (const { id, kind, name, target } of active) {
     if (kind !== 'volume' || !results.isDone(id)) continue;
     const user = source.manifest.volumes.find((one) => one.id === id)?.mountedBy;
     if (user === undefined) {
-      if (isUnnamed(target ?? name) && !isMounted(source.definitions, name))
-        results.add(id, NOBODY);
+      if (isUnnamedVolume(target ?? name) && !isMountedByService(source.definitions, name))
+        results.appendMessage(id, UNKNOWN_SERVICE_NOTE);
       continue;
     }
     const service = `service/${user.service}`;
     const isRestored = results.has(service) && results.failure(service) === undefined;
-    results.add(id, mountText(user, isRestored));
+    results.appendMessage(id, unnamedMountText(user, isRestored));
   }
 }

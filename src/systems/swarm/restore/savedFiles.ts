@@ -2,10 +2,10 @@ import type { Readable } from 'node:stream';
 import { pathName } from '../../../core/contents/pathName';
 import type { ItemSelector } from '../../../core/model';
 import type { SnapshotReport } from '../../../core/ports';
-import { DEFAULT_LIMITS } from '../../shared/tar/entryChecker';
-import { EntryStates, type EntryState } from '../../shared/tar/entryStates';
+import { DEFAULT_ENTRY_LIMITS } from '../../shared/tar/entryChecker';
+import { EntryStateReader, type EntryState } from '../../shared/tar/entryStates';
 import { walkSwarmArchive } from '../archive/walkArchive';
-import { refuseOther, sourceOf } from './source';
+import { assertContentUnchanged, buildRestoreSource } from './source';
 
 /** The chosen files of one volume, as stored in the backup. Paths have one character per byte. */
 export interface SavedFiles {
@@ -16,7 +16,7 @@ export interface SavedFiles {
 }
 
 /** Allows devices in the archive, because the plan decides on each one separately. */
-export const PICKED = { ...DEFAULT_LIMITS, devices: true };
+export const FILE_RESTORE_LIMITS = { ...DEFAULT_ENTRY_LIMITS, devices: true };
 
 /** Returns the ID of a file or folder in a volume: its path as `ls` prints it. */
 export function fileId(volume: string, path: string, isFolder: boolean): string {
@@ -37,7 +37,7 @@ export class FileSelection {
       const path = id.slice(volume.length + 1);
       const plain = path.replace(/\/$/, '');
       this.paths.set(plain, path.endsWith('/') && this.paths.get(plain) !== false);
-      for (const folder of foldersAbove(plain)) this.above.add(folder);
+      for (const folder of parentFolders(plain)) this.above.add(folder);
     }
   }
 
@@ -45,14 +45,15 @@ export class FileSelection {
   has(raw: string, isFolder: boolean): boolean {
     const path = pathName(Buffer.from(raw, 'latin1'));
     if (this.paths.has('')) return true;
-    const own = this.paths.get(path);
-    if (own === false || (isFolder && (own === true || this.above.has(path)))) return true;
-    return foldersAbove(path).some((folder) => this.paths.has(folder));
+    const isFolderOnly = this.paths.get(path);
+    if (isFolderOnly === false || (isFolder && (isFolderOnly === true || this.above.has(path))))
+      return true;
+    return parentFolders(path).some((folder) => this.paths.has(folder));
   }
 }
 
 /** Returns `a/b` and `a` for `a/b/c`. */
-export function foldersAbove(path: string): string[] {
+export function parentFolders(path: string): string[] {
   const found: string[] = [];
   for (let at = path.lastIndexOf('/'); at > 0; at = path.lastIndexOf('/', at - 1)) {
     found.push(path.slice(0, at));
@@ -94,34 +95,34 @@ function missingOrigins(files: ReadonlyMap<string, EntryState>): Set<string> {
   return new Set(links.map(({ link }) => link).filter((path) => !files.has(path)));
 }
 
-type IsWanted = (path: string, isFolder: boolean) => boolean;
+type PathFilter = (path: string, isFolder: boolean) => boolean;
 
 async function readStates(
   stream: Readable,
   content: SnapshotReport,
-  wantedOf: (volume: string) => IsWanted | undefined,
+  filterFor: (volume: string) => PathFilter | undefined,
 ): Promise<Map<string, Map<string, EntryState>>> {
   const found = new Map<string, Map<string, EntryState>>();
-  let source: ReturnType<typeof sourceOf> | undefined;
+  let source: ReturnType<typeof buildRestoreSource> | undefined;
   await walkSwarmArchive(stream, {
-    limits: PICKED,
+    limits: FILE_RESTORE_LIMITS,
     head(head) {
-      source = sourceOf(head, content);
+      source = buildRestoreSource(head, content);
     },
     content(folder) {
       const [volume, checked] =
         [...(source?.contents ?? [])].find(([, one]) => one.folder === folder) ?? [];
-      const isWanted = volume === undefined ? undefined : wantedOf(volume);
+      const isWanted = volume === undefined ? undefined : filterFor(volume);
       if (volume === undefined || isWanted === undefined) return undefined;
       const files = new Map<string, EntryState>();
-      const states = new EntryStates((path, state) => files.set(path, state), {
+      const states = new EntryStateReader((path, state) => files.set(path, state), {
         what: `The content of ${volume}`,
         isWanted: (path, { type }) => isWanted(path, type === 'directory'),
       });
       return {
         write: (chunk) => states.push(chunk),
         end: (summary) => {
-          refuseOther(volume, summary, checked);
+          assertContentUnchanged(volume, summary, checked);
           found.set(volume, files);
         },
       };

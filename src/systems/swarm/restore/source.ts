@@ -4,32 +4,32 @@ import type { SnapshotReport } from '../../../core/ports';
 import type { SwarmHead } from '../archive/headReader';
 import type { ContentSummary } from '../archive/layout';
 import { nameMapOf } from '../archive/portable';
-import { isInMemory } from './decideVolume';
-import type { Source, SourceContent } from './model';
+import { isInMemoryVolume } from './decideVolume';
+import type { RestoreSource, SourceContent } from './model';
 
 /**
  * Builds the restore source from the archive's head and its verification report.
  *
  * @throws `core.planChanged` if the backup is not the one that was verified
  */
-export function sourceOf(head: SwarmHead, { facts }: SnapshotReport): Source {
+export function buildRestoreSource(head: SwarmHead, { facts }: SnapshotReport): RestoreSource {
   if (head.sha256 !== facts['headSha256']) {
     throw coreErrors.planChanged({
       message: 'The backup has changed since it was verified.',
     });
   }
   const { manifest, definitions } = head;
-  const sums = new Map(lines(facts['contents']).map(parseSum));
-  const refused = lines(facts['refused']);
+  const checksums = new Map(factLines(facts['contents']).map(parseChecksumLine));
+  const refused = factLines(facts['refused']);
   const refusedOf = (folder: string) =>
     // Each line has the code before the folder: "snapshot.incomplete: dumps/shop_db/dump is not whole".
     refused.find((line) => line.includes(`: ${folder} `));
-  const lostTimes = new Map(lines(facts['lostTimes']).map(parseCount));
+  const lostTimes = new Map(factLines(facts['lostTimes']).map(parseCountLine));
   // Content written to an in-memory volume is lost before a container sees it.
-  const inMemory = new Set(definitions.flatMap((one) => (isInMemory(one) ? one.id : [])));
+  const inMemory = new Set(definitions.flatMap((one) => (isInMemoryVolume(one) ? one.id : [])));
   const kept = manifest.volumes.filter(({ id }) => !inMemory.has(id));
   const contentOf = ({ id, folder }: { id: string; folder: string }): [string, SourceContent] => {
-    const { sha256, bytes } = sums.get(folder) ?? {};
+    const { sha256, bytes } = checksums.get(folder) ?? {};
     const remarks = defined({ lostTimes: lostTimes.get(folder), refused: refusedOf(folder) });
     return [id, { folder, sha256, bytes, ...remarks }];
   };
@@ -46,7 +46,7 @@ export function sourceOf(head: SwarmHead, { facts }: SnapshotReport): Source {
  *
  * @throws `core.planChanged`
  */
-export function refuseOther(
+export function assertContentUnchanged(
   volume: string,
   { sha256 }: ContentSummary,
   checked: SourceContent | undefined,
@@ -57,18 +57,18 @@ export function refuseOther(
   });
 }
 
-function lines(fact: SnapshotReport['facts'][string] | undefined): string[] {
+function factLines(fact: SnapshotReport['facts'][string] | undefined): string[] {
   return Array.isArray(fact) ? fact : [];
 }
 
 /** Parses `<count> <folder>` from the verification report. */
-function parseCount(line: string): [string, number] {
+function parseCountLine(line: string): [string, number] {
   const [count = '', ...folder] = line.split(' ');
   return [folder.join(' '), Number(count)];
 }
 
 /** Parses `<sha256> <bytes> <folder>` from the verification report. */
-function parseSum(line: string): [string, { sha256: string; bytes: number }] {
+function parseChecksumLine(line: string): [string, { sha256: string; bytes: number }] {
   const [sha256 = '', bytes = '', ...folder] = line.split(' ');
   return [folder.join(' '), { sha256, bytes: Number(bytes) }];
 }

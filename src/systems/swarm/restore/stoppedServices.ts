@@ -3,9 +3,12 @@ import { coreErrors } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import type { NodeEngine } from '../../shared/docker/cluster/engines';
 import { swarmErrors } from '../../shared/docker/cluster/errors';
-import { holdService, releaseService } from '../../shared/docker/cluster/heldServices';
-import { isHelper, remove } from '../../shared/docker/cluster/helperContainers';
-import { Journal, type HeldEntry } from '../../shared/docker/cluster/journal';
+import { stopService, restartService } from '../../shared/docker/cluster/heldServices';
+import {
+  isHelperContainer,
+  removeEngineObject,
+} from '../../shared/docker/cluster/helperContainers';
+import { Journal, type StoppedService } from '../../shared/docker/cluster/journal';
 import { containerSchema } from '../../shared/docker/cluster/wire';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { isStatus } from '../../shared/docker/engine/errors';
@@ -17,16 +20,16 @@ import type { LiveTarget } from './target';
 import { poll } from './work';
 
 /** The time limit for starting a service, which also runs after a cancel. */
-const START_MS = 60_000;
+const START_TIMEOUT_MS = 60_000;
 /** The states of containers that are not running and will not run again. */
-const ENDED = new Set(['created', 'exited', 'dead']);
+const ENDED_STATES = new Set(['created', 'exited', 'dead']);
 
 /**
  * The services that a restore stops while it replaces what they use. Each is recorded in a journal first, so that the
  * next run restarts it if this one is killed.
  */
 export class StoppedServices {
-  readonly #stopped = new Map<string, { entry: HeldEntry; manager: DockerEngine }>();
+  readonly #stopped = new Map<string, { entry: StoppedService; manager: DockerEngine }>();
   #journal: Journal | undefined;
 
   constructor(
@@ -54,27 +57,27 @@ export class StoppedServices {
       }
       progress({ phase: `Stopping service ${name}` });
       const journal = (this.#journal ??= await Journal.begin(this.swarm.journals, 'restore', log));
-      const note = async (entry: HeldEntry): Promise<void> => {
+      const record = async (entry: StoppedService): Promise<void> => {
         await journal.add(entry);
         this.#stopped.set(name, { entry, manager });
       };
-      await holdService(manager, id, { since: journal.since, by: journal.run }, note, signal);
+      await stopService(manager, id, { since: journal.since, by: journal.run }, record, signal);
       log.info(`Service ${name} is stopped.`);
-      const isOver = async () => {
+      const isDone = async () => {
         const tasks = await listTasks(manager, signal, id);
         const running = tasks.some(({ DesiredState }) =>
           /^(running|ready)$/.test(DesiredState ?? ''),
         );
         return running ? undefined : true;
       };
-      await this.#wait(isOver, `the tasks of service ${name}`);
+      await this.#wait(isDone, `the tasks of service ${name}`);
     }
   }
 
   /**
    * Waits until no container uses a volume. The engine also counts exited containers, so those of tasks are deleted.
    */
-  async free({ engine }: NodeEngine, volume: string): Promise<void> {
+  async waitUntilUnused({ engine }: NodeEngine, volume: string): Promise<void> {
     const { signal } = this.context;
     const filters = JSON.stringify({ volume: [volume] });
     const request = { purpose: 'see who uses a volume', query: { all: true, filters }, signal };
@@ -82,12 +85,13 @@ export class StoppedServices {
       const users = (
         await engine.json('/containers/json', request, z.array(containerSchema))
       ).filter(
-        ({ Labels, Mounts }) => !isHelper(Labels) && Mounts?.some(({ Name }) => Name === volume),
+        ({ Labels, Mounts }) =>
+          !isHelperContainer(Labels) && Mounts?.some(({ Name }) => Name === volume),
       );
       for (const { Id, State, Labels } of users) {
         const isTask = Labels?.['com.docker.swarm.task.id'] !== undefined;
-        if (!isTask || !ENDED.has(State ?? '')) continue;
-        await remove(engine, `/containers/${Id}`).catch((error: unknown) => {
+        if (!isTask || !ENDED_STATES.has(State ?? '')) continue;
+        await removeEngineObject(engine, `/containers/${Id}`).catch((error: unknown) => {
           // The engine is already deleting the container.
           if (!isStatus(error, 409)) throw error;
         });
@@ -103,7 +107,7 @@ export class StoppedServices {
     const journal = this.#journal;
     if (stopped === undefined || journal === undefined) return;
     const { entry, manager } = stopped;
-    await releaseService(manager, entry, journal.run, AbortSignal.timeout(START_MS));
+    await restartService(manager, entry, journal.run, AbortSignal.timeout(START_TIMEOUT_MS));
     await journal.drop(entry.id);
     this.#stopped.delete(name);
     this.context.log.info(`Service ${name} was started again.`);
@@ -117,14 +121,14 @@ export class StoppedServices {
       });
     }
     if (this.#stopped.size === 0) await this.#journal?.clear();
-    else this.#journal?.leave();
+    else this.#journal?.leaveForCleanup();
   }
 
-  async #wait(isOver: () => Promise<true | undefined>, what: string): Promise<void> {
+  async #wait(isDone: () => Promise<true | undefined>, subject: string): Promise<void> {
     const seconds = this.swarm.connection.timeouts.drain;
-    if ((await poll(isOver, { seconds, signal: this.context.signal })) !== undefined) return;
+    if ((await poll(isDone, { seconds, signal: this.context.signal })) !== undefined) return;
     throw swarmErrors.notDrained({
-      message: `After ${seconds} seconds, ${what} had not stopped.`,
+      message: `After ${seconds} seconds, ${subject} had not stopped.`,
     });
   }
 }

@@ -1,19 +1,19 @@
 import type { RunContext } from '../../../core/ports';
-import { containersSchema, ownName } from '../../shared/docker/cluster/wire';
+import { containersSchema, listedContainerName } from '../../shared/docker/cluster/wire';
 import { listAt, objectAt, textAt } from '../archive/jsonValues';
 import { definitionId, type Definition } from '../archive/layout';
 import { nameMapOf } from '../archive/portable';
 import type { NodeEngine, ReachedEngines } from '../../shared/docker/cluster/engines';
-import { nodeOf, readDefinitions } from '../definitions';
-import { isHelper } from '../../shared/docker/cluster/helperContainers';
-import { isUnnamed } from '../unnamedVolumes';
-import { labelsIn } from './decideSwarm';
-import type { LiveVolume, Target, TargetNode } from './model';
+import { engineNodeName, readDefinitions } from '../definitions';
+import { isHelperContainer } from '../../shared/docker/cluster/helperContainers';
+import { isUnnamedVolume } from '../unnamedVolumes';
+import { specLabels } from './decideSwarm';
+import type { LiveVolume, RestoreTarget, TargetNode } from './model';
 import { subnetsOf } from './decideNetwork';
 
 /** The target's current state, and the engine of each reachable node. */
 export interface LiveTarget {
-  target: Target;
+  target: RestoreTarget;
   reached: ReachedEngines;
   engines: ReadonlyMap<string, NodeEngine>;
 }
@@ -24,9 +24,9 @@ export async function readTarget(
   { signal }: Pick<RunContext, 'signal'>,
 ): Promise<LiveTarget> {
   const { definitions, nodes, networks, swarm } = await readDefinitions(reached, signal);
-  const engines = new Map(reached.all.map((engine) => [nodeOf(engine, nodes), engine]));
+  const engines = new Map(reached.all.map((engine) => [engineNodeName(engine, nodes), engine]));
   const users = await Promise.all(
-    [...engines].map(([node, engine]) => usersOn(node, engine, signal)),
+    [...engines].map(([node, engine]) => containerUsages(node, engine, signal)),
   );
   const { main } = reached;
   const networkUsers = new Map<string, string[]>();
@@ -36,18 +36,18 @@ export async function readTarget(
     if (service === undefined || unnamed === undefined) continue;
     unnamedVolumes.set(service, [...(unnamedVolumes.get(service) ?? []), unnamed]);
   }
-  for (const { network, volume, user } of [...serviceUsers(definitions), ...users.flat()]) {
-    if (network !== undefined) add(networkUsers, network, user);
-    if (volume !== undefined) add(volumeUsers, volume, user);
+  for (const { network, volume, user } of [...serviceUsages(definitions), ...users.flat()]) {
+    if (network !== undefined) addUser(networkUsers, network, user);
+    if (volume !== undefined) addUser(volumeUsers, volume, user);
   }
-  const target: Target = {
+  const target: RestoreTarget = {
     swarm,
     swarmId: textAt(definitions.find(({ kind }) => kind === 'swarm')?.value, 'ID'),
     state: main.state,
     engine: { name: main.node, version: main.info.ServerVersion ?? '' },
     definitions,
     names: nameMapOf(definitions),
-    nodes: swarm ? nodesOf(definitions, engines) : ownNodes(reached),
+    nodes: swarm ? swarmNodes(definitions, engines) : standaloneNodes(reached),
     subnets: networks.flatMap((network) =>
       subnetsOf(network).map((subnet) => ({ network: textAt(network, 'Name') ?? '', subnet })),
     ),
@@ -62,7 +62,7 @@ export async function readTarget(
   return { target, reached, engines };
 }
 
-function nodesOf(
+function swarmNodes(
   definitions: readonly Definition[],
   engines: ReadonlyMap<string, NodeEngine>,
 ): TargetNode[] {
@@ -72,13 +72,13 @@ function nodesOf(
       name,
       id: textAt(value, 'ID'),
       role: textAt(value, 'Spec', 'Role') ?? 'worker',
-      labels: labelsIn(value.Spec),
+      labels: specLabels(value.Spec),
       reached: engines.has(name),
     }));
 }
 
 /** Without a swarm, each engine counts as a node. */
-function ownNodes({ all }: ReachedEngines): TargetNode[] {
+function standaloneNodes({ all }: ReachedEngines): TargetNode[] {
   return all.map(({ node }) => ({
     name: node,
     id: undefined,
@@ -88,13 +88,13 @@ function ownNodes({ all }: ReachedEngines): TargetNode[] {
   }));
 }
 
-function ingressOf(networks: readonly Record<string, unknown>[]): Pick<Target, 'ingress'> {
+function ingressOf(networks: readonly Record<string, unknown>[]): Pick<RestoreTarget, 'ingress'> {
   const found = networks.find(({ Ingress }) => Ingress === true);
   const [id, name] = [textAt(found, 'Id'), textAt(found, 'Name')];
   return id === undefined || name === undefined ? {} : { ingress: { id, name } };
 }
 
-interface Use {
+interface Usage {
   user: string;
   network?: string;
   volume?: string;
@@ -104,7 +104,7 @@ interface Use {
 }
 
 /** Lists the networks that services use, running or not. Such a network can't be deleted. */
-function serviceUsers(definitions: readonly Definition[]): Use[] {
+function serviceUsages(definitions: readonly Definition[]): Usage[] {
   const networks = new Map(
     definitions.flatMap(({ kind, name, value }) =>
       kind === 'network' ? [[textAt(value, 'Id') ?? name, name] as const] : [],
@@ -125,19 +125,23 @@ function serviceUsers(definitions: readonly Definition[]): Use[] {
  * Lists the networks and volumes that containers use. Stopped containers are included, because the engine counts them
  * too.
  */
-async function usersOn(node: string, { engine }: NodeEngine, signal: AbortSignal): Promise<Use[]> {
+async function containerUsages(
+  node: string,
+  { engine }: NodeEngine,
+  signal: AbortSignal,
+): Promise<Usage[]> {
   const request = { purpose: 'list its containers', query: { all: 1 }, signal };
   const containers = await engine.json('/containers/json', request, containersSchema);
   return containers.flatMap(({ Id, Names, State, Labels, Mounts, NetworkSettings }) => {
-    if (isHelper(Labels)) return [];
+    if (isHelperContainer(Labels)) return [];
     const service = Labels?.['com.docker.swarm.service.name'];
-    const name = ownName({ Id, Names });
+    const name = listedContainerName({ Id, Names });
     const user = service === undefined ? `container ${name}` : `service ${service}`;
     const volumes = (Mounts ?? []).flatMap(({ Type, Name, Destination }) => {
       if (Type !== 'volume' || typeof Name !== 'string' || Name === '') return [];
-      const isLost = State !== 'exited' && isUnnamed(Name);
+      const isLost = State !== 'exited' && isUnnamedVolume(Name);
       const unnamed = { node, name: Name, path: Destination ?? '' };
-      const use: Use = { user, volume: definitionId('volume', Name, node) };
+      const use: Usage = { user, volume: definitionId('volume', Name, node) };
       return [isLost ? { ...use, service, unnamed } : use];
     });
     const networks = Object.keys(NetworkSettings?.Networks ?? {}).map((network) => ({
@@ -148,7 +152,7 @@ async function usersOn(node: string, { engine }: NodeEngine, signal: AbortSignal
   });
 }
 
-function add(map: Map<string, string[]>, key: string, user: string): void {
+function addUser(map: Map<string, string[]>, key: string, user: string): void {
   const users = map.get(key) ?? [];
   if (!users.includes(user)) users.push(user);
   map.set(key, users);

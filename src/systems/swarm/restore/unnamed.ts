@@ -1,11 +1,11 @@
 import { listAt, textAt } from '../archive/jsonValues';
 import { definitionId, type Definition } from '../archive/layout';
 import type { MountedBy } from '../unnamedVolumes';
-import type { Source } from './model';
+import type { RestoreSource } from './model';
 import type { PlannedChange } from '../../../core/plan';
-import { isActive } from '../../../core/restoreChoices';
-import { isUnnamed } from '../unnamedVolumes';
-import { CODES } from './model';
+import { isActiveChange } from '../../../core/restoreChoices';
+import { isUnnamedVolume } from '../unnamedVolumes';
+import { BLOCKER_CODES } from './model';
 
 /** The answer that restores unnamed volumes under their old names, even though no service mounts them. */
 export const KEEP_UNNAMED = 'keepUnnamed';
@@ -18,7 +18,9 @@ export interface UnnamedVolume extends MountedBy {
 }
 
 /** The unnamed volumes whose service is known, by the service's name. */
-export function unnamedOf({ manifest }: Pick<Source, 'manifest'>): Map<string, UnnamedVolume[]> {
+export function unnamedVolumesByService({
+  manifest,
+}: Pick<RestoreSource, 'manifest'>): Map<string, UnnamedVolume[]> {
   const found = new Map<string, UnnamedVolume[]>();
   for (const { id, node, mountedBy } of manifest.volumes) {
     if (mountedBy === undefined) continue;
@@ -29,7 +31,10 @@ export function unnamedOf({ manifest }: Pick<Source, 'manifest'>): Map<string, U
 }
 
 /** Returns the service that used a volume that is still unnamed in this plan. Undefined for all other volumes. */
-export function userOfUnnamed(source: Source, definition: Definition): MountedBy | undefined {
+export function unnamedVolumeUser(
+  source: RestoreSource,
+  definition: Definition,
+): MountedBy | undefined {
   if (hasNewName(definition)) return undefined;
   return source.manifest.volumes.find(({ id }) => id === definition.id)?.mountedBy;
 }
@@ -46,13 +51,13 @@ export function hasNewName(definition: Definition): boolean {
   return nameInBackup(definition) !== definition.name;
 }
 
-export function mountsOf(service: Pick<Definition, 'value'>) {
+export function serviceMounts(service: Pick<Definition, 'value'>) {
   return listAt(service.value, 'Spec', 'TaskTemplate', 'ContainerSpec', 'Mounts');
 }
 
 /** Returns the source that a service mounts at a path. Undefined if there is no mount, or it has no name. */
 export function mountedAt(service: Definition, path: string): string | undefined {
-  const mount = mountsOf(service).find((one) => isSamePath(textAt(one, 'Target'), path));
+  const mount = serviceMounts(service).find((one) => isSamePath(textAt(one, 'Target'), path));
   return textAt(mount, 'Source') || undefined;
 }
 
@@ -62,15 +67,16 @@ export function isSamePath(one: string | undefined, other: string): boolean {
 }
 
 /** Whether any service mounts a volume by exactly this name. */
-export function isMounted(definitions: readonly Definition[], volume: string): boolean {
+export function isMountedByService(definitions: readonly Definition[], volume: string): boolean {
   return definitions.some(
     (one) =>
-      one.kind === 'service' && mountsOf(one).some((mount) => textAt(mount, 'Source') === volume),
+      one.kind === 'service' &&
+      serviceMounts(one).some((mount) => textAt(mount, 'Source') === volume),
   );
 }
 
 /** Describes which service mounts a restored volume that had no name. */
-export function mountText(
+export function unnamedMountText(
   { service, path }: MountedBy,
   isRestored: boolean,
   name = service,
@@ -80,14 +86,14 @@ export function mountText(
     : `No service mounts it yet: ${service} used it at ${path}.`;
 }
 
-export const NOBODY =
+export const UNKNOWN_SERVICE_NOTE =
   'It has no name, and the backup does not show which service used it: no service will mount it.';
 
 /** Adds to an unnamed volume's change how its service will use it. Call it when all changes are decided. */
 export function withUnnamedNote(
   change: PlannedChange,
   definition: Definition,
-  source: Source,
+  source: RestoreSource,
   changes: readonly PlannedChange[],
 ): PlannedChange {
   const { id, action, chosen } = change;
@@ -98,22 +104,23 @@ export function withUnnamedNote(
     reason: [change.reason, text].filter((part) => part !== undefined).join(' '),
   });
   if (user === undefined) {
-    const isLost = isUnnamed(definition.name) && !isMounted(source.definitions, definition.name);
-    return isActive(change) && isLost ? add(NOBODY) : change;
+    const isLost =
+      isUnnamedVolume(definition.name) && !isMountedByService(source.definitions, definition.name);
+    return isActiveChange(change) && isLost ? add(UNKNOWN_SERVICE_NOTE) : change;
   }
   const service = changes.find((one) => one.id === `service/${user.service}`);
   if (hasNewName(definition)) {
     if (action === 'cannot' || action === 'conflict') return change;
     const isRestored =
-      service?.chosen === true && (isActive(service) || service.action === 'leave');
-    return add(mountText(user, isRestored, service?.target));
+      service?.chosen === true && (isActiveChange(service) || service.action === 'leave');
+    return add(unnamedMountText(user, isRestored, service?.target));
   }
-  const isStopped = changes.some((one) => isActive(one) && one.stops?.includes(user.service));
+  const isStopped = changes.some((one) => isActiveChange(one) && one.stops?.includes(user.service));
   if (action !== 'leave' || !isStopped) return change;
   return {
     ...change,
     action: 'cannot',
-    code: CODES.dependencyMissing,
+    code: BLOCKER_CODES.dependencyMissing,
     reason: `It has no name, so it is deleted when the service ${user.service} stops. Restore the service as well, with "replace".`,
   };
 }

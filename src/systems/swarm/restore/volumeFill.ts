@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { PassThrough } from 'node:stream';
 import { coreErrors } from '../../../core/errors';
 import { asError } from '../../../core/failures';
-import { BLOCK, giveBack, takeBlock } from '../../../core/lentBlocks';
+import { POOL_BUFFER_BYTES, releaseBuffer, acquireBuffer } from '../../../core/lentBlocks';
 import type { PlannedChange } from '../../../core/plan';
 import { isFound } from '../../shared/docker/engine/errors';
 import type { ContentSink } from '../archive/walkArchive';
@@ -11,34 +11,34 @@ import { RESTORED_LABEL, type ContentSummary } from '../archive/layout';
 import type { NameMap } from '../archive/portable';
 import type { NodeEngine } from '../../shared/docker/cluster/engines';
 import {
-  MOUNT,
-  remove,
+  HELPER_MOUNT,
+  removeEngineObject,
   removeHelpersAt,
   type RunHelpers,
 } from '../../shared/docker/cluster/helperContainers';
-import { engineId, identityOf, type RestoreJournal } from './volumeState';
-import { CODES, type SourceContent } from './model';
+import { engineId, readVolumeIdentity, type VolumeRestoreJournal } from './volumeState';
+import { BLOCKER_CODES, type SourceContent } from './model';
 import { TopFolderRenamer } from './topFolder';
 import { NO_IDS } from './decideSwarm';
-import { replayBody } from '../archive/replayBody';
-import { refuseOther } from './source';
-import type { Work } from './work';
+import { buildCreateRequest } from '../archive/replayBody';
+import { assertContentUnchanged } from './source';
+import type { ChangeTask } from './work';
 
-export interface VolumeWork extends Pick<Work, 'change' | 'definition' | 'context'> {
+export interface VolumeTask extends Pick<ChangeTask, 'change' | 'definition' | 'context'> {
   names: NameMap;
   /** The target engine. */
   on: NodeEngine;
   content: SourceContent | undefined;
-  journal: RestoreJournal;
+  journal: VolumeRestoreJournal;
   helpers: RunHelpers;
 }
 
 /** The time that an engine gets to create a volume. */
-const CREATE_MS = 60_000;
+const CREATE_TIMEOUT_MS = 60_000;
 /** The time that an engine gets to finish writing after the stream has ended. */
-const SETTLE_SECONDS = 600;
+const FLUSH_TIMEOUT_SECONDS = 600;
 
-const pathOf = (name: string): string => `/volumes/${encodeURIComponent(name)}`;
+const volumeApiPath = (name: string): string => `/volumes/${encodeURIComponent(name)}`;
 
 /**
  * Creates a volume to restore into. An existing one is deleted first if the plan says so, or if an earlier run left it
@@ -46,28 +46,29 @@ const pathOf = (name: string): string => `/volumes/${encodeURIComponent(name)}`;
  *
  * @param onCreated called as soon as this run has created the volume, and so may delete it again
  */
-export async function makeVolume(
-  { change, definition, names, on, content, journal, context: { signal } }: VolumeWork,
-  made: () => void = () => undefined,
+export async function createTargetVolume(
+  { change, definition, names, on, content, journal, context: { signal } }: VolumeTask,
+  onCreated: () => void = () => undefined,
 ): Promise<void> {
   const { engine } = on;
   const name = change.target ?? change.name;
   const record = await journal.read(engineId(on), name);
   const request = { purpose: 'look for a volume', signal };
-  const isThere = await isFound(engine.json(pathOf(name), request));
-  if (change.action === 'update' && change.code === CODES.volumeInUse) {
-    if (!isThere) throw changed(change);
+  const exists = await isFound(engine.json(volumeApiPath(name), request));
+  if (change.action === 'update' && change.code === BLOCKER_CODES.volumeInUse) {
+    if (!exists) throw volumeChangedError(change);
     return;
   }
-  if (isThere) {
+  if (exists) {
     const isOurs =
-      record?.state === 'begun' && record.identity === (await identityOf(engine, name, signal));
-    if (change.action === 'create' && !isOurs) throw changed(change);
+      record?.state === 'begun' &&
+      record.identity === (await readVolumeIdentity(engine, name, signal));
+    if (change.action === 'create' && !isOurs) throw volumeChangedError(change);
     await removeHelpersAt(engine, name, signal);
-    await remove(engine, pathOf(name));
+    await removeEngineObject(engine, volumeApiPath(name));
   }
   await journal.forget(engineId(on), name);
-  const { body } = replayBody(definition, names, NO_IDS, { name });
+  const { body } = buildCreateRequest(definition, names, NO_IDS, { name });
   const identity = randomUUID();
   const begun = { node: on.node, volume: name, identity, state: 'begun' } as const;
   signal.throwIfAborted();
@@ -80,16 +81,18 @@ export async function makeVolume(
     body: { ...body, Labels: { ...objectAt(body, 'Labels'), [RESTORED_LABEL]: identity } },
     purpose: `create the volume ${name}`,
     // Not cancellable, because it would then be unknown whether the volume was created.
-    signal: AbortSignal.timeout(CREATE_MS),
+    signal: AbortSignal.timeout(CREATE_TIMEOUT_MS),
   });
   // The engine gives the same response if someone else has created a volume with this name meanwhile.
-  if ((await identityOf(engine, name, AbortSignal.timeout(CREATE_MS))) !== identity) {
-    throw changed(change);
+  if (
+    (await readVolumeIdentity(engine, name, AbortSignal.timeout(CREATE_TIMEOUT_MS))) !== identity
+  ) {
+    throw volumeChangedError(change);
   }
-  made();
+  onCreated();
 }
 
-function changed({ name, action }: PlannedChange): Error {
+function volumeChangedError({ name, action }: PlannedChange): Error {
   const found = action === 'create' ? 'was created' : 'was removed';
   return coreErrors.planChanged({
     message: `The volume ${name} ${found} after the plan was made.`,
@@ -100,31 +103,31 @@ function changed({ name, action }: PlannedChange): Error {
  * Restores the content of one volume. It never fails the archive walk: errors are reported at its end, and other
  * volumes continue.
  */
-export class VolumeFill implements ContentSink {
+export class VolumeSink implements ContentSink {
   private readonly renamer: TopFolderRenamer;
   private readonly body = new PassThrough({ highWaterMark: 1 << 18 });
   private readonly stop = new AbortController();
   private sending: Promise<unknown> = Promise.resolve();
   private failure: unknown;
-  private isMade = false;
+  private isCreated = false;
   /** Called when the body has room again, or has been closed. */
-  private goOn = (): void => undefined;
+  private resumeWriting = (): void => undefined;
 
   /** @param onDone receives the error, or undefined on success */
   constructor(
-    private readonly work: VolumeWork,
-    private readonly told: (failure: unknown) => void,
+    private readonly work: VolumeTask,
+    private readonly onDone: (failure: unknown) => void,
   ) {
-    this.renamer = new TopFolderRenamer(MOUNT, `The content of ${work.change.id}`);
+    this.renamer = new TopFolderRenamer(HELPER_MOUNT, `The content of ${work.change.id}`);
     // The request that sends the body reports the error.
     this.body.on('error', () => undefined);
-    for (const event of ['drain', 'close']) this.body.on(event, () => this.goOn());
+    for (const event of ['drain', 'close']) this.body.on(event, () => this.resumeWriting());
   }
 
   /** Creates the volume and starts sending. */
   async begin(): Promise<this> {
     try {
-      await makeVolume(this.work, () => (this.isMade = true));
+      await createTargetVolume(this.work, () => (this.isCreated = true));
       this.sending = this.send();
       this.sending.catch((error: unknown) => {
         this.failure ??= error;
@@ -139,7 +142,7 @@ export class VolumeFill implements ContentSink {
   async write(chunk: Buffer): Promise<void> {
     if (this.failure !== undefined) return;
     try {
-      const part = joined(chunk, this.renamer.push(chunk));
+      const part = joinParts(chunk, this.renamer.push(chunk));
       if (part === undefined || this.body.destroyed) return;
       if (!this.body.write(part)) await this.drained();
     } catch (error) {
@@ -152,15 +155,15 @@ export class VolumeFill implements ContentSink {
     const { content, journal, on, change } = this.work;
     try {
       if (this.failure !== undefined) throw asError(this.failure);
-      refuseOther(change.id, summary, content);
+      assertContentUnchanged(change.id, summary, content);
       this.body.end();
       await this.sending;
       const volume = change.target ?? change.name;
       const signal = AbortSignal.timeout(30_000);
-      const identity = await identityOf(on.engine, volume, signal);
+      const identity = await readVolumeIdentity(on.engine, volume, signal);
       const record = { node: on.node, volume, identity, sha256: summary.sha256 };
       await journal.write(engineId(on), { ...record, state: 'done' });
-      this.told(undefined);
+      this.onDone(undefined);
     } catch (error) {
       await this.abort(asError(error));
     }
@@ -175,31 +178,31 @@ export class VolumeFill implements ContentSink {
     const { change, on, journal, context } = this.work;
     const name = change.target ?? change.name;
     try {
-      if (this.isMade) {
-        await remove(on.engine, pathOf(name));
+      if (this.isCreated) {
+        await removeEngineObject(on.engine, volumeApiPath(name));
         await journal.forget(engineId(on), name);
       }
-    } catch (left) {
+    } catch (removeError) {
       // The journal marks the volume as incomplete, so the next run deletes it.
       context.log.warn(
-        `The volume ${name} is incomplete and could not be removed: ${String(left)}`,
+        `The volume ${name} is incomplete and could not be removed: ${String(removeError)}`,
       );
     }
-    this.told(this.failure);
+    this.onDone(this.failure);
   }
 
   private async send(): Promise<void> {
     const { on, change, helpers, context } = this.work;
     const volume = change.target ?? change.name;
     const signal = AbortSignal.any([context.signal, this.stop.signal]);
-    const own = await helpers.on(on.engine);
-    await own.use({ volume, writable: true }, signal, (container) =>
-      own.write(container, this.body, { timeout: SETTLE_SECONDS, signal }),
+    const engineHelpers = await helpers.on(on.engine);
+    await engineHelpers.use({ volume, writable: true }, signal, (container) =>
+      engineHelpers.write(container, this.body, { timeout: FLUSH_TIMEOUT_SECONDS, signal }),
     );
   }
 
   private drained(): Promise<void> {
-    return new Promise((resolve) => (this.goOn = resolve));
+    return new Promise((resolve) => (this.resumeWriting = resolve));
   }
 }
 
@@ -207,19 +210,20 @@ export class VolumeFill implements ContentSink {
  * Joins the parts into one buffer. Small files produce thousands of headers. Queued separately in the body, they would
  * outlive V8's young generation and fill the memory until the next full collection.
  */
-function joined(chunk: Buffer, parts: Buffer[]): Buffer | undefined {
+function joinParts(chunk: Buffer, parts: Buffer[]): Buffer | undefined {
   if (parts.length < 2) return parts[0];
   const bytes = parts.reduce((sum, { length }) => sum + length, 0);
-  const all = bytes > BLOCK ? Buffer.allocUnsafe(bytes) : takeBlock(bytes).subarray(0, bytes);
+  const all =
+    bytes > POOL_BUFFER_BYTES ? Buffer.allocUnsafe(bytes) : acquireBuffer(bytes).subarray(0, bytes);
   let at = 0;
   for (const part of parts) at += part.copy(all, at);
-  giveBack(chunk);
+  releaseBuffer(chunk);
   return all;
 }
 
 /** Returns the result message for a restored volume. */
-export function filledMessage({ code, action }: PlannedChange): string {
-  if (code === CODES.volumeInUse)
+export function volumeRestoredMessage({ code, action }: PlannedChange): string {
+  if (code === BLOCKER_CODES.volumeInUse)
     return 'Its content was restored. Files that are not in the backup stayed.';
   return action === 'update'
     ? 'Deleted and created again with its content.'

@@ -5,21 +5,21 @@ import type { Readable } from 'node:stream';
 import * as z from 'zod';
 import { isCancellation } from '../../../core/errors';
 import type { RestoreChoices } from '../../../core/model';
-import type { Looks, PlannedChange } from '../../../core/plan';
+import type { CachedReads, PlannedChange } from '../../../core/plan';
 import type { RunContext } from '../../../core/ports';
-import { policyOf } from '../../../core/restoreChoices';
+import { conflictPolicyOf } from '../../../core/restoreChoices';
 import { rm, writeFileAtomic } from '../../../vault/patient';
-import { readText } from '../../../vault/smallFile';
+import { readSmallText } from '../../../vault/smallFile';
 import type { NodeEngine } from '../../shared/docker/cluster/engines';
 import type { RunHelpers } from '../../shared/docker/cluster/helperContainers';
 import { labelledSchema } from '../../shared/docker/cluster/wire';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { InnerTar } from '../archive/contentReader';
 import { definitionId, RESTORED_LABEL } from '../archive/layout';
-import { isAsRestored } from './lostTimes';
-import { otherNames, type SourceContent, type VolumeState } from './model';
-import { nodeOf } from './planner';
-import type { Work } from './work';
+import { matchesRestoredContent } from './lostTimes';
+import { candidateNames, type SourceContent, type VolumeState } from './model';
+import { targetNodeFor } from './planner';
+import type { ChangeTask } from './work';
 
 const recordSchema = z.object({
   version: z.literal(2),
@@ -39,7 +39,7 @@ type VolumeRecord = z.infer<typeof recordSchema>;
  * Records the progress of volume restores, in one file per volume. A volume's labels can't be changed after creation,
  * and its content does not show whether it is complete. A record applies only to the exact volume it was written for.
  */
-export class RestoreJournal {
+export class VolumeRestoreJournal {
   private readonly folder: string;
 
   /** @param state the user's state folder */
@@ -50,7 +50,7 @@ export class RestoreJournal {
   /** @param engine the ID that the engine reports */
   async read(engine: string, volume: string): Promise<VolumeRecord | undefined> {
     try {
-      return recordSchema.parse(JSON.parse(await readText(this.file(engine, volume))));
+      return recordSchema.parse(JSON.parse(await readSmallText(this.file(engine, volume))));
     } catch {
       // The file is missing or not ours, so nothing is known.
       return undefined;
@@ -74,16 +74,16 @@ export class RestoreJournal {
 }
 
 /** The default limit on the volume bytes that are read for comparison. */
-const COMPARE_BYTES = 2 ** 30;
+const DEFAULT_COMPARE_BYTES = 2 ** 30;
 /** How long a comparison is reused for plans with other choices. It is short because volumes keep being written to. */
-const FRESH = 60_000;
+const COMPARISON_MAX_AGE_MS = 60_000;
 /** A longer tar contains more than one folder. */
-const EMPTY_BYTES = 64 << 10;
+const MAX_EMPTY_TAR_BYTES = 64 << 10;
 
 const volumeSchema = labelledSchema.extend({ CreatedAt: z.string().nullish() });
 
 /** Returns what distinguishes a volume from others of the same name: our label, or else its creation time. */
-export async function identityOf(
+export async function readVolumeIdentity(
   engine: DockerEngine,
   volume: string,
   signal: AbortSignal,
@@ -102,18 +102,18 @@ export function engineId({ info, node }: NodeEngine): string {
   return typeof info['ID'] === 'string' && info['ID'] !== '' ? info['ID'] : node;
 }
 
-interface Comparison extends Pick<Work, 'source' | 'live' | 'choices'> {
+interface Comparison extends Pick<ChangeTask, 'source' | 'live' | 'choices'> {
   /** Opens the backup, for volumes that can't be compared by checksum. */
   open: () => Promise<Readable>;
-  journal: RestoreJournal;
+  journal: VolumeRestoreJournal;
   helpers: RunHelpers;
-  looks?: Looks | undefined;
+  looks?: CachedReads | undefined;
 }
 
 /** The state of each volume by its ID on the target, and the comparisons that can be reused. */
-export interface Compared {
+export interface VolumeComparison {
   states: Map<string, VolumeState>;
-  looks: Looks;
+  looks: CachedReads;
 }
 
 /**
@@ -123,42 +123,44 @@ export interface Compared {
  *
  * @param looks the comparisons of an earlier plan; recent ones are not repeated
  */
-export async function volumeStates(
+export async function compareVolumes(
   changes: readonly PlannedChange[],
-  { source, open, live, choices, journal, helpers, looks: before = {} }: Comparison,
+  { source, open, live, choices, journal, helpers, looks: previous = {} }: Comparison,
   context: RunContext,
-): Promise<Compared> {
+): Promise<VolumeComparison> {
   const states = new Map<string, VolumeState>();
-  const looks: Record<string, Looks[string]> = {};
+  const looks: Record<string, CachedReads[string]> = {};
   const answer = choices.answers?.['compareVolumes'];
-  let budget = answer === 'all' ? Infinity : answer === 'none' ? 0 : COMPARE_BYTES;
+  let budget = answer === 'all' ? Infinity : answer === 'none' ? 0 : DEFAULT_COMPARE_BYTES;
   for (const { id, name, chosen, target } of changes) {
     const content = source.contents.get(id);
     const definition = source.definitions.find((one) => one.id === id);
     if (!chosen || definition?.kind !== 'volume') continue;
-    const node = nodeOf(definition.node ?? '', { source, target: live.target, choices });
+    const node = targetNodeFor(definition.node ?? '', { source, target: live.target, choices });
     const engine = node === undefined ? undefined : live.engines.get(node.name);
     if (node === undefined || engine === undefined) continue;
-    for (const wanted of namesToLookAt({ id, name, target }, choices)) {
-      const there = definitionId('volume', wanted, node.name);
-      if (states.has(there) || !live.target.definitions.some((one) => one.id === there)) continue;
+    for (const volumeName of namesToCompare({ id, name, target }, choices)) {
+      const targetId = definitionId('volume', volumeName, node.name);
+      if (states.has(targetId) || !live.target.definitions.some((one) => one.id === targetId))
+        continue;
       const expected = content?.bytes;
       if (content?.sha256 === undefined || expected === undefined) continue;
-      const identity = await identityOf(engine.engine, wanted, context.signal);
-      const recorded = await fromJournal(journal, engine, wanted, identity, content.sha256);
-      const key = [engineId(engine), wanted, identity, content.sha256].join(' ');
-      const known = freshState(before[key], context);
-      if (known === undefined && expected > budget) {
-        if (recorded !== undefined) states.set(there, recorded);
+      const identity = await readVolumeIdentity(engine.engine, volumeName, context.signal);
+      const recorded = await recordedState(journal, engine, volumeName, identity, content.sha256);
+      const key = [engineId(engine), volumeName, identity, content.sha256].join(' ');
+      const cached = freshState(previous[key], context);
+      if (cached === undefined && expected > budget) {
+        if (recorded !== undefined) states.set(targetId, recorded);
         continue;
       }
-      if (known === undefined) budget -= expected;
+      if (cached === undefined) budget -= expected;
       const at = context.clock.now().getTime();
-      const found = known ?? (await compare(engine, wanted, content, { helpers, open }, context));
-      const isTold = found === 'differs' || found === 'unknown' || recorded === 'begun';
-      states.set(there, found !== 'same' && isTold ? (recorded ?? found) : found);
+      const found =
+        cached ?? (await compareVolume(engine, volumeName, content, { helpers, open }, context));
+      const prefersJournal = found === 'differs' || found === 'unknown' || recorded === 'begun';
+      states.set(targetId, found !== 'same' && prefersJournal ? (recorded ?? found) : found);
       // Keep the time of the original read, so that repeated plans do not keep the result fresh.
-      looks[key] = known === undefined ? { found, at } : (before[key] ?? { found, at });
+      looks[key] = cached === undefined ? { found, at } : (previous[key] ?? { found, at });
     }
   }
   return { states, looks };
@@ -167,7 +169,7 @@ export async function volumeStates(
 /**
  * Lists the names whose existing volumes affect the decision. With an explicit new name, the old name does not matter.
  */
-function namesToLookAt(
+function namesToCompare(
   { id, name, target }: { id: string; name: string; target: string | undefined },
   choices: RestoreChoices,
 ): Set<string> {
@@ -175,22 +177,26 @@ function namesToLookAt(
   const names =
     explicit !== undefined
       ? [explicit]
-      : policyOf(choices, id) === 'rename'
-        ? [name, otherNames(name).next().value]
+      : conflictPolicyOf(choices, id) === 'rename'
+        ? [name, candidateNames(name).next().value]
         : [name];
   return new Set(target === undefined ? names : [...names, target]);
 }
 
-const COMPARED = ['same', 'differs', 'empty'] as const;
+const COMPARED_STATES = ['same', 'differs', 'empty'] as const;
 
 /** Returns the result of a recent comparison, if there is one. */
-function freshState(look: Looks[string] | undefined, { clock }: RunContext) {
-  if (look === undefined || Math.abs(clock.now().getTime() - look.at) > FRESH) return undefined;
-  return COMPARED.find((state) => state === look.found);
+function freshState(comparison: CachedReads[string] | undefined, { clock }: RunContext) {
+  if (
+    comparison === undefined ||
+    Math.abs(clock.now().getTime() - comparison.at) > COMPARISON_MAX_AGE_MS
+  )
+    return undefined;
+  return COMPARED_STATES.find((state) => state === comparison.found);
 }
 
-async function fromJournal(
-  journal: RestoreJournal,
+async function recordedState(
+  journal: VolumeRestoreJournal,
   engine: NodeEngine,
   volume: string,
   identity: string,
@@ -202,7 +208,7 @@ async function fromJournal(
   return record.sha256 === sha256 ? 'restored' : undefined;
 }
 
-async function compare(
+async function compareVolume(
   { engine, node }: NodeEngine,
   volume: string,
   content: SourceContent,
@@ -211,14 +217,23 @@ async function compare(
 ): Promise<VolumeState> {
   const phase = `Comparing the volume ${volume} on ${node}`;
   const total = content.bytes ?? 0;
-  const passed = (done: number) => progress({ phase, done, total, unit: 'bytes' });
+  const reportProgress = (done: number) => progress({ phase, done, total, unit: 'bytes' });
   try {
-    passed(0);
-    const own = await helpers.on(engine);
-    return await own.use({ volume }, signal, async (container) => {
-      const state = await stateOf(await own.read(container, signal), volume, content, passed);
+    reportProgress(0);
+    const engineHelpers = await helpers.on(engine);
+    return await engineHelpers.use({ volume }, signal, async (container) => {
+      const state = await compareVolumeTar(
+        await engineHelpers.read(container, signal),
+        volume,
+        content,
+        reportProgress,
+      );
       if (state !== 'differs' || content.lostTimes === undefined) return state;
-      const isSame = await isAsRestored(open, content, await own.read(container, signal));
+      const isSame = await matchesRestoredContent(
+        open,
+        content,
+        await engineHelpers.read(container, signal),
+      );
       return isSame ? 'same' : state;
     });
   } catch (error) {
@@ -229,11 +244,11 @@ async function compare(
 }
 
 /** @throws `snapshot.truncated` if the tar is cut off before its first file */
-export async function stateOf(
+export async function compareVolumeTar(
   body: Readable,
   volume: string,
   { bytes: expected = 0, sha256 }: SourceContent,
-  passed: (bytes: number) => void,
+  reportProgress: (bytes: number) => void,
 ): Promise<VolumeState> {
   const hash = createHash('sha256');
   const tar = new InnerTar(volume);
@@ -241,13 +256,13 @@ export async function stateOf(
   for await (const chunk of body as AsyncIterable<Buffer>) {
     bytes += chunk.length;
     // A tar that is larger than the backup's differs, whatever follows.
-    if (bytes > Math.max(expected, EMPTY_BYTES)) {
+    if (bytes > Math.max(expected, MAX_EMPTY_TAR_BYTES)) {
       body.destroy();
       return 'differs';
     }
     hash.update(chunk);
     tar.push(chunk);
-    passed(bytes);
+    reportProgress(bytes);
   }
   if (hash.digest('hex') === sha256) return 'same';
   const { files, links, special, directories } = tar.counts;

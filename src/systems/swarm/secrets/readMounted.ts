@@ -12,9 +12,9 @@ import { secretFiles } from '../containers/mountedFiles';
 /** The maximum size of a secret (swarmkit api/validation/secrets.go). */
 export const MAX_SECRET_BYTES = 512_000;
 /** The timeout for reading one secret. */
-const PATIENCE = 15;
+const TIMEOUT_SECONDS = 15;
 /** Programs that print a file; images without a shell often have none. */
-const READERS = [['cat'], ['/bin/busybox', 'cat']] as const;
+const READ_COMMANDS = [['cat'], ['/bin/busybox', 'cat']] as const;
 
 /** The values of secrets, and the reasons for missing ones. */
 export interface SecretValues {
@@ -28,7 +28,7 @@ export interface SecretValues {
  * Reads the values of secrets. No engine reveals them, but the running tasks of a service have them as files. A secret
  * that two services mount is read from both, and the values must match.
  */
-export async function readSecretValues(
+export async function readMountedSecrets(
   secrets: readonly Definition[],
   tasks: readonly RunningTask[],
   context: RunContext,
@@ -36,7 +36,7 @@ export async function readSecretValues(
   const result: SecretValues = { values: new Map(), missing: new Map() };
   for (const [at, secret] of secrets.entries()) {
     context.progress({ phase: 'Reading the values of secrets', done: at, total: secrets.length });
-    const found = await readOne(secret, tasks, context);
+    const found = await readMountedSecret(secret, tasks, context);
     if (typeof found === 'string') result.missing.set(secret.id, found);
     else result.values.set(secret.id, found);
   }
@@ -44,7 +44,7 @@ export async function readSecretValues(
 }
 
 /** @returns the value, or a sentence that says why there is none */
-async function readOne(
+async function readMountedSecret(
   { value }: Definition,
   tasks: readonly RunningTask[],
   context: RunContext,
@@ -66,7 +66,7 @@ async function readOne(
   let reason = '';
   for (const { service, container, engine, path } of mounts) {
     if (engine === undefined || values.has(service)) continue;
-    const found = await readFrom(engine, container, path, context);
+    const found = await readFileInContainer(engine, container, path, context);
     if (typeof found === 'string') reason = found;
     else values.set(service, found);
     if (values.size === 2) break;
@@ -79,15 +79,15 @@ async function readOne(
   return first;
 }
 
-async function readFrom(
+async function readFileInContainer(
   engine: DockerEngine,
   container: string,
   path: string,
   { signal }: RunContext,
 ): Promise<Buffer | string> {
   let reason = '';
-  for (const reader of READERS) {
-    const limited = withTimeLimit(signal, PATIENCE * 1000);
+  for (const reader of READ_COMMANDS) {
+    const limited = withTimeLimit(signal, TIMEOUT_SECONDS * 1000);
     try {
       const running = await runInContainer(engine, container, {
         command: [...reader, path],
@@ -96,7 +96,7 @@ async function readFrom(
         purpose: 'read a secret in a task',
         signal: limited,
       });
-      const bytes = await firstBytes(running.output);
+      const bytes = await collectSecretBytes(running.output);
       const { code, errors } = await running.end();
       if (code === 0 && bytes.length > 0) return bytes;
       // These exit codes mean that the program does not exist.
@@ -107,14 +107,14 @@ async function readFrom(
     } catch (error) {
       if (signal.aborted || (isCancellation(error) && !limited.aborted)) throw error;
       reason = limited.aborted
-        ? `The container did not answer within ${PATIENCE} seconds.`
+        ? `The container did not answer within ${TIMEOUT_SECONDS} seconds.`
         : `It can't be read in the container: ${messageOf(error)}`;
     }
   }
   return reason;
 }
 
-async function firstBytes(output: AsyncIterable<Buffer>): Promise<Buffer> {
+async function collectSecretBytes(output: AsyncIterable<Buffer>): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of output) {
@@ -142,7 +142,7 @@ export async function readSecretFiles(
     if (engine === undefined) continue;
     try {
       const helper = await helpers.on(engine);
-      const file = await helper.smallFile(path, MAX_SECRET_BYTES, signal);
+      const file = await helper.readSmallFile(path, MAX_SECRET_BYTES, signal);
       if (file === undefined) result.missing.set(id, `${path} is no file, or too large.`);
       else result.values.set(id, file.bytes);
     } catch (error) {

@@ -11,7 +11,7 @@ const MAX_NAMES = 200;
 /** The maximum number of CAs that are passed on for connections to the restored cluster. */
 const MAX_AUTHORITIES = 20;
 
-const BLOCK = /-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----/g;
+const PEM_BLOCK = /-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----/g;
 const SERVER_VOLUME = 'ucp-controller-server-certs/';
 /** The CAs in these volumes sign the controllers' certificates, unless custom certificates were installed. */
 const AUTHORITY_VOLUMES: readonly string[] = [SERVER_VOLUME, 'ucp-client-root-ca/'];
@@ -22,7 +22,7 @@ export function isCertificateFile(path: string, size: number): boolean {
 }
 
 /** Collects the certificates of an archive. Private keys in the same files are not kept. */
-export class Certificates {
+export class CertificateCollector {
   readonly found: UcpCertificate[] = [];
   /** The names in the controller's certificate. */
   names: string[] = [];
@@ -37,16 +37,16 @@ export class Certificates {
 
   /** Adds the certificates of a complete file. */
   add(path: string, content: Buffer): void {
-    for (const [pem] of content.toString('latin1').matchAll(BLOCK)) {
+    for (const [pem] of content.toString('latin1').matchAll(PEM_BLOCK)) {
       if (this.found.length >= MAX_CERTIFICATES) return;
-      const parsed = parse(pem);
+      const parsed = parseCertificate(pem);
       if (parsed === undefined) {
         if (this.unreadable.length < MAX_NAMES) this.unreadable.push(path);
         return;
       }
       const certificate = { path, ...parsed.certificate };
       this.found.push(certificate);
-      this.note(certificate, pem, parsed.fingerprint);
+      this.recordServerTrust(certificate, pem, parsed.fingerprint);
     }
   }
 
@@ -56,7 +56,11 @@ export class Certificates {
     return [...this.found].sort((a, b) => (key(a) < key(b) ? -1 : key(a) > key(b) ? 1 : 0));
   }
 
-  private note({ path, isCa, names }: UcpCertificate, pem: string, fingerprint: string): void {
+  private recordServerTrust(
+    { path, isCa, names }: UcpCertificate,
+    pem: string,
+    fingerprint: string,
+  ): void {
     const isServer = path.startsWith(SERVER_VOLUME);
     if (isServer && !isCa && (this.names.length === 0 || path === `${SERVER_VOLUME}cert.pem`)) {
       this.names = names;
@@ -68,7 +72,7 @@ export class Certificates {
   }
 }
 
-function parse(
+function parseCertificate(
   pem: string,
 ): { certificate: Omit<UcpCertificate, 'path'>; fingerprint: string } | undefined {
   try {

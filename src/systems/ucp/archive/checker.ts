@@ -1,36 +1,39 @@
 import { coreErrors } from '../../../core/errors';
 import type { SnapshotChecker, SnapshotFormat, SnapshotReport } from '../../../core/ports';
-import { detect } from '../../formats';
+import { detectFileKind } from '../../formats';
 import { snapshotErrors } from '../../shared/snapshotErrors';
-import { BLOCK } from '../../shared/tar/tarHeaders';
+import { TAR_BLOCK_BYTES } from '../../shared/tar/tarHeaders';
 import { TarReader } from '../../shared/tar/tarReader';
-import type { Certificates } from './certificates';
-import { notUcp, UcpContents } from './contents';
+import type { CertificateCollector } from './certificates';
+import { notUcpError, UcpEntryCollector } from './contents';
 import { ruleProblem, type UcpRule, type UcpVolume } from './layout';
 
 /** Enough bytes to detect the file type. */
-const HEAD_BYTES = 2 * BLOCK;
+const HEAD_BYTES = 2 * TAR_BLOCK_BYTES;
 
 /**
  * Verifies a backup of UCP or MKE as a stream, in constant memory: the tar is complete, has no unsafe entries, and
  * meets the vendor's rule for valid backups.
  */
 export class UcpChecker implements SnapshotChecker {
-  private readonly contents = new UcpContents();
-  private readonly reader = new TarReader(this.contents, { what: 'The backup', filled: true });
+  private readonly contents = new UcpEntryCollector();
+  private readonly reader = new TarReader(this.contents, {
+    what: 'The backup',
+    allowTrailingZeros: true,
+  });
   private readonly head = Buffer.alloc(HEAD_BYTES);
   private headFill = 0;
-  private isTold = false;
+  private isTypeChecked = false;
   private detected: string | undefined;
   private bytes = 0;
-  private isWhole = false;
-  private isOver = false;
+  private isComplete = false;
+  private isDestroyed = false;
 
   get volumes(): UcpVolume[] {
-    return this.contents.shownVolumes(this.isWhole);
+    return this.contents.listVolumes(this.isComplete);
   }
 
-  get certificates(): Certificates {
+  get certificates(): CertificateCollector {
     return this.contents.certificates;
   }
 
@@ -39,15 +42,15 @@ export class UcpChecker implements SnapshotChecker {
   }
 
   /** The file type, detected as soon as the first bytes have arrived. */
-  get found(): string | undefined {
+  get detectedType(): string | undefined {
     return this.detected;
   }
 
   push(chunk: Uint8Array): Promise<void> {
     try {
-      if (this.isOver) throw stopped();
+      if (this.isDestroyed) throw stoppedError();
       this.bytes += chunk.length;
-      this.take(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength));
+      this.consume(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength));
       return Promise.resolve();
     } catch (error) {
       return Promise.reject(error instanceof Error ? error : new Error(String(error)));
@@ -56,12 +59,12 @@ export class UcpChecker implements SnapshotChecker {
 
   // eslint-disable-next-line @typescript-eslint/require-await -- what it throws has to reject
   async finish(): Promise<SnapshotReport> {
-    if (this.isOver) throw stopped();
-    if (!this.isTold) this.tell();
+    if (this.isDestroyed) throw stoppedError();
+    if (!this.isTypeChecked) this.checkFileType();
     this.reader.finish();
-    this.isWhole = true;
+    this.isComplete = true;
     if (!this.contents.hasVolumes) {
-      throw notUcp('a tar archive without any volume of UCP or MKE');
+      throw notUcpError('a tar archive without any volume of UCP or MKE');
     }
     this.contents.end();
     const { rule } = this;
@@ -74,31 +77,32 @@ export class UcpChecker implements SnapshotChecker {
   }
 
   destroy(): void {
-    this.isOver = true;
+    this.isDestroyed = true;
   }
 
-  private take(chunk: Buffer): void {
-    if (this.isTold) {
+  private consume(chunk: Buffer): void {
+    if (this.isTypeChecked) {
       this.reader.push(chunk);
       return;
     }
     const taken = chunk.copy(this.head, this.headFill);
     this.headFill += taken;
     if (this.headFill < HEAD_BYTES) return;
-    this.tell();
+    this.checkFileType();
     this.reader.push(chunk.subarray(taken));
   }
 
   /** Reports the type of a file that is not a tar, before the tar reader can call it damaged. */
-  private tell(): void {
-    this.isTold = true;
+  private checkFileType(): void {
+    this.isTypeChecked = true;
     const head = this.head.subarray(0, this.headFill);
-    const { id, title } = detect(head);
+    const { id, title } = detectFileKind(head);
     this.detected = id;
     // A file that ends within the first header may be a truncated tar.
-    const isTar = id === 'ucp' || id === 'tar' || (head.length < BLOCK && id === 'unknown');
+    const isTar =
+      id === 'ucp' || id === 'tar' || (head.length < TAR_BLOCK_BYTES && id === 'unknown');
     if (!isTar && !isEmptyTar(head))
-      throw notUcp(
+      throw notUcpError(
         `${/^[aeiou]/i.test(title) ? 'an' : 'a'} ${title}`,
         id === 'dtr' ? { next: 'Restore it with the registry’s own restore.' } : {},
       );
@@ -108,10 +112,10 @@ export class UcpChecker implements SnapshotChecker {
 
 /** An empty tar starts with its end marker. */
 function isEmptyTar(head: Buffer): boolean {
-  return head.length >= BLOCK && head.every((byte) => byte === 0);
+  return head.length >= TAR_BLOCK_BYTES && head.every((byte) => byte === 0);
 }
 
-function stopped() {
+function stoppedError() {
   return coreErrors.cancelled({ message: 'The check was stopped.' });
 }
 
@@ -121,7 +125,7 @@ export const ucpFormat: SnapshotFormat = {
   title: 'UCP or MKE backup',
   borrows: true,
   checker: () => new UcpChecker(),
-  inspector: async () => (await import('../sheet')).openInspector(),
-  reader: async (scratch, plain) =>
-    new (await import('./contentsReader')).UcpContentsReader(scratch, plain),
+  inspector: async () => (await import('../sheet')).createUcpInspector(),
+  reader: async (tempFile, plain) =>
+    new (await import('./contentsReader')).UcpContentsReader(tempFile, plain),
 };

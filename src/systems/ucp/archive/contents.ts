@@ -3,15 +3,15 @@ import { defined } from '../../../core/defined';
 import type { SnapshotReport } from '../../../core/ports';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import { EntryChecker } from '../../shared/tar/entryChecker';
-import { textOf, type TarEntry } from '../../shared/tar/tarHeaders';
+import { decodeRawName, type TarEntry } from '../../shared/tar/tarHeaders';
 import type { TarListener } from '../../shared/tar/tarReader';
-import { Certificates, isCertificateFile, MAX_PEM_BYTES } from './certificates';
+import { CertificateCollector, isCertificateFile, MAX_PEM_BYTES } from './certificates';
 import {
   SERVER_KEY,
   UCP_FOLDER,
   volumeOf,
-  ruleDoubt,
-  ruleFor,
+  fewEntriesWarning,
+  evaluateRule,
   type UcpRule,
   type UcpVolume,
 } from './layout';
@@ -20,9 +20,9 @@ import {
 const MAX_VOLUMES = 1000;
 
 /** Records the contents of an archive while its entries are streamed, and rejects entries that are not allowed. */
-export class UcpContents implements TarListener {
+export class UcpEntryCollector implements TarListener {
   readonly volumes = new Map<string, Omit<UcpVolume, 'whole'>>();
-  readonly certificates = new Certificates();
+  readonly certificates = new CertificateCollector();
   private readonly checker = new EntryChecker('The backup');
   private hasKey = false;
   private readonly structure = createHash('sha256');
@@ -39,7 +39,7 @@ export class UcpContents implements TarListener {
 
   get rule(): UcpRule {
     const { files, entries } = this;
-    return ruleFor(this.volumes.keys(), { files, entries }, () => this.hasKey);
+    return evaluateRule(this.volumes.keys(), { files, entries }, () => this.hasKey);
   }
 
   /** Whether the archive has any entry of UCP or MKE. */
@@ -48,10 +48,10 @@ export class UcpContents implements TarListener {
   }
 
   /** @param isComplete whether the archive was read to its end */
-  shownVolumes(isWhole: boolean): UcpVolume[] {
+  listVolumes(isComplete: boolean): UcpVolume[] {
     return Array.from(this.volumes.values(), (volume) => ({
       ...volume,
-      whole: isWhole || volume.name !== this.current,
+      whole: isComplete || volume.name !== this.current,
     })).sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
@@ -64,7 +64,7 @@ export class UcpContents implements TarListener {
     const path = this.checker.check(entry);
     if (path === '') return;
     const name = volumeOf(path);
-    this.place(entry, path, name);
+    this.assertValidPosition(entry, path, name);
     this.entries++;
     const isFile = entry.type === 'file';
     if (isFile) {
@@ -72,7 +72,7 @@ export class UcpContents implements TarListener {
       this.fileBytes += entry.size;
     }
     // The engine's descriptions of containers are top-level files, next to the volumes.
-    this.current = isFile && name === path ? '' : textOf(name);
+    this.current = isFile && name === path ? '' : decodeRawName(name);
     if (this.current !== '') {
       const volume = this.volume(this.current);
       if (isFile) {
@@ -80,9 +80,9 @@ export class UcpContents implements TarListener {
         volume.bytes += entry.size;
       }
     }
-    if (path === SERVER_KEY) this.key(entry);
+    if (path === SERVER_KEY) this.recordServerKey(entry);
     const isPem = isFile && isCertificateFile(path, entry.stored);
-    this.pemPath = isPem ? textOf(path) : undefined;
+    this.pemPath = isPem ? decodeRawName(path) : undefined;
     this.pemFill = 0;
   }
 
@@ -104,7 +104,7 @@ export class UcpContents implements TarListener {
   }
 
   report(contentBytes: number): SnapshotReport {
-    const stats = this.shownVolumes(true).map(({ name, files, bytes }) => ({
+    const stats = this.listVolumes(true).map(({ name, files, bytes }) => ({
       name,
       count: files,
       sum: bytes,
@@ -112,7 +112,7 @@ export class UcpContents implements TarListener {
     const { names, authoritiesPem, found, unreadable } = this.certificates;
     const { rule } = this;
     const { id, files, holds } = rule;
-    const doubt = ruleDoubt(rule);
+    const doubt = fewEntriesWarning(rule);
     return {
       format: 'ucp',
       identity: this.id === undefined ? {} : { id: this.id, size: this.fileBytes },
@@ -138,16 +138,16 @@ export class UcpContents implements TarListener {
    * Rejects top-level entries that are neither files nor folders. The first entries decide whether this is a UCP backup
    * at all.
    */
-  private place({ type, path: shown }: TarEntry, path: string, volume: string): void {
+  private assertValidPosition({ type, path: shown }: TarEntry, path: string, volume: string): void {
     if (UCP_FOLDER.test(volume)) this.isUcp = true;
-    const isBeside = volume === path && type !== 'file';
+    const isTopLevelSpecial = volume === path && type !== 'file';
     if (type === 'directory') return;
     if (!this.isUcp) {
-      throw notUcp(
+      throw notUcpError(
         `a tar archive that begins with ${JSON.stringify(shown.slice(0, 200))}, which is in no volume of UCP or MKE`,
       );
     }
-    if (isBeside) {
+    if (isTopLevelSpecial) {
       throw snapshotErrors.unexpectedMember({
         message: `The backup contains ${JSON.stringify(shown.slice(0, 200))}, which is not a file in a volume.`,
         next: 'Use the original file from UCP or MKE, with nothing added.',
@@ -168,15 +168,15 @@ export class UcpContents implements TarListener {
   }
 
   /** An empty key counts as missing. If the key occurs twice, the last one is restored. */
-  private key({ type, size }: TarEntry): void {
+  private recordServerKey({ type, size }: TarEntry): void {
     this.hasKey = type === 'hardlink' || (type === 'file' && size > 0);
   }
 }
 
 /** @param description with its article: "a gzip file" */
-export function notUcp(what: string, how: { next?: string } = {}) {
+export function notUcpError(description: string, options: { next?: string } = {}) {
   return snapshotErrors.notUcp({
-    message: `This is not a backup of UCP or MKE: it is ${what}.`,
-    ...how,
+    message: `This is not a backup of UCP or MKE: it is ${description}.`,
+    ...options,
   });
 }

@@ -1,35 +1,35 @@
-import { Notes } from '../../../core/contents/notes';
+import { ObjectRecords } from '../../../core/contents/notes';
 import type {
   Contents,
   ContentsReader,
-  PlainBytes,
-  Scratch,
+  ReadPlainRanges,
+  EncryptedTempFile,
   SnapshotReport,
 } from '../../../core/ports';
-import { FileNotes } from '../../shared/tar/fileNotes';
+import { TarFileIndexer } from '../../shared/tar/fileNotes';
 import { UcpChecker } from './checker';
 
 /** Indexes a backup of UCP or MKE, so that its volumes can be browsed by path. The files are not extracted. */
 export class UcpContentsReader implements ContentsReader {
   private readonly checker = new UcpChecker();
-  private readonly notes: Notes;
-  private readonly files: FileNotes;
+  private readonly notes: ObjectRecords;
+  private readonly files: TarFileIndexer;
   /** Chunks that arrived before the checker detected the file type. */
-  private first: Buffer[] = [];
+  private pendingChunks: Buffer[] = [];
 
   /** @param plain reads the backup's bytes again */
   constructor(
-    scratch: Scratch,
-    private readonly plain: PlainBytes,
+    tempFile: EncryptedTempFile,
+    private readonly plain: ReadPlainRanges,
   ) {
-    this.notes = new Notes(scratch);
-    this.files = new FileNotes((path, note) => this.notes.add(path, note), 'The backup');
+    this.notes = new ObjectRecords(tempFile);
+    this.files = new TarFileIndexer((path, note) => this.notes.add(path, note), 'The backup');
   }
 
   async push(chunk: Uint8Array): Promise<void> {
     const check = this.checker.push(chunk);
     try {
-      this.note(chunk);
+      this.indexChunk(chunk);
     } catch (error) {
       // Prefer the checker's error, which is more precise.
       await check;
@@ -55,12 +55,12 @@ export class UcpContentsReader implements ContentsReader {
     return this.notes.contents(this.plain);
   }
 
-  private note(chunk: Uint8Array): void {
-    if (this.checker.found === undefined) {
-      this.first.push(Buffer.from(chunk));
+  private indexChunk(chunk: Uint8Array): void {
+    if (this.checker.detectedType === undefined) {
+      this.pendingChunks.push(Buffer.from(chunk));
       return;
     }
-    for (const bytes of this.first.splice(0)) this.files.push(bytes);
+    for (const bytes of this.pendingChunks.splice(0)) this.files.push(bytes);
     this.files.push(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength));
   }
 }

@@ -16,7 +16,7 @@ export const UCP_ENDING = '.ucp.tar';
 /** Without this key, nobody could log in to the restored cluster. */
 export const SERVER_KEY = 'ucp-controller-server-certs/key.pem';
 /** Volumes that 3.2 and later leave out. They identify an older backup. */
-export const OLDER_VOLUMES: readonly string[] = ['ucp-metrics-data', 'ucp-node-certs'];
+export const LEGACY_VOLUMES: readonly string[] = ['ucp-metrics-data', 'ucp-node-certs'];
 
 /** The volumes of UCP (ee/ucp/ucp-architecture.md). There may be others. */
 export const UCP_VOLUMES: readonly string[] = [
@@ -53,8 +53,8 @@ export function productName(version: string | undefined): 'UCP' | 'MKE' {
 
 /** `Docker UCP 3.2.5`, `Mirantis MKE 3.8.1`. */
 export function productTitle(version: string): string {
-  const maker = productName(version) === 'MKE' ? 'Mirantis' : 'Docker';
-  return `${maker} ${productName(version)} ${version.replace(/^v/, '')}`;
+  const vendor = productName(version) === 'MKE' ? 'Mirantis' : 'Docker';
+  return `${vendor} ${productName(version)} ${version.replace(/^v/, '')}`;
 }
 
 /** The displayed fields of a certificate in the archive. */
@@ -72,11 +72,15 @@ export interface UcpCertificate {
 }
 
 /** A certificate that expires within this many days gets a warning. */
-export const SOON_DAYS = 30;
+export const EXPIRY_WARNING_DAYS = 30;
 
 export function expiryState(notAfter: string, now: Date): 'expired' | 'soon' | 'later' {
-  const left = Date.parse(notAfter) - now.getTime();
-  return left < 0 ? 'expired' : left < SOON_DAYS * 86_400_000 ? 'soon' : 'later';
+  const remainingMs = Date.parse(notAfter) - now.getTime();
+  return remainingMs < 0
+    ? 'expired'
+    : remainingMs < EXPIRY_WARNING_DAYS * 86_400_000
+      ? 'soon'
+      : 'later';
 }
 
 /** A volume of the archive. */
@@ -104,9 +108,9 @@ export interface UcpRule {
 }
 
 /** MKE 3.4 to 3.8, "Backup procedure": at least 27. A real backup of 3.4.5 has exactly that many, including folders. */
-const CURRENT_ENTRIES = 27;
+const MIN_ENTRIES = 27;
 /** UCP up to 3.2, "Back up UCP": more than 100. */
-const OLDER_ENTRIES = 101;
+const LEGACY_MIN_ENTRIES = 101;
 
 /**
  * Evaluates the rule. Only the controller's key is required. The number of entries is just reported, because it differs
@@ -114,18 +118,18 @@ const OLDER_ENTRIES = 101;
  *
  * @param has whether a member exists and is not empty
  */
-export function ruleFor(
+export function evaluateRule(
   volumes: Iterable<string>,
   counts: Pick<UcpRule, 'files' | 'entries'>,
   has: (member: string) => boolean,
 ): UcpRule {
   const found = new Set(volumes);
-  const isOlder = OLDER_VOLUMES.every((name) => found.has(name));
+  const isOlder = LEGACY_VOLUMES.every((name) => found.has(name));
   const missing = has(SERVER_KEY) ? [] : [SERVER_KEY];
   return {
     id: isOlder ? 'older' : 'current',
     ...counts,
-    needed: isOlder ? OLDER_ENTRIES : CURRENT_ENTRIES,
+    needed: isOlder ? LEGACY_MIN_ENTRIES : MIN_ENTRIES,
     missing,
     holds: missing.length === 0,
   };
@@ -137,7 +141,7 @@ export function ruleProblem({ missing }: UcpRule): string {
 }
 
 /** Returns a warning if a valid backup has unusually few entries. */
-export function ruleDoubt({ entries, needed }: UcpRule): string | undefined {
+export function fewEntriesWarning({ entries, needed }: UcpRule): string | undefined {
   if (entries >= needed) return undefined;
   return `It has ${entries} files and folders, but the vendor's documentation expects at least ${needed}.`;
 }

@@ -1,5 +1,5 @@
 import { Person } from './person';
-import type { Remembered } from './sentences';
+import type { ModelBackup } from './sentences';
 import type { World } from './world';
 
 const MINUTE = 60_000;
@@ -7,7 +7,7 @@ const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 
 /** An event at a point in real time. */
-export interface Happening {
+export interface TimedEvent {
   at: number;
   run: () => Promise<void> | void;
 }
@@ -32,13 +32,13 @@ const CHANCES = {
   shrunk: 3,
 };
 
-export type Sort = keyof typeof CHANCES;
-export const SORTS = Object.keys(CHANCES) as Sort[];
+export type AccidentKind = keyof typeof CHANCES;
+export const ACCIDENT_KINDS = Object.keys(CHANCES) as AccidentKind[];
 
 /** The events of a year. They are drawn in advance for each day; follow-up events are added as they occur. */
 export class Accidents {
-  readonly counts = new Map<Sort, number>();
-  private coming: Happening[] = [];
+  readonly counts = new Map<AccidentKind, number>();
+  private coming: TimedEvent[] = [];
   private readonly person: Person;
 
   constructor(
@@ -49,7 +49,7 @@ export class Accidents {
     const { dice } = world;
     this.person = new Person(world);
     for (let day = 0; day < days; day += 1) {
-      for (const sort of SORTS) {
+      for (const sort of ACCIDENT_KINDS) {
         if (!dice.percent(CHANCES[sort])) continue;
         // Uses odd seconds, so that no user action coincides with a scheduled run.
         const at = start + day * DAY + dice.number(0, 43_199) * 2000 + 1000;
@@ -80,12 +80,12 @@ export class Accidents {
     this.add(machine.real + wait, run);
   }
 
-  private async happens(sort: Sort): Promise<void> {
-    if (await this.did(sort)) this.counts.set(sort, (this.counts.get(sort) ?? 0) + 1);
+  private async happens(sort: AccidentKind): Promise<void> {
+    if (await this.tryAccident(sort)) this.counts.set(sort, (this.counts.get(sort) ?? 0) + 1);
   }
 
   /** Returns false if the event was not possible in the current state. */
-  private async did(sort: Sort): Promise<boolean> {
+  private async tryAccident(sort: AccidentKind): Promise<boolean> {
     const { world } = this;
     const { machine, dice, model } = world;
     switch (sort) {
@@ -133,15 +133,18 @@ export class Accidents {
         world.tell(`backups have ${world.size} bytes from now on`);
         return true;
       default:
-        return machine.isAwake && this.deed(sort, model.backups);
+        return machine.isAwake && this.actOnBackups(sort, model.backups);
     }
   }
 
   /** Performs a user action, or damages a file. */
-  private async deed(sort: Sort, backups: readonly Remembered[]): Promise<boolean> {
+  private async actOnBackups(
+    sort: AccidentKind,
+    backups: readonly ModelBackup[],
+  ): Promise<boolean> {
     const { world, person } = this;
     const { dice, machine } = world;
-    const usable = backups.filter(({ missing, rotten }) => !missing && !rotten);
+    const usable = backups.filter(({ missing, corrupted }) => !missing && !corrupted);
     if (sort === 'byHand') {
       await person.backUp();
       return true;

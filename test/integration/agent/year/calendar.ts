@@ -3,7 +3,7 @@ const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 
 /** A local date, and the time of day in minutes. */
-interface Wall {
+interface LocalTime {
   /** `2028-02-29`. */
   date: string;
   minutes: number;
@@ -22,7 +22,7 @@ export class Calendar {
     });
   }
 
-  wall(time: number): Wall {
+  wall(time: number): LocalTime {
     const [date = '', clock = ''] = this.format.format(time).split(' ');
     const [hours = 0, minutes = 0] = clock.split(':').map(Number);
     return { date, minutes: hours * 60 + minutes };

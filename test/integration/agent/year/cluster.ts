@@ -2,17 +2,17 @@ import { Readable } from 'node:stream';
 import { coreErrors } from '../../../../src/core/errors';
 import type { ClusterParts } from '../../../../src/core/operations/context';
 import type { Adapter, Encryptor, Vault } from '../../../../src/core/ports';
-import { letters, lettersSystem } from '../../../unit/core/fakes';
+import { lettersFormat, lettersSystem } from '../../../unit/core/fakes';
 
 /** The state of the cluster that changes during the year. */
-export interface ClusterNow {
+export interface MockClusterState {
   reachable(): boolean;
   /** Bytes of the next backup. */
   size(): number;
 }
 
 /** Encryption is not part of this simulation. */
-const plain: Encryptor = {
+const noEncryption: Encryptor = {
   detect: () => Promise.resolve({ kind: 'none', keyIds: [] }),
   encrypt: () => Promise.reject(new Error('Nothing is encrypted here.')),
   decrypt: () => Promise.reject(new Error('Nothing is encrypted here.')),
@@ -21,7 +21,7 @@ const plain: Encryptor = {
 export const CLUSTER = 'prod';
 
 /** A cluster whose backups are short texts of a given size. */
-export function clusterParts(vault: Vault, cluster: ClusterNow): ClusterParts {
+export function clusterParts(vault: Vault, cluster: MockClusterState): ClusterParts {
   let made = 0;
   const adapter: Partial<Adapter> = {
     backup: () => {
@@ -37,8 +37,8 @@ export function clusterParts(vault: Vault, cluster: ClusterNow): ClusterParts {
     definition: lettersSystem(),
     adapter: adapter as Adapter,
     vault,
-    format: letters,
-    encryptor: plain,
+    format: lettersFormat,
+    encryptor: noEncryption,
     encryption: { kind: 'none' },
     decryption: {},
   };

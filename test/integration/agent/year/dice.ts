@@ -1,5 +1,5 @@
 /** A seeded random number generator. */
-export interface Dice {
+export interface SeededRandom {
   /** 0 to below 1. */
   roll(): number;
   /** An integer between both bounds, inclusive. */
@@ -10,7 +10,7 @@ export interface Dice {
 }
 
 /** Mulberry32: short, and good enough for choosing days. */
-export function dice(seed: number): Dice {
+export function seededRandom(seed: number): SeededRandom {
   let state = seed >>> 0;
   const roll = () => {
     state = (state + 0x6d2b79f5) >>> 0;

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Dice } from './dice';
+import type { SeededRandom } from './dice';
 
 /** The vault's steps that fail on a full disk. */
 const WRITES = ['create:partial', 'write', 'commit:sync', 'manifest:temp', 'delete:mark'];
@@ -19,7 +19,7 @@ export class Disk {
 
   /** @param died called with the step before which the process died */
   constructor(
-    private readonly dice: Dice,
+    private readonly dice: SeededRandom,
     private readonly died: (step: string) => void,
     private readonly passed: (step: string) => void,
     private readonly froze: () => void,

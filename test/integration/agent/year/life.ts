@@ -6,9 +6,9 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { createAgent } from '../../../../src/core/agent/agent';
 import type { PolicyConfig } from '../../../../src/core/config/policy';
 import type { Backup } from '../../../../src/core/model';
-import { Accidents, SORTS, type Sort } from './accidents';
+import { Accidents, ACCIDENT_KINDS, type AccidentKind } from './accidents';
 import { CLUSTER } from './cluster';
-import { dice } from './dice';
+import { seededRandom } from './dice';
 import { folderInMemory } from './disk';
 import { iso } from './model';
 import { World } from './world';
@@ -17,9 +17,15 @@ const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 /** The maximum wall-clock time until the agent is idle. */
-const RESTS_BY_THEN_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 /** Files allowed next to the backups: locks of a dead process, and the record of the last scheduled backup. */
-const BESIDES = ['.schedule.json', '.lock', '.lock.json', '.verify.lock', '.verify.lock.json'];
+const ALLOWED_EXTRA_FILES = [
+  '.schedule.json',
+  '.lock',
+  '.lock.json',
+  '.verify.lock',
+  '.verify.lock.json',
+];
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
 
 export interface Year {
@@ -31,17 +37,17 @@ export interface Year {
 }
 
 /** What happened in a year, so that a test can check that it was not uneventful. */
-export interface Lived {
-  counts: ReadonlyMap<Sort, number>;
+export interface SimulationResult {
+  counts: ReadonlyMap<AccidentKind, number>;
   /** The steps before which the agent died. */
   deaths: readonly string[];
   story: readonly string[];
 }
 
 /** Simulates the period, and compares the vault with the model at the end of each day. */
-export async function live({ policy, start, days, seed }: Year): Promise<Lived> {
+export async function simulateYear({ policy, start, days, seed }: Year): Promise<SimulationResult> {
   const folder = await folderInMemory('agent-year-');
-  const life = new Life(folder, policy, Date.parse(start), days, seed);
+  const life = new Simulation(folder, policy, Date.parse(start), days, seed);
   try {
     return await life.run();
   } finally {
@@ -51,7 +57,7 @@ export async function live({ policy, start, days, seed }: Year): Promise<Lived> 
   }
 }
 
-class Life {
+class Simulation {
   private readonly world: World;
   private readonly accidents: Accidents;
   private isDying = false;
@@ -65,17 +71,17 @@ class Life {
     private readonly days: number,
     private readonly seed: number,
   ) {
-    this.world = new World(folder, policy, dice(seed), start, () => (this.isDying = true));
+    this.world = new World(folder, policy, seededRandom(seed), start, () => (this.isDying = true));
     this.accidents = new Accidents(this.world, start, days);
   }
 
-  async run(): Promise<Lived> {
+  async run(): Promise<SimulationResult> {
     try {
       await this.world.begin();
       this.startAgent();
       for (this.day = 1; this.day <= this.days; this.day += 1) {
         await this.runUntil(this.start + this.day * DAY);
-        this.world.model.settleAccounts();
+        this.world.model.assertCaughtUp();
         await this.compare();
       }
     } catch (error) {
@@ -100,7 +106,7 @@ class Life {
     const nothing = () => Promise.resolve();
     const agent = createAgent({
       work,
-      tells: { before: nothing, after: nothing, notice: nothing },
+      hooks: { before: nothing, after: nothing, notice: nothing },
       clock: world.machine.clockOf(number, isAlive),
       log: silent,
       random: () => world.dice.roll(),
@@ -126,7 +132,7 @@ class Life {
   /** Waits until the agent is idle, or is dead and its work is frozen. */
   private async settle(): Promise<void> {
     const { world } = this;
-    const giveUp = Date.now() + RESTS_BY_THEN_MS;
+    const giveUp = Date.now() + IDLE_TIMEOUT_MS;
     for (let quiet = 0; quiet < 4;) {
       await turn();
       if (world.broken !== undefined) throw world.broken;
@@ -144,7 +150,7 @@ class Life {
     const { world, accidents } = this;
     const { dice: chance, machine } = world;
     this.isDying = false;
-    await world.lieDead(chance.percent(80) ? 'killed' : 'power');
+    await world.markFilesAsDead(chance.percent(80) ? 'killed' : 'power');
     const [least, most] = chance.percent(70)
       ? [MINUTE, HOUR]
       : chance.percent(70)
@@ -190,20 +196,22 @@ class Life {
       const name = basename(path);
       return [...(state === 'present' ? [name] : []), `${name}.manifest.json`];
     });
-    const left = found.filter((name) => !BESIDES.includes(name) && !expected.includes(name));
+    const left = found.filter(
+      (name) => !ALLOWED_EXTRA_FILES.includes(name) && !expected.includes(name),
+    );
     assert.deepEqual(left, [], 'something is left over');
-    assert.deepEqual(await world.observer().strays(), []);
+    assert.deepEqual(await world.observer().findUnmanagedFiles(), []);
   }
 
   /** Checks each file against its manifest's checksum, except files that were corrupted on purpose. */
   private async read(backups: readonly Backup[]): Promise<void> {
     for (const { manifest, path, state } of backups) {
       if (state === 'missing') continue;
-      const { rotten } = this.world.model.find(Date.parse(manifest.created));
+      const { corrupted } = this.world.model.find(Date.parse(manifest.created));
       const sum = createHash('sha256')
         .update(await readFile(path))
         .digest('hex');
-      assert.equal(sum !== manifest.sha256.stored, rotten, `${path} is not as it should be`);
+      assert.equal(sum !== manifest.sha256.stored, corrupted, `${path} is not as it should be`);
     }
   }
 
@@ -239,6 +247,6 @@ function row(
 }
 
 /** Returns the kinds of accidents that did not occur. */
-export function missed(counts: Lived['counts']): Sort[] {
-  return SORTS.filter((sort) => (counts.get(sort) ?? 0) === 0);
+export function missingAccidents(counts: SimulationResult['counts']): AccidentKind[] {
+  return ACCIDENT_KINDS.filter((sort) => (counts.get(sort) ?? 0) === 0);
 }

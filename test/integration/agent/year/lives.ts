@@ -35,7 +35,7 @@ const years: PolicyConfig = {
 };
 
 /** Three policies, each simulated for a year. */
-export const lives: readonly (Year & { name: string })[] = [
+export const scenarios: readonly (Year & { name: string })[] = [
   // With a 29 February.
   {
     name: 'four schedules',

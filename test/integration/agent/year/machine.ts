@@ -3,7 +3,7 @@ import type { AgentClock } from '../../../../src/core/agent/ports';
 /** The maximum time until a sleeper notices that the clock was changed. */
 const NOTICED_MS = 60_000;
 /** More turns than this in a quarter of an hour indicate a busy loop. */
-const MOST_TURNS = 1000;
+const MAX_TURNS = 1000;
 const QUARTER = 900_000;
 
 interface Sleeper {
@@ -41,7 +41,7 @@ export class Machine {
   }
 
   /** Removes the timers of a dead agent. */
-  bury(agent: number): void {
+  removeSleepers(agent: number): void {
     this.sleepers = this.sleepers.filter((sleeper) => sleeper.agent !== agent);
   }
 
@@ -70,7 +70,7 @@ export class Machine {
         new Promise((resolve) => {
           if (!isAlive()) return;
           this.turns += 1;
-          if (this.turns > MOST_TURNS) throw new Error('The agent never rests.');
+          if (this.turns > MAX_TURNS) throw new Error('The agent never rests.');
           const until = time.getTime();
           if (signal.aborted || until <= this.now()) {
             resolve();

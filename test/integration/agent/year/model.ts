@@ -1,18 +1,18 @@
 import type { PolicyConfig } from '../../../../src/core/config/policy';
 import { Calendar } from './calendar';
-import { whatGoes, type Remembered } from './sentences';
+import { expectedPrune, type ModelBackup } from './sentences';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 /** The agent's longest delay between two attempts, plus a margin for its last poll. */
-const PATIENCE = HOUR + 5 * MINUTE;
+const MAX_RETRY_DELAY_MS = HOUR + 5 * MINUTE;
 
 /** The agent polls about once a minute. */
-const AT_ONCE = 2 * MINUTE;
+const MAX_REACTION_MS = 2 * MINUTE;
 
 /** The model's view of the agent's environment. */
-export interface Told {
+export interface ModelInputs {
   policy: PolicyConfig;
   /** Returns the jitter of a scheduled time (ms). Any value works if it is stable for that time. */
   jitterOf: (moment: number) => number;
@@ -27,9 +27,9 @@ export interface Told {
 /** Predicts which backups must exist and when the agent must act, using only the documented rules of policies. */
 export class Model {
   readonly calendar: Calendar;
-  readonly backups: Remembered[] = [];
+  readonly backups: ModelBackup[] = [];
   /** Backups with a file but no manifest yet. The next cleanup completes them. */
-  private halfDone: Remembered[] = [];
+  private halfDone: ModelBackup[] = [];
   /** The real time of the last disturbance. */
   private quietSince = 0;
   private failures: { since: number; times: number } = { since: 0, times: 0 };
@@ -43,7 +43,7 @@ export class Model {
   private pruneOwed = false;
   private readonly jitters = new Map<number, number>();
 
-  constructor(private readonly told: Told) {
+  constructor(private readonly told: ModelInputs) {
     const { schedules = [], timeZone = 'UTC' } = told.policy;
     this.calendar = new Calendar(timeZone);
     this.finest = schedules[0]?.interval ?? '';
@@ -92,7 +92,7 @@ export class Model {
     const { served } = this;
     if (served?.since !== this.lastMoment(now)) return false;
     if (served.isRemembered) return true;
-    const isGood = ({ check, missing }: Remembered) => check === 'ok' && !missing;
+    const isGood = ({ check, missing }: ModelBackup) => check === 'ok' && !missing;
     return served.at - now <= HOUR && this.backups.some(isGood);
   }
 
@@ -110,16 +110,22 @@ export class Model {
   begins(run: { schedule: string; since: Date }): void {
     const { real, now } = this.told;
     const since = this.lastMoment(now());
-    demand(run.schedule === this.finest, `it ran ${run.schedule}, the finest is ${this.finest}`);
-    demand(
+    assertRule(
+      run.schedule === this.finest,
+      `it ran ${run.schedule}, the finest is ${this.finest}`,
+    );
+    assertRule(
       run.since.getTime() === since,
       `it ran for ${run.since.toISOString()}, the last planned moment was ${iso(since)}`,
     );
-    demand(this.isDue(now()), `it backed up at ${iso(now())} although the moment has its backup`);
+    assertRule(
+      this.isDue(now()),
+      `it backed up at ${iso(now())} although the moment has its backup`,
+    );
     const late = now() - since;
     const disturbedFor = real() - this.quietSince;
-    demand(
-      late <= AT_ONCE || disturbedFor <= late + AT_ONCE,
+    assertRule(
+      late <= MAX_REACTION_MS || disturbedFor <= late + MAX_REACTION_MS,
       `it backed up ${Math.round(late / MINUTE)} minutes late, with nothing in its way`,
     );
     if (this.failures.since !== since) this.failures = { since, times: 0 };
@@ -131,12 +137,15 @@ export class Model {
   }
 
   /** A backup was made. @param visible false: only once the next clean-up has put its manifest in place */
-  made(backup: Pick<Remembered, 'created' | 'byHand' | 'bytes' | 'checked'>, visible = true): void {
-    const remembered: Remembered = {
+  made(
+    backup: Pick<ModelBackup, 'created' | 'byHand' | 'bytes' | 'checked'>,
+    visible = true,
+  ): void {
+    const remembered: ModelBackup = {
       ...backup,
       pinned: false,
       check: 'ok',
-      rotten: false,
+      corrupted: false,
       missing: false,
     };
     (visible ? this.backups : this.halfDone).push(remembered);
@@ -144,51 +153,57 @@ export class Model {
   }
 
   /** Records the cleanup after a crash. */
-  tidied(): void {
+  cleanedUp(): void {
     this.backups.push(...this.halfDone);
     this.halfDone = [];
   }
 
   /** Returns the backups to delete now, oldest first. */
-  prunes(): Remembered[] {
+  prunes(): ModelBackup[] {
     this.pruned = this.told.real();
-    return whatGoes(this.told.policy, this.calendar, this.backups, this.told.now()).goes;
+    return expectedPrune(this.told.policy, this.calendar, this.backups, this.told.now()).goes;
   }
 
   pruneEnded(): void {
     this.pruneOwed = false;
   }
 
-  gone(backup: Remembered): void {
+  gone(backup: ModelBackup): void {
     const at = this.backups.indexOf(backup);
     if (at >= 0) this.backups.splice(at, 1);
   }
 
-  checked(backup: Remembered, at: number): void {
+  checked(backup: ModelBackup, at: number): void {
     backup.checked = at;
-    backup.check = backup.rotten ? 'damaged' : 'ok';
+    backup.check = backup.corrupted ? 'damaged' : 'ok';
   }
 
-  find(created: number): Remembered {
+  find(created: number): ModelBackup {
     const found = this.backups.find((backup) => backup.created === created);
-    demand(found !== undefined, `the agent knows a backup of ${iso(created)}, the model does not`);
-    return found as Remembered;
+    assertRule(
+      found !== undefined,
+      `the agent knows a backup of ${iso(created)}, the model does not`,
+    );
+    return found as ModelBackup;
   }
 
   /** Checks that the agent has done all due work at a quiet time, such as the end of a day. */
-  settleAccounts(): void {
+  assertCaughtUp(): void {
     const { real, now, isWell, policy } = this.told;
     if (!isWell()) return;
     const quiet = real() - this.quietSince;
     const since = this.lastMoment(now());
     const isUsedUp = this.failures.since === since && this.failures.times > (policy.retries ?? 5);
-    demand(
-      !this.isDue(now()) || isUsedUp || quiet <= PATIENCE || now() - since <= AT_ONCE,
+    assertRule(
+      !this.isDue(now()) ||
+        isUsedUp ||
+        quiet <= MAX_RETRY_DELAY_MS ||
+        now() - since <= MAX_REACTION_MS,
       `no backup was begun for ${iso(since)}, though nothing was in the way for ${hours(quiet)}`,
     );
     if (quiet <= 2 * DAY) return;
-    demand(!this.pruneOwed, 'a backup was made, and nothing was pruned after it');
-    demand(
+    assertRule(!this.pruneOwed, 'a backup was made, and nothing was pruned after it');
+    assertRule(
       real() - this.pruned <= 1.5 * DAY,
       `nothing was pruned for ${hours(real() - this.pruned)}`,
     );
@@ -202,7 +217,7 @@ export class Model {
     const now = this.told.now();
     for (const { created, checked, missing } of this.backups) {
       const overdue = !missing && checked <= now && now - checked > limit;
-      demand(!overdue, `the backup of ${iso(created)} was last checked at ${iso(checked)}`);
+      assertRule(!overdue, `the backup of ${iso(created)} was last checked at ${iso(checked)}`);
     }
   }
 }
@@ -215,6 +230,6 @@ function hours(time: number): string {
   return `${(time / HOUR).toFixed(1)} hours`;
 }
 
-function demand(holds: boolean, otherwise: string): void {
+function assertRule(holds: boolean, otherwise: string): void {
   if (!holds) throw new Error(otherwise);
 }

@@ -2,7 +2,7 @@ import { open, rm } from 'node:fs/promises';
 import { backUp } from '../../../../src/core/operations/backup';
 import { clusterParts } from './cluster';
 import { iso } from './model';
-import type { Remembered } from './sentences';
+import type { ModelBackup } from './sentences';
 import type { World } from './world';
 
 /** Simulates a user's commands on the same machine, and damage to files. */
@@ -29,7 +29,7 @@ export class Person {
       this.world.model.made({ created, byHand: true, bytes: this.world.size, checked: created });
   }
 
-  async pin(backup: Remembered, pinned: boolean): Promise<void> {
+  async pin(backup: ModelBackup, pinned: boolean): Promise<void> {
     const { manifest } = await this.world.onDisk(backup);
     const vault = this.world.vaultOf(this.world.disk.personsHook());
     const done = await outcome(
@@ -42,22 +42,22 @@ export class Person {
     if (!this.world.disk.isFull) backup.pinned = pinned;
   }
 
-  async rot(backup: Remembered): Promise<void> {
+  async rot(backup: ModelBackup): Promise<void> {
     const { path } = await this.world.onDisk(backup);
     const file = await open(path, 'r+');
     await file.write(Buffer.from('?'), 0, 1, 3);
     await file.close();
-    backup.rotten = true;
+    backup.corrupted = true;
     this.world.tell(`a bit turns in ${iso(backup.created)}`);
   }
 
-  async lose(backup: Remembered): Promise<void> {
+  async lose(backup: ModelBackup): Promise<void> {
     await rm((await this.world.onDisk(backup)).path);
     backup.missing = true;
     this.world.tell(`the file of ${iso(backup.created)} is lost`);
   }
 
-  async check(backup: Remembered): Promise<void> {
+  async check(backup: ModelBackup): Promise<void> {
     const done = await outcome(
       this.world.verify(await this.world.onDisk(backup), this.world.observer()),
     );
@@ -66,7 +66,7 @@ export class Person {
     this.world.model.checked(backup, this.world.machine.now());
   }
 
-  async remove(backup: Remembered): Promise<void> {
+  async remove(backup: ModelBackup): Promise<void> {
     const { manifest } = await this.world.onDisk(backup);
     const done = await outcome(this.world.observer().remove(manifest.id));
     this.world.tell(`a person deletes ${iso(backup.created)}: ${done ?? 'done'}`);

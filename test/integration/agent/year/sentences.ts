@@ -2,7 +2,7 @@ import type { PolicyConfig } from '../../../../src/core/config/policy';
 import type { Calendar } from './calendar';
 
 /** A backup as the model remembers it. Times are in milliseconds since 1970, by the clock of that time. */
-export interface Remembered {
+export interface ModelBackup {
   created: number;
   byHand: boolean;
   pinned: boolean;
@@ -10,24 +10,24 @@ export interface Remembered {
   check: 'ok' | 'damaged';
   checked: number;
   /** The file is corrupted, whether or not a verification has found it. */
-  rotten: boolean;
+  corrupted: boolean;
   missing: boolean;
 }
 
 /** Applies the documented retention rules, one after the other. */
-export function whatGoes(
+export function expectedPrune(
   policy: PolicyConfig,
   calendar: Calendar,
-  all: readonly Remembered[],
+  all: readonly ModelBackup[],
   now: number,
-): { goes: Remembered[]; stopped: string | undefined } {
+): { goes: ModelBackup[]; stopped: string | undefined } {
   const newestFirst = [...all].sort((a, b) => b.created - a.created);
   // Backups dated in the future are ignored until their time.
   const past = newestFirst.filter(({ created }) => created <= now);
   // Damaged and missing backups are never counted, and are kept until a user deletes them.
   const sound = past.filter(({ check, missing }) => check === 'ok' && !missing);
 
-  const held = new Set<Remembered>();
+  const held = new Set<ModelBackup>();
   // Pinned backups are kept. They fill their interval, but do not count for manualCount and maxBackups.
   for (const backup of sound) if (backup.pinned) held.add(backup);
 
@@ -57,12 +57,12 @@ export function whatGoes(
   if (sound[0] !== undefined) held.add(sound[0]);
 
   const goes = sound.filter((backup) => !held.has(backup)).reverse();
-  const stopped = whyNothing(policy, past);
+  const stopped = pruneBlocker(policy, past);
   return { goes: stopped === undefined ? goes : [], stopped };
 }
 
 /** Nothing is deleted while the newest backup is damaged, missing, or much smaller than the one before. */
-function whyNothing(policy: PolicyConfig, past: readonly Remembered[]): string | undefined {
+function pruneBlocker(policy: PolicyConfig, past: readonly ModelBackup[]): string | undefined {
   const [newest, ...older] = past;
   if (newest === undefined) return undefined;
   if (newest.missing) return 'newest missing';

@@ -4,20 +4,20 @@ import { join } from 'node:path';
 import type { AgentCluster, AgentWork } from '../../../../src/core/agent/ports';
 import type { PolicyConfig } from '../../../../src/core/config/policy';
 import { prune } from '../../../../src/core/operations/prune';
-import { scheduledBackup, scheduledCheck } from '../../../../src/core/operations/scheduled';
-import { checkBackup } from '../../../../src/core/operations/verify';
-import { policyBackup } from '../../../../src/core/policy/policyBackup';
+import { scheduledBackup, scheduledVerification } from '../../../../src/core/operations/scheduled';
+import { verifyUnattended } from '../../../../src/core/operations/verify';
+import { toPolicyBackup } from '../../../../src/core/policy/policyBackup';
 import type { Backup } from '../../../../src/core/model';
 import type { RunContext } from '../../../../src/core/ports';
-import { dueOf } from '../../../../src/core/schedule/planned';
+import { backupDueOf } from '../../../../src/core/schedule/planned';
 import { openFolderVault, type FolderVault } from '../../../../src/vault/folderVault';
-import { CLUSTER, clusterParts, type ClusterNow } from './cluster';
-import type { Dice } from './dice';
+import { CLUSTER, clusterParts, type MockClusterState } from './cluster';
+import type { SeededRandom } from './dice';
 import { Disk } from './disk';
 import { Machine } from './machine';
 import { iso, Model } from './model';
-import type { Remembered } from './sentences';
-import { leaveAsDead, type Death } from './wreck';
+import type { ModelBackup } from './sentences';
+import { simulateDeadOwner, type CrashKind } from './wreck';
 
 /** Steps after which a new backup's file exists, but its manifest does not. */
 const HALF_DONE = ['commit:renamed', 'manifest:rename'];
@@ -25,10 +25,10 @@ const NORMAL_SIZE = 400;
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
 
 /** The operation that a step belongs to, so that the model can predict what a crash leaves. */
-type Doing =
+type CurrentOperation =
   | { kind: 'backup'; created: number }
-  | { kind: 'prune'; left: Remembered[]; at?: Remembered | undefined }
-  | { kind: 'check'; backup: Remembered };
+  | { kind: 'prune'; left: ModelBackup[]; at?: ModelBackup | undefined }
+  | { kind: 'check'; backup: ModelBackup };
 
 /** The agent's environment: a vault on disk, a cluster, users and accidents, and the model that checks it. */
 export class World {
@@ -46,13 +46,13 @@ export class World {
   /** Counts of the agent's work: started, finished, and frozen by its death. */
   work = { begun: 0, ended: 0, frozen: 0 };
   private agents = 0;
-  private readonly doing = new AsyncLocalStorage<Doing>();
+  private readonly doing = new AsyncLocalStorage<CurrentOperation>();
   private readonly cluster: AgentCluster;
 
   constructor(
     readonly folder: string,
     readonly policy: PolicyConfig,
-    readonly dice: Dice,
+    readonly dice: SeededRandom,
     start: number,
     private readonly crashed: () => void,
   ) {
@@ -97,15 +97,15 @@ export class World {
     const { agent } = this;
     if (agent === undefined) return;
     this.agent = undefined;
-    this.machine.bury(agent);
+    this.machine.removeSleepers(agent);
     this.tell(`the agent died ${why}`);
     this.model.disturbed();
     this.crashed();
   }
 
   /** Makes the dead agent's files look like those of a dead process. */
-  async lieDead(death: Death): Promise<void> {
-    await leaveAsDead(join(this.folder, CLUSTER), death);
+  async markFilesAsDead(death: CrashKind): Promise<void> {
+    await simulateDeadOwner(join(this.folder, CLUSTER), death);
   }
 
   vaultOf(onStep: (step: string) => void | Promise<void>): FolderVault {
@@ -138,7 +138,7 @@ export class World {
       try {
         return await run();
       } catch (error) {
-        if (error instanceof Broken) this.broken ??= error;
+        if (error instanceof ModelViolation) this.broken ??= error;
         throw error;
       } finally {
         count.ended += 1;
@@ -149,14 +149,14 @@ export class World {
       try {
         judge();
       } catch (error) {
-        throw new Broken(error instanceof Error ? error.message : String(error));
+        throw new ModelViolation(error instanceof Error ? error.message : String(error));
       }
     };
     return {
       clusters: () => work(() => Promise.resolve([this.cluster])),
       copy: () => Promise.resolve(true),
       rehearse: () => Promise.resolve(true),
-      backups: () => work(async () => (await vault.list(CLUSTER)).map(policyBackup)),
+      backups: () => work(async () => (await vault.list(CLUSTER)).map(toPolicyBackup)),
       backUp: (_, run, signal) =>
         work(async () => {
           const created = this.machine.now();
@@ -164,7 +164,7 @@ export class World {
           const isServed = this.model.isServed(created);
           if (!isServed) allowed(() => this.model.begins(run));
           const bytes = this.size;
-          const doing: Doing = { kind: 'backup', created };
+          const doing: CurrentOperation = { kind: 'backup', created };
           const fails = !this.reachable || this.disk.isFull;
           let made: { id: string } | undefined;
           try {
@@ -222,13 +222,14 @@ export class World {
       check: (_, id, signal) =>
         work(async () => {
           const listed = await vault.get(id);
-          if (listed === undefined) throw new Broken(`It checks ${id}, which there is not.`);
+          if (listed === undefined)
+            throw new ModelViolation(`It checks ${id}, which there is not.`);
           const backup = this.model.find(Date.parse(listed.manifest.created));
           const at = this.machine.now();
           try {
             const result = await this.doing.run({ kind: 'check', backup }, () =>
-              scheduledCheck(
-                { vault, cluster: CLUSTER, id, rhythm: this.policy.verify },
+              scheduledVerification(
+                { vault, cluster: CLUSTER, id, schedule: this.policy.verify },
                 (found, context) => this.verify(found, vault, context),
                 this.context(signal),
               ),
@@ -244,16 +245,16 @@ export class World {
             throw error;
           }
         }),
-      tidy: () =>
+      cleanUp: () =>
         work(async () => {
-          const done = await vault.recover();
+          const done = await vault.cleanUp();
           for (const line of done) this.tell(`cleaned up: ${line}`);
-          this.model.tidied();
+          this.model.cleanedUp();
         }),
     };
   }
 
-  clusterNow(): ClusterNow {
+  clusterNow(): MockClusterState {
     return { reachable: () => this.reachable, size: () => this.size };
   }
 
@@ -261,7 +262,7 @@ export class World {
     const { file, bytes } = backup.manifest;
     const source = { name: file, size: bytes, backup, open: () => vault.read(backup) };
     const { format, encryptor, decryption } = clusterParts(vault, this.clusterNow());
-    return checkBackup(source, { vault, format, encryptor, decryption }, context);
+    return verifyUnattended(source, { vault, format, encryptor, decryption }, context);
   }
 
   /** Tracks the steps of a deletion. Backups are deleted oldest first, which identifies the backup. */
@@ -301,12 +302,13 @@ export class World {
     const { schedules, timeZone, at } = this.policy;
     const rhythm = { schedules, timeZone, at, jitter };
     const after = new Date(moment + minutes * 60_000);
-    const part = (dueOf(rhythm, this.cluster.key, [], after)?.since.getTime() ?? NaN) - moment;
+    const part =
+      (backupDueOf(rhythm, this.cluster.key, [], after)?.since.getTime() ?? NaN) - moment;
     if (part >= 0 && part <= minutes * 60_000) return part;
     throw new Error(`A jitter of ${part} ms after ${iso(moment)}, with at most ${jitter}.`);
   }
 
-  async onDisk(backup: Remembered): Promise<Backup> {
+  async onDisk(backup: ModelBackup): Promise<Backup> {
     const found = (await this.observer().list(CLUSTER)).find(
       ({ manifest }) => Date.parse(manifest.created) === backup.created,
     );
@@ -326,4 +328,4 @@ export class World {
 }
 
 /** The agent did what the model does not allow. */
-class Broken extends Error {}
+class ModelViolation extends Error {}

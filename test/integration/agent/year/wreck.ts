@@ -2,10 +2,10 @@ import { spawnSync } from 'node:child_process';
 import { readdir, readFile, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ownerSchema } from '../../../../src/vault/process';
-import { writingHere } from '../../../../src/vault/writer';
+import { activePartials } from '../../../../src/vault/writer';
 
 /** `killed`: the process ID is no longer in use. `power`: the machine lost power and has restarted. */
-export type Death = 'killed' | 'power';
+export type CrashKind = 'killed' | 'power';
 
 const AN_HOUR_AGO = 3_600_000;
 let ended: number | undefined;
@@ -20,9 +20,9 @@ function endedProcess(): number {
  * Makes a cluster's folder look as if its process had died. The test process is still alive, so locks and owner files
  * get the ID of a dead one. After a power cut, they are also backdated.
  */
-export async function leaveAsDead(folder: string, death: Death): Promise<void> {
+export async function simulateDeadOwner(folder: string, death: CrashKind): Promise<void> {
   // In-memory state is lost with the process.
-  writingHere.clear();
+  activePartials.clear();
   const names = await readdir(folder).catch(() => []);
   for (const name of names) {
     const path = join(folder, name);
@@ -34,7 +34,7 @@ export async function leaveAsDead(folder: string, death: Death): Promise<void> {
   }
 }
 
-async function rename(path: string, death: Death): Promise<void> {
+async function rename(path: string, death: CrashKind): Promise<void> {
   const holder: unknown = JSON.parse(await readFile(path, 'utf8'));
   const owner = ownerSchema.loose().parse(holder);
   const dead =

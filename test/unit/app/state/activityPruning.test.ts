@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { activityPruning } from '../../../../src/app/state/activityFolder';
+import { createActivityPruner } from '../../../../src/app/state/activityFolder';
 
 describe('a journal of activities that grows', () => {
   let folder: string;
@@ -18,7 +18,7 @@ describe('a journal of activities that grows', () => {
   const left = async () => (await readdir(folder)).sort().reverse();
 
   it('keeps the newest, and beyond them as many again that a person had done', async () => {
-    const prune = activityPruning(folder, 3);
+    const prune = createActivityPruner(folder, 3);
     // Every fourth activity is manual.
     for (let n = 10; n < 40; n++) await begun(`${n}`, n % 4 === 0 ? {} : { scheduled: true });
     await prune(await left());
@@ -35,7 +35,7 @@ describe('a journal of activities that grows', () => {
   });
 
   it('takes what it can’t read for a person’s, and goes on where one has gone already', async () => {
-    const prune = activityPruning(folder, 1);
+    const prune = createActivityPruner(folder, 1);
     await begun('3', {});
     await writeFile(join(folder, '2'), 'cut by a cra');
     await begun('1', { scheduled: true });

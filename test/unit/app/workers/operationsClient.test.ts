@@ -30,7 +30,7 @@ describe('a process of the operations', function () {
     const options = { activities: folder, state: folder, by: 'test', env: {} };
     const client = new OperationsClient(folder, options, log);
     try {
-      const call = client.call('tidyVault', { vault: folder, clusters: [] }, { own: true });
+      const call = client.call('cleanUpVault', { vault: folder, clusters: [] }, { own: true });
       await assert.rejects(call, { code: 'core.unexpected' });
       assert.match(logged.join('\n'), /no memory left/);
     } finally {

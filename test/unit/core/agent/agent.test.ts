@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import type { PolicyConfig } from '../../../../src/core/config/policy';
-import { FakeWorld, HOUR, HOURLY, failure } from './fakeAgent';
+import { MockAgentWorld, HOUR, HOURLY, failure } from './fakeAgent';
 
 const MINUTE = 60_000;
 const START = '2026-11-22T09:30:00Z';
 
 describe('the agent', () => {
-  let world: FakeWorld;
+  let world: MockAgentWorld;
 
   async function begin(policy: PolicyConfig = HOURLY): Promise<void> {
-    world = new FakeWorld(START);
+    world = new MockAgentWorld(START);
     world.add('one', policy);
     await world.start();
   }
@@ -72,7 +72,7 @@ describe('the agent', () => {
   });
 
   it('one thing at a time for a cluster, four clusters at a time', async () => {
-    world = new FakeWorld(START);
+    world = new MockAgentWorld(START);
     world.takes = 10 * MINUTE;
     for (const name of ['a', 'b', 'c', 'd', 'e']) world.add(name);
     await world.start();
@@ -92,7 +92,7 @@ describe('the agent', () => {
   });
 
   it('keeps no cluster waiting for silent ones, and no more of these at once than fit', async () => {
-    world = new FakeWorld(START, { patience: 1_000 });
+    world = new MockAgentWorld(START, { slotIdleMs: 1_000 });
     const silent = Array.from({ length: 40 }, (_, at) => `silent${at}`);
     for (const name of [...silent, 'living']) world.add(name);
     const backUp = world.work.backUp.bind(world.work);
@@ -163,7 +163,7 @@ describe('the agent', () => {
   });
 
   it('tells who prunes which guard has held the last one up, until it lets go', async () => {
-    world = new FakeWorld(START);
+    world = new MockAgentWorld(START);
     const heldBy = ['newestSmaller', 'newestSmaller', undefined, 'newestDamaged'] as const;
     const known: unknown[] = [];
     world.work.prune = (_, __, before) => {

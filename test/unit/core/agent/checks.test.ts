@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { PolicyConfig } from '../../../../src/core/config/policy';
-import { FakeWorld, HOUR, HOURLY, failure, madeAt } from './fakeAgent';
+import { MockAgentWorld, HOUR, HOURLY, failure, madeAt } from './fakeAgent';
 
 const MINUTE = 60_000;
 const DAY = 24 * HOUR;
@@ -8,10 +8,10 @@ const START = '2026-11-22T09:30:00Z';
 const CHECKED: PolicyConfig = { verify: { every: '4d' } };
 
 describe('the agent’s checks', () => {
-  let world: FakeWorld;
+  let world: MockAgentWorld;
 
   beforeEach(() => {
-    world = new FakeWorld(START);
+    world = new MockAgentWorld(START);
   });
 
   afterEach(async () => {
@@ -91,7 +91,7 @@ describe('the agent’s checks', () => {
     world.add('a', CHECKED, [madeAt('2026-11-12')]);
     const check = world.work.check.bind(world.work);
     world.work.check = () => {
-      world.tell('check of another');
+      world.record('check of another');
       return Promise.resolve(undefined);
     };
     await world.start();

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { FakeWorld, HOUR, HOURLY, failure, madeAt } from './fakeAgent';
+import { MockAgentWorld, HOUR, HOURLY, failure, madeAt } from './fakeAgent';
 
 const MINUTE = 60_000;
 
@@ -9,8 +9,8 @@ const COPIED = { manualCount: 5, copies: [{ to: BUCKET }] };
 const TO_BOTH = { ...HOURLY, copies: [{ to: BUCKET }, { to: DISK }] };
 
 describe('the agent’s copies', () => {
-  let world: FakeWorld;
-  beforeEach(() => (world = new FakeWorld('2026-11-22T09:30:00Z')));
+  let world: MockAgentWorld;
+  beforeEach(() => (world = new MockAgentWorld('2026-11-22T09:30:00Z')));
   afterEach(async () => {
     world.halt();
     await world.clock.advance(10 * MINUTE);

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import type { PolicyConfig } from '../../../../src/core/config/policy';
-import { FakeWorld, HOUR, HOURLY, failure, madeAt } from './fakeAgent';
+import { MockAgentWorld, HOUR, HOURLY, failure, madeAt } from './fakeAgent';
 
 const MINUTE = 60_000;
 const START = '2026-11-22T09:30:00Z';
 
 describe('the agent’s end', () => {
-  let world: FakeWorld;
+  let world: MockAgentWorld;
 
   async function begin(policy: PolicyConfig = HOURLY): Promise<void> {
-    world = new FakeWorld(START);
+    world = new MockAgentWorld(START);
     world.add('one', policy);
     await world.start();
   }
@@ -54,7 +54,7 @@ describe('the agent’s end', () => {
 
   for (const interval of ['1s', '1h']) {
     it(`run once, makes one backup with ${interval} and checks each backup once, and ends`, async () => {
-      world = new FakeWorld(START);
+      world = new MockAgentWorld(START);
       const verify = { every: '1s' };
       world.add('one', { schedules: [{ interval, count: 9 }], verify }, [
         madeAt('2026-11-20'),
@@ -74,7 +74,7 @@ describe('the agent’s end', () => {
   }
 
   it('run once, does not wait to try again what failed', async () => {
-    world = new FakeWorld(START);
+    world = new MockAgentWorld(START);
     world.add('one', { schedules: [{ interval: '2s', count: 9 }], retries: 9 });
     world.failsAlways = failure('test.broken');
     await world.once();

@@ -11,7 +11,7 @@ import type { PolicyConfig } from '../../../../src/core/config/policy';
 import { ClusterBackupError } from '../../../../src/core/errors';
 import type { ErrorCategory } from '../../../../src/core/errors';
 import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
-import { FakeClock } from '../../../support/fakeClock';
+import { MockClock } from '../../../support/fakeClock';
 
 export const HOUR = 3_600_000;
 const PIECE = HOUR / 6;
@@ -38,8 +38,8 @@ export const madeAt = (created: string | number | Date, more: Partial<PolicyBack
 };
 
 /** An agent with in-memory clusters and a mock clock. Events are recorded in `story`. */
-export class FakeWorld {
-  readonly clock: FakeClock;
+export class MockAgentWorld {
+  readonly clock: MockClock;
   readonly clusters: AgentCluster[] = [];
   readonly backups = new Map<string, PolicyBackup[]>();
   readonly story: string[] = [];
@@ -76,7 +76,7 @@ export class FakeWorld {
     start: string,
     private readonly options: AgentOptions = {},
   ) {
-    this.clock = new FakeClock(start);
+    this.clock = new MockClock(start);
     this.work = this.createWork();
     this.agent = this.create();
   }
@@ -119,7 +119,7 @@ export class FakeWorld {
     return this.of(name).map(({ id }) => id.slice(5, 19));
   }
 
-  tell(line: string): void {
+  record(line: string): void {
     this.story.push(`${this.clock.now().toISOString().slice(11, 19)} ${line}`);
   }
 
@@ -131,17 +131,17 @@ export class FakeWorld {
         clock: this.clock,
         log,
         random: () => 0,
-        tells: {
+        hooks: {
           before: async (_, event, signal) => {
             this.hooks.push(event);
-            this.tell(`before ${event.cluster}`);
+            this.record(`before ${event.cluster}`);
             if (this.hookTakes > 0) await this.clock.wait(this.hookTakes, signal);
             return this.throwNext('before');
           },
           after: (_, event, signal) => {
             this.afterHook(signal);
             this.hooks.push(event);
-            this.tell(`after ${event.cluster}: ${event.kind}`);
+            this.record(`after ${event.cluster}: ${event.kind}`);
             return Promise.resolve();
           },
           notice: (_, event) => {
@@ -151,18 +151,18 @@ export class FakeWorld {
         },
       },
       // The mock's runs report progress every ten minutes.
-      { patience: HOUR, ...this.options },
+      { slotIdleMs: HOUR, ...this.options },
     );
   }
 
-  private async throwNext(kind: keyof FakeWorld['fails']): Promise<void> {
+  private async throwNext(kind: keyof MockAgentWorld['fails']): Promise<void> {
     const error = this.fails[kind].shift();
     if (error !== undefined) throw error;
     return Promise.resolve();
   }
 
   /** Waits for the duration, and reports progress meanwhile. */
-  private async going(
+  private async simulateWork(
     takes: number,
     signal: AbortSignal,
     heard: (() => void) | undefined,
@@ -177,22 +177,22 @@ export class FakeWorld {
     return {
       clusters: () => Promise.resolve([...this.clusters]),
       backups: ({ name }) => Promise.resolve([...this.of(name)]),
-      backUp: async ({ name }, { since, before, heard }, signal) => {
+      backUp: async ({ name }, { since, before, reportProgress }, signal) => {
         const created = this.clock.now().getTime();
-        this.tell(`backup ${name}`);
+        this.record(`backup ${name}`);
         if (this.failsAlways !== undefined) throw this.failsAlways;
         await this.throwNext('backUp');
         await before();
-        await this.going(this.takes, signal, heard);
+        await this.simulateWork(this.takes, signal, reportProgress);
         if (signal.aborted) throw failure('core.cancelled', 'cancelled');
         const backup = madeAt(created);
         this.backups.set(name, [...this.of(name), backup]);
         this.moments.push(since.toISOString());
-        this.tell(`made ${name}`);
+        this.record(`made ${name}`);
         return { id: backup.id };
       },
       copy: async ({ name }, to, signal) => {
-        this.tell(`copy ${name} to ${to}`);
+        this.record(`copy ${name} to ${to}`);
         await this.throwNext('copy');
         await this.locations.get(to)?.(signal);
         const copied = this.of(name).map((b) => ({ ...b, copies: [...(b.copies ?? []), to] }));
@@ -200,19 +200,19 @@ export class FakeWorld {
         return true;
       },
       rehearse: async ({ name }) => {
-        this.tell(`rehearse ${name}`);
+        this.record(`rehearse ${name}`);
         await this.throwNext('rehearse');
         return true;
       },
       prune: async ({ name }) => {
-        this.tell(`prune ${name}`);
+        this.record(`prune ${name}`);
         await this.throwNext('prune');
         return { removed: [], frees: 0 };
       },
       check: async ({ name }, id, signal, heard) => {
-        this.tell(`check ${name}`);
+        this.record(`check ${name}`);
         await this.throwNext('check');
-        await this.going(this.checkTakes, signal, heard);
+        await this.simulateWork(this.checkTakes, signal, heard);
         const at = this.clock.now();
         const result = this.damaged.has(id) ? ('damaged' as const) : ('ok' as const);
         const checked = this.of(name).map((b) =>
@@ -221,8 +221,8 @@ export class FakeWorld {
         this.backups.set(name, checked);
         return { result, at: at.toISOString(), by: '1.0.0' };
       },
-      tidy: () => {
-        this.tell('tidy');
+      cleanUp: () => {
+        this.record('tidy');
         return Promise.resolve();
       },
     };

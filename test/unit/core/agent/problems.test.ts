@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
-import { FakeWorld, HOURLY, failure, madeAt } from './fakeAgent';
+import { MockAgentWorld, HOURLY, failure, madeAt } from './fakeAgent';
 
 const MINUTE = 60_000;
 const typo = { code: 'config.invalid', message: 'clusters.jsonc:4: "adress".', next: 'Mend it.' };
 
 describe('the agent that can’t do its work', () => {
-  let world: FakeWorld;
+  let world: MockAgentWorld;
 
   beforeEach(() => {
-    world = new FakeWorld('2026-11-22T09:30:00Z');
+    world = new MockAgentWorld('2026-11-22T09:30:00Z');
     world.add('one', HOURLY, [madeAt('2026-11-22T09:00:00Z')]);
   });
   afterEach(async () => {
@@ -110,7 +110,7 @@ describe('the agent that can’t do its work', () => {
     await world.start();
     await world.clock.advance(31 * MINUTE);
     assert.equal(world.state().running?.kind, 'backup');
-    await change({ silent: { ...typo, code: 'agent.vaultSilent' } });
+    await change({ unreachable: { ...typo, code: 'agent.vaultSilent' } });
     assert.equal(world.state().problem?.code, 'agent.vaultSilent');
     assert.deepEqual(told(), [['failed', 'agent.vaultSilent']]);
     await change({});

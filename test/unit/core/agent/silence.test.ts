@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { getEventListeners } from 'node:events';
-import { FakeWorld, HOUR, HOURLY, failure, madeAt } from './fakeAgent';
+import { MockAgentWorld, HOUR, HOURLY, failure, madeAt } from './fakeAgent';
 
 const MINUTE = 60_000;
 const START = '2026-11-22T09:30:00Z';
@@ -15,12 +15,12 @@ function dependants(signal: AbortSignal): number {
 }
 
 describe('what the agent runs', () => {
-  let world: FakeWorld;
+  let world: MockAgentWorld;
   let free: (() => void)[];
 
   beforeEach(() => {
     free = [];
-    world = new FakeWorld(START, { slots: 1 });
+    world = new MockAgentWorld(START, { slots: 1 });
     world.add('one', HOURLY);
     world.add('two', HOURLY);
   });
@@ -32,20 +32,22 @@ describe('what the agent runs', () => {
   });
 
   /** Replaces what the first backups of cluster "one" do. */
-  function instead(run: (heard: () => void, signal: AbortSignal) => Promise<void>): string[] {
+  function overrideBackups(
+    run: (heard: () => void, signal: AbortSignal) => Promise<void>,
+  ): string[] {
     const began: string[] = [];
     const backUp = world.work.backUp.bind(world.work);
     world.work.backUp = async (cluster, options, signal) => {
       if (cluster.name !== 'one') return backUp(cluster, options, signal);
       began.push(world.clock.now().toISOString().slice(11, 16));
-      await run(options.heard ?? (() => undefined), signal);
+      await run(options.reportProgress ?? (() => undefined), signal);
       return backUp(cluster, options, signal);
     };
     return began;
   }
 
   it('is given up when it hangs and does not even end, gives its place back, and is left alone until it has ended', async () => {
-    const began = instead(() => new Promise((resolve) => free.push(resolve)));
+    const began = overrideBackups(() => new Promise((resolve) => free.push(resolve)));
     await world.start();
     await world.clock.advance(14 * MINUTE);
     assert.deepEqual([world.made('two'), world.notices], [[], []]);
@@ -71,7 +73,7 @@ describe('what the agent runs', () => {
   });
 
   it('gives its place back at once where it ends as it is cancelled', async () => {
-    instead(
+    overrideBackups(
       (_, signal) =>
         new Promise((_resolve, reject) =>
           signal.addEventListener('abort', () => reject(failure('core.cancelled', 'cancelled'))),
@@ -84,7 +86,7 @@ describe('what the agent runs', () => {
   });
 
   it('is let go on for as long as it shows that it does', async () => {
-    instead(async (heard, signal) => {
+    overrideBackups(async (heard, signal) => {
       for (let times = 0; times < 5; times += 1) {
         await world.clock.wait(14 * MINUTE, signal);
         heard();

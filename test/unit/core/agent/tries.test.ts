@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import type { PolicyConfig } from '../../../../src/core/config/policy';
-import { FakeWorld, HOUR, HOURLY, failure, madeAt } from './fakeAgent';
+import { MockAgentWorld, HOUR, HOURLY, failure, madeAt } from './fakeAgent';
 
 const MINUTE = 60_000;
 const START = '2026-11-22T09:30:00Z';
 
 describe('the agent’s tries', () => {
-  let world: FakeWorld;
+  let world: MockAgentWorld;
 
   async function begin(policy: PolicyConfig = HOURLY): Promise<void> {
-    world = new FakeWorld(START);
+    world = new MockAgentWorld(START);
     world.add('one', policy);
     await world.start();
   }
@@ -21,7 +21,7 @@ describe('the agent’s tries', () => {
   });
 
   it('tries again ever later, tells it at first and when it gives up, and starts afresh at the next moment', async () => {
-    world = new FakeWorld(START);
+    world = new MockAgentWorld(START);
     world.add('one', { ...HOURLY, retries: 3 });
     world.backups.set('one', [madeAt('2026-11-22T09:00:00Z')]);
     await world.start();

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { dueOf } from '../../../../src/core/schedule/planned';
-import { FakeWorld, failure } from './fakeAgent';
+import { backupDueOf } from '../../../../src/core/schedule/planned';
+import { MockAgentWorld, failure } from './fakeAgent';
 
 const SECOND = 1000;
 const MINUTE = 60 * SECOND;
@@ -59,7 +59,7 @@ describe('the agent, wherever the clock walks', () => {
         fc.integer({ min: 0, max: 9 * MINUTE }),
         steps,
         async (every, spread, takes, walk) => {
-          const world = new FakeWorld('2026-03-20T09:30:00Z');
+          const world = new MockAgentWorld('2026-03-20T09:30:00Z');
           const policy = {
             schedules: [{ interval: every, count: 3 }],
             timeZone: 'Europe/Berlin',
@@ -74,7 +74,7 @@ describe('the agent, wherever the clock walks', () => {
               if (world.fails.backUp.length > 10) continue;
               world.fails.backUp.push(...Array.from({ length: by }, () => failure('test.broken')));
             } else if (kind === 'pass') {
-              await passes(world, by);
+              await advanceAndCheck(world, by);
             } else {
               await world.clock.jump(kind === 'ahead' ? by : -by);
             }
@@ -85,7 +85,7 @@ describe('the agent, wherever the clock walks', () => {
           // Without further failures, failed backups are retried within an hour, and all due ones are made.
           world.fails.backUp.splice(0);
           await world.clock.advance(65 * MINUTE);
-          const due = dueOf(policy, 'vault/one', world.of(), world.clock.now());
+          const due = backupDueOf(policy, 'vault/one', world.of(), world.clock.now());
           const isServed = world.moments.at(-1) === due?.since.toISOString();
           const isYoung = world.clock.now().getTime() - Number(due?.since) < 20 * MINUTE;
           assert(
@@ -103,7 +103,7 @@ describe('the agent, wherever the clock walks', () => {
   }).timeout(60_000);
 
   /** Checks that each scheduled time gets a backup while the clock runs normally and nothing fails. */
-  async function passes(world: FakeWorld, by: number): Promise<void> {
+  async function advanceAndCheck(world: MockAgentWorld, by: number): Promise<void> {
     await world.clock.advance(Math.min(by, 30 * MINUTE));
     const isFailing = world.fails.backUp.length > 0;
     const from = world.clock.now();
@@ -114,7 +114,7 @@ describe('the agent, wherever the clock walks', () => {
     await world.clock.advance(Math.max(0, by - 30 * MINUTE));
     const last = world.clock.now().getTime() - 10 * MINUTE;
     for (let now = from; ;) {
-      const next = dueOf(cluster.policy, cluster.key, [], now)?.next;
+      const next = backupDueOf(cluster.policy, cluster.key, [], now)?.next;
       if (next === undefined || next.getTime() > last) break;
       wanted.push(next.toISOString());
       now = next;
@@ -130,10 +130,10 @@ describe('the agent, wherever the clock walks', () => {
   function isCovered(
     moment: string,
     there: ReadonlySet<number>,
-    policy: Parameters<typeof dueOf>[0],
+    policy: Parameters<typeof backupDueOf>[0],
   ): boolean {
     const since = Date.parse(moment);
-    const next = dueOf(policy, 'vault/one', [], new Date(since))?.next.getTime() ?? NaN;
+    const next = backupDueOf(policy, 'vault/one', [], new Date(since))?.next.getTime() ?? NaN;
     return [...there].some((created) => created >= since && created < next);
   }
 });

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
-import { History } from '../../../../src/core/contents/history';
+import { ObjectHistory } from '../../../../src/core/contents/history';
 
 describe('The history of a thing', () => {
   it('tells each state once, and between which backups it came', () => {
-    const history = new History();
+    const history = new ObjectHistory();
     // The object's value on each day. `-` means absent, `?` means not covered by a partial backup.
     '?aab-?bb-'.split('').forEach((state, day) =>
       history.add({
         id: `backup ${day}`,
         created: `day ${day}`,
-        isWhole: state !== '?',
-        thing: /[-?]/.test(state) ? undefined : { kind: 'key', size: day, fingerprint: state },
+        isComplete: state !== '?',
+        object: /[-?]/.test(state) ? undefined : { kind: 'key', size: day, fingerprint: state },
       }),
     );
     assert.deepEqual(
@@ -26,8 +26,8 @@ describe('The history of a thing', () => {
   });
 
   it('is empty where it never was', () => {
-    const history = new History();
-    history.add({ id: 'a', created: '', isWhole: true, thing: undefined });
+    const history = new ObjectHistory();
+    history.add({ id: 'a', created: '', isComplete: true, object: undefined });
     assert.deepEqual(history.versions, []);
   });
 });

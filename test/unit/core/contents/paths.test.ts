@@ -56,10 +56,10 @@ describe('the paths of a tree', () => {
         for (const from of ['', wanted]) {
           const found: [string, number][] = [];
           const at = index.from(Buffer.from(from));
-          while (at.isThere) {
-            assert.equal(at.place.offset, at.place.length * 2 ** 33);
+          while (at.isValid) {
+            assert.equal(at.location.offset, at.location.length * 2 ** 33);
             assert.equal(expected[at.rank]?.[0], at.text());
-            found.push([at.text(), at.place.length]);
+            found.push([at.text(), at.location.length]);
             at.next();
           }
           assert.deepEqual(

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
-import { decide } from '../../../../src/core/retention/decide';
+import { decideRetention } from '../../../../src/core/retention/decide';
 import type { VaultRetention } from '../../../../src/core/config/policy';
 
 const NOW = new Date('2026-11-22T12:00:00Z');
@@ -20,7 +20,7 @@ function backup(created: string, more: Partial<PolicyBackup> = {}): PolicyBackup
 }
 
 function rows(policy: VaultRetention | undefined, backups: readonly PolicyBackup[], now = NOW) {
-  return decide(policy, backups, now).decisions.map(
+  return decideRetention(policy, backups, now).decisions.map(
     ({ id, keep, holds, why }) => `${keep ? '+' : '-'} ${id} [${holds.join(' ')}] ${why}`,
   );
 }
@@ -56,7 +56,7 @@ describe('Retention: which backups of a vault stay, and why', () => {
   });
 
   const ids = (policy: VaultRetention, all: readonly PolicyBackup[], now = NOW) =>
-    decide(policy, all, now)
+    decideRetention(policy, all, now)
       .decisions.filter(({ keep }) => keep)
       .map(({ id }) => id);
   const daily = (count: number, timeZone?: string) => ({
@@ -163,7 +163,7 @@ describe('Retention: which backups of a vault stay, and why', () => {
     assert.equal(ids({ schedules: [], manualCount: 0 }, given).length, 2);
     assert.equal(ids({ maxBackups: 1 }, given).length, 1);
     for (const policy of [undefined, {}, { timeZone: 'Europe/Berlin' }, { schedules: [] }]) {
-      const { decisions, stopped } = decide(policy, given, NOW);
+      const { decisions, stopped } = decideRetention(policy, given, NOW);
       assert.equal(stopped?.code, 'noPolicy');
       assert.ok(decisions.every(({ keep }) => keep));
     }
@@ -174,7 +174,7 @@ describe('Retention: which backups of a vault stay, and why', () => {
     const third = backup('2026-11-19T00:00:00Z');
     const old = backup('2026-11-20T00:00:00Z');
     const told = (more: Partial<PolicyBackup>, policy: VaultRetention = daily(1)) => {
-      const { decisions, stopped } = decide(
+      const { decisions, stopped } = decideRetention(
         policy,
         [third, old, backup('2026-11-22T00:00:00Z', more)],
         NOW,
@@ -199,7 +199,7 @@ describe('Retention: which backups of a vault stay, and why', () => {
       [{ missing: true }, 'newestMissing'],
     ] as const) {
       const all = [third, old, backup('2026-11-22T00:00:00Z', more)];
-      assert.equal(decide(daily(1), all, NOW).stopped?.code, code);
+      assert.equal(decideRetention(daily(1), all, NOW).stopped?.code, code);
     }
   });
 
@@ -265,7 +265,7 @@ describe('Retention: which backups of a vault stay, and why', () => {
     const hourly = Array.from({ length: 87_660 }, (_, at) =>
       backup(new Date(end - at * 3_600_000).toISOString()),
     );
-    const { decisions } = decide(policy, hourly, NOW);
+    const { decisions } = decideRetention(policy, hourly, NOW);
     const held = (by: string) => decisions.filter(({ holds }) => holds.includes(by)).length;
     assert.deepEqual(['1h', '1d', '1w', '1M', '1y'].map(held), [24, 7, 4, 12, 5]);
     const day = (id: string) => id.slice(0, 16);
@@ -293,9 +293,9 @@ describe('Retention: which backups of a vault stay, and why', () => {
       backup(new Date(NOW.getTime() - ((at * 7919) % 100_000) * 3_600_000).toISOString()),
     );
     const zoned = { ...policy, timeZone: 'Europe/Berlin', manualCount: 5 };
-    decide(zoned, many, NOW);
+    decideRetention(zoned, many, NOW);
     const started = process.cpuUsage();
-    const { decisions } = decide(zoned, many, NOW);
+    const { decisions } = decideRetention(zoned, many, NOW);
     const { user, system } = process.cpuUsage(started);
     const took = (user + system) / 1000;
     assert.equal(decisions.filter(({ keep }) => keep).length, 24 + 365 - 2);

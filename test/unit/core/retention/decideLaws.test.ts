@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
-import { decide } from '../../../../src/core/retention/decide';
+import { decideRetention } from '../../../../src/core/retention/decide';
 import type { VaultRetention } from '../../../../src/core/config/policy';
-import { backups, moments, policies, soundBackups } from './policies';
+import { backups, moments, policies, intactBackups } from './policies';
 import { slowDecide } from './slowDecide';
 
 const RUNS = { numRuns: 400 };
 
 function kept(policy: VaultRetention, all: readonly PolicyBackup[], now: number): Set<string> {
-  const { decisions } = decide(policy, all, new Date(now));
+  const { decisions } = decideRetention(policy, all, new Date(now));
   return new Set(decisions.filter(({ keep }) => keep).map(({ id }) => id));
 }
 
@@ -21,7 +21,7 @@ describe('Retention: laws of the decision', () => {
   it('is what the plain slow model says, and each row says why', () => {
     const seen = new Map<string, number>();
     const run = (given: VaultRetention, all: PolicyBackup[], now: number) => {
-      const { decisions, stopped } = decide(given, all, new Date(now));
+      const { decisions, stopped } = decideRetention(given, all, new Date(now));
       const slow = slowDecide(given, all, now);
       assert.equal(stopped?.code, slow.stopped);
       assert.deepEqual(
@@ -117,7 +117,7 @@ describe('Retention: laws of the decision', () => {
   });
 
   it('whatever is made of a part, before a restore or by a schedule makes none go that was made by hand of the whole', () => {
-    const others = soundBackups.map((all) =>
+    const others = intactBackups.map((all) =>
       all.map((one, at) => {
         const kinds = [{ part: true as const }, { safety: true as const }, { scheduled: true }];
         return { ...one, id: `other${at}`, scheduled: false, ...kinds[at % 3] };
@@ -133,12 +133,12 @@ describe('Retention: laws of the decision', () => {
       const left = kept(given, byHand, now);
       const after = kept(given, [...byHand, ...more], now);
       // Only backups kept as the newest verified or the last restored one may lose that protection.
-      const { decisions } = decide(given, byHand, new Date(now));
+      const { decisions } = decideRetention(given, byHand, new Date(now));
       const guarded = decisions.filter(({ holds }) => /newestV|restored/.test(holds.join()));
       for (const { id } of guarded) left.delete(id);
       assertWithin(left, after);
     };
-    fc.assert(fc.property(policies, soundBackups, others, moments, run), RUNS);
+    fc.assert(fc.property(policies, intactBackups, others, moments, run), RUNS);
   });
 
   it('damaged ones, missing ones and those dated after now stay and change nothing for others', () => {
@@ -170,6 +170,6 @@ describe('Retention: laws of the decision', () => {
       assert.deepEqual(kept(given, left, now - Math.abs(hours) * 3_600_000), ids, 'back');
     };
     const hours = fc.integer({ min: 1, max: 24 * 400 });
-    fc.assert(fc.property(policies, soundBackups, moments, hours, run), RUNS);
+    fc.assert(fc.property(policies, intactBackups, moments, hours, run), RUNS);
   });
 });

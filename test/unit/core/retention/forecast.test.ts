@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { forecast, heldAt, present } from '../../../../src/core/retention/forecast';
+import { forecastBackups, keepReasonsAt, presentAt } from '../../../../src/core/retention/forecast';
 import type { ExistingBackup, RetentionPolicy } from '../../../../src/core/retention/settings';
 import { slowForecast } from './slowForecast';
 
@@ -25,9 +25,9 @@ const byHand = (id: string, created: string): ExistingBackup => ({ id, created, 
 
 describe('which backups there will be', () => {
   it('one a day, the newest seven', () => {
-    const all = forecast(policyOf('1d=7'), [], FROM, YEAR);
+    const all = forecastBackups(policyOf('1d=7'), [], FROM, YEAR);
     assert.equal(all.length, 366);
-    assert.deepEqual(madeOn(present(all, at('2027-03-03'))), [
+    assert.deepEqual(madeOn(presentAt(all, at('2027-03-03'))), [
       '2027-02-25',
       '2027-02-26',
       '2027-02-27',
@@ -43,8 +43,8 @@ describe('which backups there will be', () => {
   });
 
   it('several schedules make one of fathers and grandfathers: the last of each week and month stays', () => {
-    const all = forecast(policyOf('1d=3', '1w=2', '1M=3'), [], FROM, YEAR);
-    const there = present(all, at('2027-03-03'));
+    const all = forecastBackups(policyOf('1d=3', '1w=2', '1M=3'), [], FROM, YEAR);
+    const there = presentAt(all, at('2027-03-03'));
     assert.deepEqual(madeOn(there), [
       '2027-01-31',
       '2027-02-28',
@@ -54,12 +54,12 @@ describe('which backups there will be', () => {
     ]);
     const [january, february, , , newest] = there;
     const then = at('2027-03-03');
-    assert.deepEqual(january && heldAt(january, then), ['1M']);
+    assert.deepEqual(january && keepReasonsAt(january, then), ['1M']);
     assert.deepEqual(february?.heldBy, ['1d', '1w', '1M'], 'the last of its day, week and month');
-    assert.deepEqual(heldAt(february, then), ['1w', '1M']);
-    assert.deepEqual(heldAt(february, at('2027-03-20')), ['1M']);
+    assert.deepEqual(keepReasonsAt(february, then), ['1w', '1M']);
+    assert.deepEqual(keepReasonsAt(february, at('2027-03-20')), ['1M']);
     // The newest backup is the week's and the month's only until the next one.
-    assert.deepEqual(newest && heldAt(newest, then), ['1d', '1w', '1M']);
+    assert.deepEqual(newest && keepReasonsAt(newest, then), ['1d', '1w', '1M']);
     assert.deepEqual(newest?.heldBy, ['1d']);
   });
 
@@ -67,7 +67,7 @@ describe('which backups there will be', () => {
     const existing = ['18', '19', '20', '21'].map((day) =>
       automated(day, `2026-11-${day}T03:00:00Z`),
     );
-    const all = forecast(policyOf('1d=2'), existing, FROM, YEAR);
+    const all = forecastBackups(policyOf('1d=2'), existing, FROM, YEAR);
     const ends = all.slice(0, 4).map(({ until }) => until?.toISOString());
     assert.deepEqual(ends, [
       FROM.toISOString(),
@@ -76,7 +76,7 @@ describe('which backups there will be', () => {
       '2026-11-23T03:00:00.000Z',
     ]);
     assert.deepEqual(
-      present(all, FROM).map(({ id }) => id),
+      presentAt(all, FROM).map(({ id }) => id),
       ['20', '21'],
     );
     assert.equal(
@@ -90,7 +90,7 @@ describe('which backups there will be', () => {
     const existing = ['10', '11', '12'].map((day) => byHand(day, `2026-11-${day}T03:00:00Z`));
     const there = (manualCount?: number) => {
       const policy = { ...policyOf('1d=1'), ...(manualCount === undefined ? {} : { manualCount }) };
-      return present(forecast(policy, existing, FROM, YEAR), at('2027-01-01'))
+      return presentAt(forecastBackups(policy, existing, FROM, YEAR), at('2027-01-01'))
         .filter(({ existing: old }) => old)
         .map(({ id }) => id);
     };
@@ -101,7 +101,7 @@ describe('which backups there will be', () => {
 
   it('of more than the limit in all the oldest goes first, also one made by hand', () => {
     const policy = { ...policyOf('1d=3'), maxBackups: 4 };
-    const all = forecast(
+    const all = forecastBackups(
       policy,
       [byHand('old', '2026-11-01T00:00:00Z'), byHand('new', '2026-11-20T00:00:00Z')],
       FROM,
@@ -119,13 +119,13 @@ describe('which backups there will be', () => {
 
   it('an end that was set when it was made is not put off', () => {
     const existing = [automated('a', '2026-11-21T03:00:00Z', '2026-11-22T09:00:00Z')];
-    const [a] = forecast(policyOf('1d=30'), existing, FROM, YEAR);
+    const [a] = forecastBackups(policyOf('1d=30'), existing, FROM, YEAR);
     assert.equal(a?.until?.toISOString(), '2026-11-22T09:00:00.000Z');
     assert.match(a.why ?? '', /expiry date/);
   });
 
   it('without a schedule none is made, and the automated ones have nothing that holds them', () => {
-    const [a, ...others] = forecast(
+    const [a, ...others] = forecastBackups(
       { schedules: [] },
       [automated('a', '2026-11-21T03:00:00Z')],
       FROM,
@@ -137,14 +137,14 @@ describe('which backups there will be', () => {
   });
 
   it('a schedule that can not be kept to makes nothing; the others do', () => {
-    const all = forecast(policyOf('1m=3', '1d=0', '1d=1.5', '1w=2'), [], FROM, YEAR);
+    const all = forecastBackups(policyOf('1m=3', '1d=0', '1d=1.5', '1w=2'), [], FROM, YEAR);
     assert.equal(all.length, 53);
     assert.deepEqual(all[0]?.heldBy, ['1w']);
   });
 
   it('months keep the 31st, leap years their day', () => {
     const from = new Date('2027-12-31T05:00:00Z');
-    const all = forecast(policyOf('1M=99'), [], from, new Date('2028-05-01T00:00:00Z'));
+    const all = forecastBackups(policyOf('1M=99'), [], from, new Date('2028-05-01T00:00:00Z'));
     assert.deepEqual(madeOn(all), [
       '2027-12-31',
       '2028-01-31',
@@ -193,7 +193,7 @@ describe('which backups there will be', () => {
           }));
           const rhythm = given.schedules.some(({ interval }) => interval.endsWith('h')) ? 1 : 24;
           const until = from + hours * rhythm * 3_600_000;
-          const fast = forecast(given, existing, new Date(from), new Date(until));
+          const fast = forecastBackups(given, existing, new Date(from), new Date(until));
           const slow = slowForecast(given, existing, from, until);
           assert.deepEqual(
             fast.map((b) => [b.id, b.made.toISOString(), b.until?.toISOString()]),
@@ -217,8 +217,13 @@ describe('which backups there will be', () => {
         (daily, weekly, max, day) => {
           const date = new Date(FROM.getTime() + day * 86_400_000);
           const there = (d: number, cap: number) =>
-            present(
-              forecast({ ...policyOf(`1d=${d}`, `1w=${weekly}`), maxBackups: cap }, [], FROM, YEAR),
+            presentAt(
+              forecastBackups(
+                { ...policyOf(`1d=${d}`, `1w=${weekly}`), maxBackups: cap },
+                [],
+                FROM,
+                YEAR,
+              ),
               date,
             );
           const some = there(daily, max);
@@ -234,7 +239,7 @@ describe('which backups there will be', () => {
 
   it('a year of hours is told whole', () => {
     const policy = { ...policyOf('1h=720', '1d=365', '1M=12'), maxBackups: 500 };
-    const all = forecast(policy, [], FROM, YEAR);
+    const all = forecastBackups(policy, [], FROM, YEAR);
     assert.equal(all.length, 8761);
   });
 });

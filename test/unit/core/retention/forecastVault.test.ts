@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
-import { decide } from '../../../../src/core/retention/decide';
+import { decideRetention } from '../../../../src/core/retention/decide';
 import type { VaultRetention } from '../../../../src/core/config/policy';
 import {
   forecastVault,
   presentInVault,
-  sizeOfComing,
+  estimateBackupSize,
   storageAt,
 } from '../../../../src/core/retention/forecastVault';
 import type { VaultForecastBackup } from '../../../../src/core/retention/forecastVault';
-import { heldAt } from '../../../../src/core/retention/forecast';
-import { dueOf } from '../../../../src/core/schedule/planned';
-import type { Rhythm } from '../../../../src/core/schedule/moments';
+import { keepReasonsAt } from '../../../../src/core/retention/forecast';
+import { backupDueOf } from '../../../../src/core/schedule/planned';
+import type { ScheduleSettings } from '../../../../src/core/schedule/moments';
 import { backups, moments, policies } from './policies';
 
 const HOUR = 3_600_000;
@@ -26,15 +26,15 @@ function backup(created: string, more: Partial<PolicyBackup> = {}): PolicyBackup
 }
 
 /** Simulates the period: makes a backup whenever one is due, and prunes after each. */
-function lived(
-  policy: VaultRetention & Rhythm,
+function simulate(
+  policy: VaultRetention & ScheduleSettings,
   existing: readonly PolicyBackup[],
   [from, until]: [number, number],
 ): Map<number, string[]> {
   const states = new Map<number, string[]>();
   let all = [...existing];
   const prune = (time: number) => {
-    const { decisions } = decide(policy, all, new Date(time));
+    const { decisions } = decideRetention(policy, all, new Date(time));
     all = all.filter((_, at) => decisions[at]?.keep);
     states.set(time, all.map(({ id }) => id).sort());
   };
@@ -42,7 +42,7 @@ function lived(
   let served: number | undefined;
   const arrivals = existing.map(({ created }) => created).filter((time) => time > from);
   for (let time = from; time <= until;) {
-    const due = dueOf(policy, KEY, all, new Date(time));
+    const due = backupDueOf(policy, KEY, all, new Date(time));
     if (due?.due === true && due.since.getTime() !== served) {
       const made = { scheduled: true, pinned: false, missing: false, bytes: 100, alike: '' };
       all.push({ id: `${due.schedule}@${time}`, created: time, check: 'ok', ...made });
@@ -77,7 +77,7 @@ describe('Retention: what a vault will hold', () => {
       existing: PolicyBackup[],
       from: number,
       steps: number,
-      rhythm: Pick<Rhythm, 'at' | 'jitter'>,
+      rhythm: Pick<ScheduleSettings, 'at' | 'jitter'>,
     ) => {
       const policy = { ...retention, ...rhythm };
       const isNewestSound = existing
@@ -98,12 +98,12 @@ describe('Retention: what a vault will hold', () => {
       });
       // Leaves out future-dated damaged or missing backups. They would block pruning, which a forecast does not
       // predict.
-      const sound = existing.filter((one) => one.created <= from || isSound(one));
+      const sound = existing.filter((one) => one.created <= from || isIntact(one));
       const odd = existing.filter((one) => !sound.includes(one)).map(({ id }) => id);
-      for (const [time, ids] of lived(policy, sound, [from, until])) {
+      for (const [time, ids] of simulate(policy, sound, [from, until])) {
         assert.deepEqual(idsAt(all, time), [...ids, ...odd].sort(), new Date(time).toISOString());
         for (const one of presentInVault(all, new Date(time))) {
-          assert.ok(heldAt(one, new Date(time)).length > 0, one.id);
+          assert.ok(keepReasonsAt(one, new Date(time)).length > 0, one.id);
         }
       }
       for (const { until: end, why } of all) assert.equal(end === undefined, why === undefined);
@@ -136,8 +136,8 @@ describe('Retention: what a vault will hold', () => {
     const one = all.find(({ id }) => id === ahead.id);
     assert.ok(one);
     assert.equal(one.until?.toISOString(), '2026-11-25T02:00:00.000Z');
-    assert.deepEqual(heldAt(one, NOW).includes('future'), true);
-    assert.deepEqual(heldAt(one, new Date('2026-11-24T04:00:00Z')), ['1d']);
+    assert.deepEqual(keepReasonsAt(one, NOW).includes('future'), true);
+    assert.deepEqual(keepReasonsAt(one, new Date('2026-11-24T04:00:00Z')), ['1d']);
     assert.deepEqual(idsAt(all, NOW.getTime()), ['1d@1795348800000', ahead.id].sort());
   });
 
@@ -168,13 +168,17 @@ describe('Retention: what a vault will hold', () => {
       bytes.map((size, at) =>
         backup(new Date(NOW.getTime() - at * DAY).toISOString(), { bytes: size, scheduled }),
       );
-    assert.deepEqual(sizeOfComing([]), { bytes: 0, of: 'none', count: 0 });
-    assert.deepEqual(sizeOfComing(sized([10, 20, 31], false)), { bytes: 20, of: 'all', count: 3 });
+    assert.deepEqual(estimateBackupSize([]), { bytes: 0, of: 'none', count: 0 });
+    assert.deepEqual(estimateBackupSize(sized([10, 20, 31], false)), {
+      bytes: 20,
+      of: 'all',
+      count: 3,
+    });
     const ten = Array.from({ length: 10 }, () => 50);
     const many = [...sized([...ten, 9999], true), ...sized([1], false)];
-    assert.deepEqual(sizeOfComing(many), { bytes: 50, of: 'scheduled', count: 10 });
+    assert.deepEqual(estimateBackupSize(many), { bytes: 50, of: 'scheduled', count: 10 });
     const damaged = backup('2026-11-22T11:00:00Z', { bytes: 1, check: 'damaged' });
-    assert.equal(sizeOfComing([...many, damaged]).bytes, 50);
+    assert.equal(estimateBackupSize([...many, damaged]).bytes, 50);
 
     const policy = { schedules: [{ interval: '1d', count: 3 }] };
     const made = backup('2026-11-22T00:00:00Z', { bytes: 70 });
@@ -198,6 +202,6 @@ describe('Retention: what a vault will hold', () => {
   });
 });
 
-function isSound({ missing, check }: PolicyBackup): boolean {
+function isIntact({ missing, check }: PolicyBackup): boolean {
   return !missing && check !== 'damaged';
 }

@@ -5,9 +5,9 @@ import {
   bucketOf,
   compareIntervals,
   intervalProblem,
-  intervalWords,
+  formatInterval,
   parseInterval,
-  rhythmText,
+  formatIntervalText,
 } from '../../../../src/core/retention/interval';
 import type { Interval, IntervalUnit } from '../../../../src/core/retention/interval';
 
@@ -69,11 +69,11 @@ describe('an interval of a schedule', () => {
   });
 
   it('is told in words', () => {
-    assert.equal(intervalWords(interval('1d')), 'every day');
-    assert.equal(intervalWords(interval('6h')), 'every 6 hours');
-    assert.equal(intervalWords(interval('3M')), 'every 3 months');
-    assert.equal(rhythmText('5s'), 'every 5 seconds');
-    assert.equal(rhythmText('hourly'), 'hourly');
+    assert.equal(formatInterval(interval('1d')), 'every day');
+    assert.equal(formatInterval(interval('6h')), 'every 6 hours');
+    assert.equal(formatInterval(interval('3M')), 'every 3 months');
+    assert.equal(formatIntervalText('5s'), 'every 5 seconds');
+    assert.equal(formatIntervalText('hourly'), 'hourly');
   });
 
   it('months have their own length and give the day back that a short one took', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
-import { beforeDeletion } from '../../../../src/core/retention/guards';
+import { deletionWarnings } from '../../../../src/core/retention/guards';
 
 const NOW = new Date('2026-11-22T12:00:00Z');
 
@@ -20,16 +20,16 @@ describe('What is said before a backup is deleted by hand', () => {
     ];
     const all = [...others, backup('whole')];
     assert.match(
-      beforeDeletion('whole', all, NOW)[0]?.title ?? '',
+      deletionWarnings('whole', all, NOW)[0]?.title ?? '',
       /^This is the last backup of this cluster that can be restored/,
     );
-    for (const { id } of others) assert.deepEqual(beforeDeletion(id, all, NOW), []);
-    assert.deepEqual(beforeDeletion('whole', [...all, backup('another')], NOW), []);
+    for (const { id } of others) assert.deepEqual(deletionWarnings(id, all, NOW), []);
+    assert.deepEqual(deletionWarnings('whole', [...all, backup('another')], NOW), []);
   });
 
   it('that the cluster was last restored from it', () => {
     const all = [backup('a', { restored: 1 }), backup('b', { restored: 2 }), backup('c')];
-    assert.deepEqual(beforeDeletion('a', all, NOW), []);
-    assert.equal(beforeDeletion('b', all, NOW)[0]?.code, 'vault.lastRestored');
+    assert.deepEqual(deletionWarnings('a', all, NOW), []);
+    assert.equal(deletionWarnings('b', all, NOW)[0]?.code, 'vault.lastRestored');
   });
 });

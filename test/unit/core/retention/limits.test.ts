@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { forecast, present } from '../../../../src/core/retention/forecast';
-import { displacedByAnother } from '../../../../src/core/retention/limits';
+import { forecastBackups, presentAt } from '../../../../src/core/retention/forecast';
+import { displacedByNewBackup } from '../../../../src/core/retention/limits';
 
 const HOUR = 3_600_000;
 const NOW = Date.parse('2026-11-22T02:00:00Z');
@@ -15,7 +15,7 @@ describe('Retention: what goes for one more backup made by hand', () => {
   it('by its limit the oldest made by hand, by that of all the oldest of all, each said', () => {
     const backups = [made('new', 1, false), made('auto', 9, true), made('old', 5, false)];
     const told = (manualCount?: number, maxBackups?: number) =>
-      displacedByAnother(backups, {
+      displacedByNewBackup(backups, {
         ...(manualCount === undefined ? {} : { manualCount }),
         ...(maxBackups === undefined ? {} : { maxBackups }),
       }).map(({ backup, by }) => `${backup.id} by ${by}`);
@@ -33,7 +33,7 @@ describe('Retention: what goes for one more backup made by hand', () => {
 
   it('one without a time that can be read counts as the oldest', () => {
     const backups = [made('a', 5, false), { id: 'b', created: 'some day', automated: false }];
-    const [first] = displacedByAnother(backups, { manualCount: 2 });
+    const [first] = displacedByNewBackup(backups, { manualCount: 2 });
     assert.equal(first?.backup.id, 'b');
   });
 
@@ -50,7 +50,7 @@ describe('Retention: what goes for one more backup made by hand', () => {
             ...(manualCount === undefined ? {} : { manualCount }),
             ...(maxBackups === undefined ? {} : { maxBackups }),
           };
-          const gone = displacedByAnother(backups, limits).map(({ backup: { id } }) => id);
+          const gone = displacedByNewBackup(backups, limits).map(({ backup: { id } }) => id);
           const now = new Date(NOW);
           // A schedule that keeps every automated backup.
           const policy = {
@@ -59,8 +59,8 @@ describe('Retention: what goes for one more backup made by hand', () => {
               ? [{ interval: '1h', count: 9999 }]
               : [],
           };
-          const there = present(
-            forecast(policy, [...backups, made('another', 0, false)], now, now),
+          const there = presentAt(
+            forecastBackups(policy, [...backups, made('another', 0, false)], now, now),
             now,
           ).map(({ id }) => id);
           const expected = backups.map(({ id }) => id).filter((id) => !gone.includes(id));

@@ -11,10 +11,10 @@ describe('Retention: the order of backups', () => {
     );
     const run = (times: number[]) => {
       const all = times.map((time, at) => ({ id: `b${(at * 7) % 11}`, created: time }));
-      const { places, byAge } = sortedByAge(all);
+      const { positions, byAge } = sortedByAge(all);
       assert.deepEqual(byAge, [...all].sort(olderFirst));
       assert.deepEqual(
-        all.map((_, index) => byAge[places[index] as number]),
+        all.map((_, index) => byAge[positions[index] as number]),
         all,
       );
     };

@@ -84,6 +84,6 @@ export const backups: fc.Arbitrary<PolicyBackup[]> = fc
   );
 
 /** Intact backups of equal size, so that nothing blocks pruning. */
-export const soundBackups: fc.Arbitrary<PolicyBackup[]> = backups.map((all) =>
+export const intactBackups: fc.Arbitrary<PolicyBackup[]> = backups.map((all) =>
   all.map((one) => ({ ...one, check: 'ok' as const, missing: false, bytes: 100 })),
 );

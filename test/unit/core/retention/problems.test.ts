@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { goingSooner } from '../../../../src/core/retention/forecast';
+import { earlierDeletions } from '../../../../src/core/retention/forecast';
 import type { RetentionPolicy } from '../../../../src/core/retention/settings';
 import { policyProblems } from '../../../../src/core/retention/settings';
 
@@ -42,7 +42,7 @@ describe('which backups go sooner under another policy', () => {
   );
 
   it('each group is counted by itself', () => {
-    const going = goingSooner({ before: daily(4), after: daily(3) }, backups, { from, until });
+    const going = earlierDeletions({ before: daily(4), after: daily(3) }, backups, { from, until });
     const at = (id: string) => going.find(({ backup }) => backup.id === id);
     assert.equal(going.length, 8, 'each goes a day earlier');
     assert.equal(at('qa-19')?.after.getTime(), from.getTime());
@@ -52,7 +52,7 @@ describe('which backups go sooner under another policy', () => {
 
   it('a longer policy, or the same, lets none go', () => {
     for (const after of [daily(4), daily(9)]) {
-      assert.deepEqual(goingSooner({ before: daily(4), after }, backups, { from, until }), []);
+      assert.deepEqual(earlierDeletions({ before: daily(4), after }, backups, { from, until }), []);
     }
   });
 });

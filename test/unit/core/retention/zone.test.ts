@@ -7,7 +7,7 @@ import {
   startOfBucket,
 } from '../../../../src/core/retention/interval';
 import type { Interval } from '../../../../src/core/retention/interval';
-import { wallOf } from '../../../../src/core/retention/zone';
+import { toWallTime } from '../../../../src/core/retention/zone';
 import { moments, ZONES } from './policies';
 
 const interval = (text: string): Interval => {
@@ -42,7 +42,10 @@ describe('the calendar of a time zone', () => {
     // Asunción put its clocks forward at midnight.
     const asuncion = 'America/Asuncion';
     assert.equal(start('2023-10-01T12:00:00Z', '1d', asuncion), '2023-10-01T04:00:00Z');
-    assert.equal(iso(wallOf(Date.parse('2023-10-01T04:00:00Z'), asuncion)), '2023-10-01T01:00:00Z');
+    assert.equal(
+      iso(toWallTime(Date.parse('2023-10-01T04:00:00Z'), asuncion)),
+      '2023-10-01T01:00:00Z',
+    );
     // Samoa had no 30 December 2011.
     assert.equal(next('2011-12-30T09:00:00Z', '1d', 'Pacific/Apia'), '2011-12-30T10:00:00Z');
     assert.equal(next('2011-12-30T10:00:00Z', '1d', 'Pacific/Apia'), '2011-12-31T10:00:00Z');
@@ -55,7 +58,7 @@ describe('the calendar of a time zone', () => {
     // Kwajalein crossed the date line at midnight and had 30 September 1969 nearly twice.
     const kwajalein = 'Pacific/Kwajalein';
     assert.equal(next('1969-09-30T12:00:00Z', '1d', kwajalein), '1969-10-01T12:00:00Z');
-    const shown = wallOf(Date.parse('1969-10-01T00:30:00Z'), kwajalein);
+    const shown = toWallTime(Date.parse('1969-10-01T00:30:00Z'), kwajalein);
     assert.equal(iso(shown), '1969-09-30T23:59:59.999Z');
   });
 
@@ -92,7 +95,7 @@ describe('the calendar of a time zone', () => {
       }).format(time);
       const shown = Date.parse(`${written.replace(' ', 'T')}Z`) + (time % 1000);
       // Never earlier, and later only where the clock was put back less than an hour ago.
-      const wall = wallOf(time, zone);
+      const wall = toWallTime(time, zone);
       assert.ok(wall === shown || (wall > shown && wall - shown <= 3_600_000), written);
     };
     fc.assert(fc.property(moments, rhythms, fc.constantFrom(...ZONES), run), { numRuns: 500 });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
-import { dueOf } from '../../../../src/core/schedule/planned';
-import type { Rhythm } from '../../../../src/core/schedule/moments';
+import { backupDueOf } from '../../../../src/core/schedule/planned';
+import type { ScheduleSettings } from '../../../../src/core/schedule/moments';
 
 const made = (created: string, more: Partial<PolicyBackup> = {}): PolicyBackup => ({
   id: created,
@@ -15,20 +15,20 @@ const made = (created: string, more: Partial<PolicyBackup> = {}): PolicyBackup =
   alike: '',
   ...more,
 });
-const rhythm = (interval: string, more: Partial<Rhythm> = {}): Rhythm => ({
+const rhythm = (interval: string, more: Partial<ScheduleSettings> = {}): ScheduleSettings => ({
   schedules: [{ interval, count: 3 }],
   ...more,
 });
-function due(of: Rhythm, now: string, ...backups: PolicyBackup[]) {
-  const found = dueOf(of, 'vault/cluster', backups, new Date(now));
+function due(of: ScheduleSettings, now: string, ...backups: PolicyBackup[]) {
+  const found = backupDueOf(of, 'vault/cluster', backups, new Date(now));
   assert(found);
   return found;
 }
 /** Returns the next scheduled times after a time. */
-function moments(of: Rhythm, from: string, count: number, key = 'key'): string[] {
+function moments(of: ScheduleSettings, from: string, count: number, key = 'key'): string[] {
   const found: string[] = [];
   for (let now = new Date(from); found.length < count;) {
-    now = dueOf(of, key, [], now)?.next ?? new Date(NaN);
+    now = backupDueOf(of, key, [], now)?.next ?? new Date(NaN);
     found.push(now.toISOString().slice(0, 16));
   }
   return found;
@@ -36,12 +36,12 @@ function moments(of: Rhythm, from: string, count: number, key = 'key'): string[]
 
 describe('when a backup is due', () => {
   it('never, where no schedule makes any', () => {
-    assert.equal(dueOf({}, 'key', [], new Date()), undefined);
-    assert.equal(dueOf({ schedules: [] }, 'key', [], new Date()), undefined);
+    assert.equal(backupDueOf({}, 'key', [], new Date()), undefined);
+    assert.equal(backupDueOf({ schedules: [] }, 'key', [], new Date()), undefined);
   });
 
   it('at the beginning of each interval of the finest schedule, also after seconds and minutes', () => {
-    const of: Rhythm = {
+    const of: ScheduleSettings = {
       schedules: [
         { interval: '1d', count: 7 },
         { interval: '2h', count: 3 },
@@ -173,12 +173,12 @@ describe('when a backup is due: time zones', () => {
             at,
             ...(jitter === undefined ? {} : { jitter }),
           });
-          const { since, next } = dueOf(of, 'key', [], now) ?? assert.fail();
+          const { since, next } = backupDueOf(of, 'key', [], now) ?? assert.fail();
           assert(since <= now && now < next);
           // No scheduled time lies between the two, so both ends give the same result.
-          assert.deepEqual(dueOf(of, 'key', [], since)?.next, next);
-          assert.deepEqual(dueOf(of, 'key', [], new Date(next.getTime() - 1))?.since, since);
-          assert.deepEqual(dueOf(of, 'key', [], next)?.since, next);
+          assert.deepEqual(backupDueOf(of, 'key', [], since)?.next, next);
+          assert.deepEqual(backupDueOf(of, 'key', [], new Date(next.getTime() - 1))?.since, since);
+          assert.deepEqual(backupDueOf(of, 'key', [], next)?.since, next);
         },
       ),
       { numRuns: 500 },

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { addressText, isLocal, parseAddress } from '../../../../src/systems/consul/address';
+import { addressText, isLocalAddress, parseAddress } from '../../../../src/systems/consul/address';
 import { isClusterBackupError } from '../../../../src/core/errors';
 
 describe('the address of a Consul agent', () => {
@@ -21,7 +21,7 @@ describe('the address of a Consul agent', () => {
       const address = parseAddress(text);
       assert.equal(address.tls, tls);
       assert.equal(addressText(address, tls ?? false), normalised);
-      assert.equal(isLocal(address), local);
+      assert.equal(isLocalAddress(address), local);
     });
   }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { compare, countByKind } from '../../../../src/core/contents/compare';
-import { search } from '../../../../src/core/contents/search';
+import { compareContents, countByKind } from '../../../../src/core/contents/compare';
+import { searchContents } from '../../../../src/core/contents/search';
 import type { Contents } from '../../../../src/core/ports';
 import { snapOf } from '../../../support/snapshots/archives';
 import { contentsOf } from '../../../support/snapshots/reading';
@@ -119,10 +119,10 @@ describe('the tree of a Consul snapshot', () => {
     assert.equal(seen.length, 4, 'two are the same token');
     const query = { limit: 10, by: 'value' as const };
     assert.deepEqual(
-      (await search(contents, secret, { ...query, secrets: false }, signal)).found,
+      (await searchContents(contents, secret, { ...query, secrets: false }, signal)).found,
       [],
     );
-    const { found } = await search(contents, secret, { ...query, secrets: true }, signal);
+    const { found } = await searchContents(contents, secret, { ...query, secrets: true }, signal);
     assert.deepEqual(
       found.map(({ path }) => path),
       seen,
@@ -159,7 +159,7 @@ describe('finding in it', () => {
     );
     const found = async (wanted: string, by?: 'path' | 'value') => {
       const query = { limit: 10, by, secrets: false };
-      return (await search(contents, wanted, query, signal)).found;
+      return (await searchContents(contents, wanted, query, signal)).found;
     };
     assert.deepEqual(await found('burst'), [
       { path: 'kv/app/Limits', kind: 'key', by: 'value' },
@@ -167,14 +167,14 @@ describe('finding in it', () => {
     ]);
     assert.deepEqual(await found('LIMITS'), [{ path: 'kv/app/Limits', kind: 'key', by: 'path' }]);
     assert.deepEqual(await found('Modify', 'value'), []);
-    const first = await search(contents, 'kv', { limit: 2, secrets: false }, signal);
+    const first = await searchContents(contents, 'kv', { limit: 2, secrets: false }, signal);
     assert.equal(first.next, 'kv/app/burst');
   });
 });
 
 describe('comparing two of them', () => {
   const differencesOf = async (before: Contents, after: Contents) =>
-    (await compare(before, after, { limit: Infinity }, signal)).differences;
+    (await compareContents(before, after, { limit: Infinity }, signal)).differences;
 
   it('names what was added, removed and changed, with counts by kind', async () => {
     const before = await holding(
@@ -201,8 +201,8 @@ describe('comparing two of them', () => {
       key: { added: 1, removed: 1, changed: 2 },
       node: { added: 0, removed: 1, changed: 0 },
     });
-    const first = await compare(before, after, { limit: 2 }, signal);
-    const rest = await compare(before, after, { limit: 9, from: first.next }, signal);
+    const first = await compareContents(before, after, { limit: 2 }, signal);
+    const rest = await compareContents(before, after, { limit: 9, from: first.next }, signal);
     assert.deepEqual([...first.differences, ...rest.differences], differences);
   });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import fc from 'fast-check';
-import { countItems } from '../../../../src/systems/consul/http';
+import { countJsonItems } from '../../../../src/systems/consul/http';
 
 function inPieces(text: string, size: number): Readable {
   const bytes = Buffer.from(text);
@@ -20,7 +20,7 @@ describe('counting the items of a JSON list as it passes', () => {
         fc.boolean(),
         async (value, size, spaced) => {
           const text = JSON.stringify(value, undefined, spaced ? 2 : undefined);
-          assert.equal(await countItems(inPieces(text, size)), Object.keys(value).length);
+          assert.equal(await countJsonItems(inPieces(text, size)), Object.keys(value).length);
         },
       ),
       { numRuns: 300 },
@@ -31,7 +31,7 @@ describe('counting the items of a JSON list as it passes', () => {
       fc.asyncProperty(fc.array(fc.jsonValue(), { minLength: 1 }), fc.nat(), async (value, at) => {
         const text = Buffer.from(JSON.stringify(value));
         const cut = Readable.from([text.subarray(0, at % text.length)]);
-        assert.equal(await countItems(cut), undefined);
+        assert.equal(await countJsonItems(cut), undefined);
       }),
     ));
 
@@ -51,7 +51,7 @@ describe('counting the items of a JSON list as it passes', () => {
     ['[1]]', undefined],
   ] as const) {
     it(`gives ${count ?? 'nothing'} for ${text}`, async () => {
-      assert.equal(await countItems(Readable.from([Buffer.from(text)])), count);
+      assert.equal(await countJsonItems(Readable.from([Buffer.from(text)])), count);
     });
   }
 });

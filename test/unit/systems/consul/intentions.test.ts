@@ -15,7 +15,7 @@ type Source = Record<string, string> & { ID?: string; Meta?: never };
  * A mock of the intentions API of Consul 1.9 and later, based on its source: agent/intentions_endpoint.go for paths,
  * parameters and responses, agent/consul/intention_endpoint.go and agent/consul/state/intention.go for errors.
  */
-class IntentionsStandIn {
+class MockIntentions {
   /** Configuration entries of kind service-intentions, by `namespace/destination`. */
   readonly entries = new Map<string, { index: number; sources: Source[] }>();
   private index = 10;
@@ -92,8 +92,8 @@ describe('Intentions of a backup, put back into Consul from 1.9 on', () => {
   after(() => server.close());
 
   /** Plans and restores all intentions. `between` runs after the plan and before the restore. */
-  const putBack = async (
-    consul: IntentionsStandIn,
+  const restoreIntentions = async (
+    consul: MockIntentions,
     records: Record<string, unknown>[],
     between: () => void = () => undefined,
   ) => {
@@ -119,16 +119,16 @@ describe('Intentions of a backup, put back into Consul from 1.9 on', () => {
       await adapter.close();
     }
   };
-  const actions = (consul: IntentionsStandIn, space = 'default') =>
+  const actions = (consul: MockIntentions, space = 'default') =>
     consul
       .sources(space, 'db')
       .map((one) => `${one['SourceNS']}/${one['SourceName']} ${one['Action']}`);
 
   it('go by their names where they have no ids any more, several of one destination at once', async () => {
-    const consul = new IntentionsStandIn(false);
+    const consul = new MockIntentions(false);
     consul.set('default', 'db', [intention('web', 'allow'), intention('x', 'deny')]);
     const wanted = [intention('api', 'deny'), { ...intention('web', 'deny'), Meta: { by: 'me' } }];
-    const { changes, plan, results } = await putBack(consul, wanted);
+    const { changes, plan, results } = await restoreIntentions(consul, wanted);
     assert.deepEqual(plan, ['create intention/api/db', 'update intention/web/db']);
     assert.deepEqual(changes[1]?.differences, ['Action']);
     assert.match(changes[1].reason ?? '', /metadata is left out.*config\/service-intentions\/db/);
@@ -141,27 +141,27 @@ describe('Intentions of a backup, put back into Consul from 1.9 on', () => {
   });
 
   it('go by their ids as long as their entry has some, and keep their metadata', async () => {
-    const consul = new IntentionsStandIn(false);
+    const consul = new MockIntentions(false);
     consul.set('default', 'db', [{ ...intention('web', 'allow'), ID: 'one' }]);
     const wanted = [intention('api', 'deny'), { ...intention('web', 'deny'), Meta: { by: 'me' } }];
-    const { results } = await putBack(consul, wanted);
+    const { results } = await restoreIntentions(consul, wanted);
     assert.deepEqual(results, ['done', 'done']);
     const web = consul.sources('default', 'db').find(({ ID }) => ID === 'one');
     assert.deepEqual(web?.['Meta'], { by: 'me' });
   });
 
   it('are left alone where somebody wrote them since the plan', async () => {
-    const consul = new IntentionsStandIn(false);
+    const consul = new MockIntentions(false);
     consul.set('default', 'db', [intention('web', 'allow')]);
     const theirs = [intention('web', 'allow', { Description: 'mine' }) as Source];
     const write = () => consul.set('default', 'db', theirs);
-    const { results } = await putBack(consul, [intention('web', 'deny')], write);
+    const { results } = await restoreIntentions(consul, [intention('web', 'deny')], write);
     assert.deepEqual(results, ['failed']);
     assert.deepEqual(actions(consul), ['default/web allow']);
   });
 
   it('are told apart by their namespaces, and by the peer that they come from', async () => {
-    const consul = new IntentionsStandIn(true);
+    const consul = new MockIntentions(true);
     const peer = { ...intention('web', 'allow'), SourcePeer: 'other' };
     consul.set('default', 'db', [peer, intention('web', 'allow')]);
     consul.set('team', 'db', [intention('web', 'allow', { DestinationNS: 'team' })]);
@@ -170,7 +170,7 @@ describe('Intentions of a backup, put back into Consul from 1.9 on', () => {
       intention('web', 'deny', { DestinationNS: 'team' }),
       intention('web', 'deny', { SourceNS: 'team', DestinationNS: 'team' }),
     ];
-    const { plan, results } = await putBack(consul, wanted);
+    const { plan, results } = await restoreIntentions(consul, wanted);
     assert.deepEqual(plan.sort(), [
       'create intention/team%2Fweb/team%2Fdb',
       'leave intention/web/db',
@@ -183,7 +183,7 @@ describe('Intentions of a backup, put back into Consul from 1.9 on', () => {
 
   it('of a namespace can’t go where there are none', async () => {
     const wanted = [intention('web', 'deny', { SourceNS: 'team' })];
-    const { changes } = await putBack(new IntentionsStandIn(false), wanted);
+    const { changes } = await restoreIntentions(new MockIntentions(false), wanted);
     assert.equal(changes[0]?.action, 'cannot');
     assert.match(changes[0].reason ?? '', /Enterprise/);
   });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { toChecks } from '../../../../src/systems/consul/checkRestored';
-import type { TokenView } from '../../../../src/systems/consul/inventory';
-import { planItems } from '../../../../src/systems/consul/restorePlan';
-import type { CaView } from '../../../../src/systems/consul/restorePlan';
+import { compareCounts } from '../../../../src/systems/consul/checkRestored';
+import type { TokenAccess } from '../../../../src/systems/consul/inventory';
+import { restorePlanItems } from '../../../../src/systems/consul/restorePlan';
+import type { MeshCa } from '../../../../src/systems/consul/restorePlan';
 import type { ConsulStatus } from '../../../../src/systems/consul/status';
 import type { SnapshotReport } from '../../../../src/core/ports';
 
@@ -17,8 +17,8 @@ const healthy: ConsulStatus = {
   healthView: 'seen',
   serverIds: ['1'],
 };
-const manager: TokenView = { accessor: 'own', refused: false, aclEnabled: true, seesAll: true };
-const ca: CaView = { clusterId: 'cluster-a', activeRoot: 'aa:bb' };
+const manager: TokenAccess = { accessor: 'own', refused: false, aclEnabled: true, seesAll: true };
+const ca: MeshCa = { clusterId: 'cluster-a', activeRoot: 'aa:bb' };
 
 function report(more: Partial<SnapshotReport> = {}): SnapshotReport {
   return {
@@ -45,9 +45,9 @@ const withFacts = (facts: SnapshotReport['facts']) =>
   report({ facts: { ...report().facts, ...facts } });
 
 describe("Consul's lines of a restore plan", () => {
-  type Given = [SnapshotReport, ConsulStatus, TokenView, CaView | undefined];
+  type Given = [SnapshotReport, ConsulStatus, TokenAccess, MeshCa | undefined];
   const linesOf = (...[content, status, token, shown]: Given) =>
-    planItems(content, { status, token, ca: shown, live: {} });
+    restorePlanItems(content, { status, token, ca: shown, live: {} });
   const rows: [string, Given, Record<string, string>][] = [
     [
       'back to the same cluster',
@@ -164,8 +164,8 @@ describe("Consul's lines of a restore plan", () => {
 });
 
 describe('comparing a restored cluster with the snapshot', () => {
-  const find = (name: string, counts: Parameters<typeof toChecks>[1]) =>
-    toChecks(report(), counts).find((check) => check.name === name);
+  const find = (name: string, counts: Parameters<typeof compareCounts>[1]) =>
+    compareCounts(report(), counts).find((check) => check.name === name);
 
   it('tells what was found', () => {
     assert.deepEqual(find('KVS', { KVS: { count: 5, index: 90 } }), {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { planItems } from '../../../../src/systems/consul/restorePlan';
-import type { Target } from '../../../../src/systems/consul/restorePlan';
+import { restorePlanItems } from '../../../../src/systems/consul/restorePlan';
+import type { TargetState } from '../../../../src/systems/consul/restorePlan';
 import type { SnapshotReport } from '../../../../src/core/ports';
 
-const target: Target = {
+const target: TargetState = {
   status: {
     version: '1.8.7',
     health: 'healthy',
@@ -29,9 +29,10 @@ const content = (facts: SnapshotReport['facts'], server = 'id-1'): SnapshotRepor
 const line = (
   code: string,
   facts: SnapshotReport['facts'],
-  live: Target['live'],
+  live: TargetState['live'],
   server?: string,
-) => planItems(content(facts, server), { ...target, live }).find((item) => item.code === code);
+) =>
+  restorePlanItems(content(facts, server), { ...target, live }).find((item) => item.code === code);
 
 describe('what a restore brings back and what is there', () => {
   it('warns of a backup whose servers are all others', () => {

@@ -3,9 +3,9 @@ import { generateKeyPairSync } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { resolveDcos } from '../../../../src/systems/dcos/connections';
+import { resolveDcosTarget } from '../../../../src/systems/dcos/connections';
 import { dcosConnectionSchema } from '../../../../src/systems/dcos/definition';
-import { expiryOf, loginToken } from '../../../../src/systems/dcos/login';
+import { tokenExpiryOf, signLoginToken } from '../../../../src/systems/dcos/login';
 import { isClusterBackupError } from '../../../../src/core/errors';
 import { jwtPart, verifyJwt } from '../../../standins/dcos/jwt';
 
@@ -22,7 +22,7 @@ describe('DC/OS: how one logs in', () => {
   after(() => rm(folder, { recursive: true, force: true }));
 
   const resolve = (entry: Record<string, unknown>, secrets: Record<string, string> = {}) =>
-    resolveDcos(
+    resolveDcosTarget(
       { name: 'prod', system: 'dcos', connection: undefined, secrets },
       dcosConnectionSchema.parse({ address, ...entry }),
     );
@@ -105,13 +105,17 @@ describe('DC/OS: how one logs in', () => {
   it('shows a service account by a JWT of RS256 with uid and exp, 5 minutes from now', () => {
     const now = Date.now();
     for (const type of ['pkcs8', 'pkcs1'] as const) {
-      const token = loginToken('backup', String(privateKey.export({ type, format: 'pem' })), now);
+      const token = signLoginToken(
+        'backup',
+        String(privateKey.export({ type, format: 'pem' })),
+        now,
+      );
       assert.deepEqual(jwtPart(token, 0), { alg: 'RS256', typ: 'JWT' });
       const payload = verifyJwt(token, publicKey);
       assert.deepEqual(payload, { uid: 'backup', exp: Math.floor(now / 1000) + 300 });
-      assert.equal(expiryOf(token), (Math.floor(now / 1000) + 300) * 1000);
+      assert.equal(tokenExpiryOf(token), (Math.floor(now / 1000) + 300) * 1000);
     }
-    assert.equal(expiryOf('not a jwt'), undefined);
+    assert.equal(tokenExpiryOf('not a jwt'), undefined);
   });
 
   it('keeps the path of an address and its origin apart', async () => {

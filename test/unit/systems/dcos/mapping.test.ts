@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { atWork, hostedBackup, labelOf } from '../../../../src/systems/dcos/hostedBackup';
+import { findBusyBackup, toHostedBackup, labelOf } from '../../../../src/systems/dcos/hostedBackup';
 import { versionLines } from '../../../../src/systems/dcos/plans';
 import { RestoreWatch } from '../../../../src/systems/dcos/hosted';
-import { backupSchema, backupsSchema, errorWords } from '../../../../src/systems/dcos/wire';
+import { backupSchema, backupsSchema, dcosErrorText } from '../../../../src/systems/dcos/wire';
 
 const UUID = '0f8fad5b-d9cb-469f-a165-70867728950e';
 const ID = `nightly-${UUID}`;
@@ -18,7 +18,7 @@ const wire = (more: Record<string, unknown> = {}) =>
 
 describe('DC/OS: a backup as the service tells it', () => {
   it('is named by its label, and keeps every member it came with', () => {
-    const told = hostedBackup(wire({ size: 12, owner: { uid: 'me' }, empty: null }));
+    const told = toHostedBackup(wire({ size: 12, owner: { uid: 'me' }, empty: null }));
     assert.equal(told.id, ID);
     assert.equal(told.name, 'nightly');
     assert.equal(told.state, 'ready');
@@ -35,12 +35,12 @@ describe('DC/OS: a backup as the service tells it', () => {
   });
 
   it('may be nothing but an id, or say words that are not known', () => {
-    const bare = hostedBackup(backupSchema.parse({ id: 'foo' }));
+    const bare = toHostedBackup(backupSchema.parse({ id: 'foo' }));
     assert.equal(bare.name, 'foo');
     assert.equal(bare.state, 'unknown');
     assert.equal(bare.stateText, 'not reported');
     assert.match(String(bare.restore), /unknown/);
-    const odd = hostedBackup(
+    const odd = toHostedBackup(
       wire({ status: 'STATUS_PURGING', component_status: { marathon: 'STATUS_ERROR', x: 3 } }),
     );
     assert.equal(odd.state, 'unknown');
@@ -58,7 +58,7 @@ describe('DC/OS: a backup as the service tells it', () => {
 
   it('tells why it failed, under whatever name the reason stands', () => {
     for (const key of ['error', 'message', 'failureReason', 'whatever']) {
-      const failed = hostedBackup(
+      const failed = toHostedBackup(
         wire({
           status: 'STATUS_ERROR',
           component_status: { marathon: { status: 'STATUS_ERROR', [key]: 'no leader' } },
@@ -71,20 +71,20 @@ describe('DC/OS: a backup as the service tells it', () => {
       // The failure does not hide any facts.
       assert.ok(failed.facts.some(([name]) => name === `marathon: ${key}`));
     }
-    const above = hostedBackup(wire({ status: 'STATUS_ERROR', errors: ['disk full', 'x'] }));
+    const above = toHostedBackup(wire({ status: 'STATUS_ERROR', errors: ['disk full', 'x'] }));
     assert.equal(above.error, 'disk full; x');
-    assert.equal(hostedBackup(wire({ status: 'STATUS_ERROR' })).error, undefined);
+    assert.equal(toHostedBackup(wire({ status: 'STATUS_ERROR' })).error, undefined);
   });
 
   it('has restores, told as an object, as a list, or by a key', () => {
     const marathon = { component_status: { marathon: { status: 'STATUS_RESTORING' } } };
-    const [one] = hostedBackup(wire({ restores: marathon })).restores ?? [];
+    const [one] = toHostedBackup(wire({ restores: marathon })).restores ?? [];
     assert.equal(one?.state, 'restoring');
     assert.equal(one.stateText, 'marathon STATUS_RESTORING');
     assert.deepEqual(one.parts, [
       { name: 'marathon', state: 'restoring', stateText: 'STATUS_RESTORING' },
     ]);
-    const list = hostedBackup(
+    const list = toHostedBackup(
       wire({
         restores: [
           { ...marathon, timestamp: '2020-01-01T00:00:00.2Z' },
@@ -103,22 +103,26 @@ describe('DC/OS: a backup as the service tells it', () => {
     assert.equal(list.restores[2]?.error, 'marathon: gone');
     // Without times, the last one in the list counts as the newest.
     const untimed = wire({ restores: [{ status: 'STATUS_ERROR' }, { status: 'STATUS_READY' }] });
-    assert.equal(hostedBackup(untimed).restores?.[0]?.state, 'ready');
-    const byKey = hostedBackup(wire({ restores: { r1: { status: 'STATUS_READY', by: 'me' } } }));
+    assert.equal(toHostedBackup(untimed).restores?.[0]?.state, 'ready');
+    const byKey = toHostedBackup(wire({ restores: { r1: { status: 'STATUS_READY', by: 'me' } } }));
     assert.equal(byKey.restores?.[0]?.state, 'ready');
     assert.ok(byKey.facts.some(([name, value]) => name === 'restore r1: by' && value === 'me'));
     for (const odd of [null, 'x', 7, [], {}, ['x'], { a: 1 }]) {
-      assert.equal(hostedBackup(wire({ restores: odd })).restores, undefined, JSON.stringify(odd));
+      assert.equal(
+        toHostedBackup(wire({ restores: odd })).restores,
+        undefined,
+        JSON.stringify(odd),
+      );
     }
   });
 
   it('is at work also where only its restores say so', () => {
     const marathon = { component_status: { marathon: { status: 'STATUS_RESTORING' } } };
     const restoring = wire({ restores: marathon });
-    assert.equal(atWork([wire(), restoring])?.id, restoring.id);
-    assert.match(String(hostedBackup(restoring).restore), /being restored/);
-    assert.equal(atWork([wire(), wire({ status: 'STATUS_ERROR' })]), undefined);
-    assert.notEqual(atWork([wire({ status: 'STATUS_BACKING_UP' })]), undefined);
+    assert.equal(findBusyBackup([wire(), restoring])?.id, restoring.id);
+    assert.match(String(toHostedBackup(restoring).restore), /being restored/);
+    assert.equal(findBusyBackup([wire(), wire({ status: 'STATUS_ERROR' })]), undefined);
+    assert.notEqual(findBusyBackup([wire({ status: 'STATUS_BACKING_UP' })]), undefined);
   });
 
   it('has a label that may hold dashes itself', () => {
@@ -135,38 +139,38 @@ describe('DC/OS: what became of a restore', () => {
 
   it('is told by the restores where they tell of it, though the backup stays ready', () => {
     const watch = new RestoreWatch(wire());
-    assert.equal(watch.look(wire()), undefined);
-    assert.equal(watch.begun, false);
-    assert.equal(watch.look(wire(restores('STATUS_RESTORING'))), undefined);
-    assert.equal(watch.begun, true);
-    assert.equal(watch.look(wire(restores('STATUS_READY'))), 'ready');
+    assert.equal(watch.poll(wire()), undefined);
+    assert.equal(watch.hasStarted, false);
+    assert.equal(watch.poll(wire(restores('STATUS_RESTORING'))), undefined);
+    assert.equal(watch.hasStarted, true);
+    assert.equal(watch.poll(wire(restores('STATUS_READY'))), 'ready');
   });
 
   it('is not told by a restore before it', () => {
     const before = wire(restores('STATUS_READY'));
     const watch = new RestoreWatch(before);
-    assert.equal(watch.look(before), undefined);
-    assert.equal(watch.begun, false);
-    assert.equal(watch.look(wire(restores('STATUS_RESTORING'))), undefined);
+    assert.equal(watch.poll(before), undefined);
+    assert.equal(watch.hasStarted, false);
+    assert.equal(watch.poll(wire(restores('STATUS_RESTORING'))), undefined);
     // The same response as before, but it now describes another restore.
-    assert.equal(watch.look(before), 'ready');
+    assert.equal(watch.poll(before), 'ready');
   });
 
   it('is told by the backup’s own status where no restores ever come', () => {
     const watch = new RestoreWatch(wire());
-    assert.equal(watch.look(wire({ status: 'STATUS_RESTORING' })), undefined);
-    assert.equal(watch.look(wire()), 'ready');
+    assert.equal(watch.poll(wire({ status: 'STATUS_RESTORING' })), undefined);
+    assert.equal(watch.poll(wire()), 'ready');
     const failing = new RestoreWatch(wire());
-    failing.look(wire({ status: 'STATUS_RESTORING' }));
-    assert.equal(failing.look(wire({ status: 'STATUS_ERROR' })), 'failed');
+    failing.poll(wire({ status: 'STATUS_RESTORING' }));
+    assert.equal(failing.poll(wire({ status: 'STATUS_ERROR' })), 'failed');
   });
 
   it('is open while either of them is at it', () => {
     const watch = new RestoreWatch(wire());
     const both = { status: 'STATUS_RESTORING', ...restores('STATUS_READY') };
-    assert.equal(watch.look(wire(both)), undefined);
-    assert.equal(watch.look(wire(restores('STATUS_RESTORING'))), undefined);
-    assert.equal(watch.look(wire(restores('STATUS_ERROR', { error: 'x' }))), 'failed');
+    assert.equal(watch.poll(wire(both)), undefined);
+    assert.equal(watch.poll(wire(restores('STATUS_RESTORING'))), undefined);
+    assert.equal(watch.poll(wire(restores('STATUS_ERROR', { error: 'x' }))), 'failed');
   });
 
   it('names versions that differ, as far as both tell them', () => {
@@ -183,11 +187,11 @@ describe('DC/OS: what became of a restore', () => {
 
 describe('DC/OS: the words of a failure', () => {
   it('are found in each service’s form, and never in a page', () => {
-    assert.equal(errorWords('{"errors":["no such id","and more"]}'), 'no such id; and more');
-    assert.equal(errorWords('{"title":"Unauthorized","description":"no"}'), 'Unauthorized; no');
-    assert.equal(errorWords('{"message":"not found"}'), 'not found');
-    assert.equal(errorWords('<html>'), undefined);
-    assert.equal(errorWords('{}'), undefined);
-    assert.equal(errorWords('[]'), undefined);
+    assert.equal(dcosErrorText('{"errors":["no such id","and more"]}'), 'no such id; and more');
+    assert.equal(dcosErrorText('{"title":"Unauthorized","description":"no"}'), 'Unauthorized; no');
+    assert.equal(dcosErrorText('{"message":"not found"}'), 'not found');
+    assert.equal(dcosErrorText('<html>'), undefined);
+    assert.equal(dcosErrorText('{}'), undefined);
+    assert.equal(dcosErrorText('[]'), undefined);
   });
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { newestFirst, fullTime } from '../../../../src/systems/dcos/hostedBackup';
+import { newestFirst, toNanosecondTime } from '../../../../src/systems/dcos/hostedBackup';
 
 describe('DC/OS: times of nanoseconds', () => {
   it('keep all their digits, in UTC', () => {
@@ -10,14 +10,14 @@ describe('DC/OS: times of nanoseconds', () => {
       ['2019-03-19T00:36:41.5+01:30', '2019-03-18T23:06:41.500000000Z'],
       ['2019-03-18 23:06:41.836197172 +0000 UTC', '2019-03-18T23:06:41.836197172Z'],
     ] as const) {
-      assert.equal(fullTime(raw), full);
+      assert.equal(toNanosecondTime(raw), full);
       assert.equal(new Date(full).toISOString().slice(0, 19), full.slice(0, 19));
     }
   });
 
   it('are none where they are none', () => {
     for (const raw of ['', 'yesterday', '2019-13-45T00:00:00Z', '0001-01-01T00:00:00Z']) {
-      assert.equal(fullTime(raw), undefined, raw);
+      assert.equal(toNanosecondTime(raw), undefined, raw);
     }
   });
 

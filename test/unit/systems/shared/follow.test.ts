@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { follow } from '../../../../src/systems/shared/platformTask';
-import type { Followed } from '../../../../src/systems/shared/platformTask';
+import { pollUntilDone } from '../../../../src/systems/shared/platformTask';
+import type { PollOptions } from '../../../../src/systems/shared/platformTask';
 import { coreErrors } from '../../../../src/core/errors';
-import { fails } from '../../core/fakes';
+import { assertFails } from '../../core/fakes';
 
 /** The result of one poll. */
-type Look = string | Error;
+type PollResult = string | Error;
 
 describe('following what a platform does by itself', () => {
   let now: number;
@@ -19,17 +19,17 @@ describe('following what a platform does by itself', () => {
   });
 
   /** Time advances only during pauses. */
-  function run(looks: Look[], more: Partial<Followed<string>> = {}): Promise<string> {
+  function run(looks: PollResult[], more: Partial<PollOptions<string>> = {}): Promise<string> {
     let next = 0;
-    return follow<string>({
-      look: () => {
+    return pollUntilDone<string>({
+      poll: () => {
         const look = looks[Math.min(next++, looks.length - 1)] ?? '';
         return look instanceof Error ? Promise.reject(look) : Promise.resolve(look);
       },
       isOver: (seen) => seen === 'done',
-      passes: (error) => error instanceof Error && error.message === 'passing',
+      isTransient: (error) => error instanceof Error && error.message === 'passing',
       pauses: { first: 100, longest: 400 },
-      silence: 2000,
+      stallTimeoutMs: 2000,
       report: (each) => void told.push(each),
       silent: ({ seen, trouble }) =>
         new Error(`silent after ${seen ?? 'nothing'}, ${String(trouble)}`),
@@ -102,7 +102,7 @@ describe('following what a platform does by itself', () => {
   it('does not take the end that was seen before a failure for one', async () => {
     let looks = 0;
     const seen = await run(['half'], {
-      look: () => Promise.resolve(++looks < 3 ? 'half' : 'done'),
+      poll: () => Promise.resolve(++looks < 3 ? 'half' : 'done'),
     });
     assert.equal(seen, 'done');
     assert.equal(looks, 3);
@@ -123,15 +123,15 @@ describe('following what a platform does by itself', () => {
       report: () => setImmediate(() => stop.abort()),
       pause: undefined as never,
       pauses: { first: 60_000, longest: 60_000 },
-      silence: 600_000,
+      stallTimeoutMs: 600_000,
     });
-    const error = await fails(pausing, 'core.cancelled', /Left alone/);
+    const error = await assertFails(pausing, 'core.cancelled', /Left alone/);
     assert.equal(error.next, 'It goes on by itself.');
     const looking = run([coreErrors.cancelled({ message: 'Cancelled.' })], {
       cancelled,
       // Cancellation ends the polling even if every failure counts as temporary.
-      passes: () => true,
+      isTransient: () => true,
     });
-    await fails(looking, 'core.cancelled', /Left alone/);
+    await assertFails(looking, 'core.cancelled', /Left alone/);
   });
 });

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { HttpClient, HttpStatusError } from '../../../../src/systems/shared/http';
-import { retryAfter } from '../../../../src/systems/shared/retry';
+import { parseRetryAfter } from '../../../../src/systems/shared/retry';
 import { isClusterBackupError } from '../../../../src/core/errors';
 
 const forever = new AbortController().signal;
@@ -170,7 +170,7 @@ describe('the HTTP client', () => {
   it('refuses an answer that is longer than it may be', async () => {
     answer = (_, response) => response.end(Buffer.alloc(3000));
     const most = async (mostBytes: number) =>
-      (await client.get({ path: '/', signal: forever, mostBytes })).body.toArray();
+      (await client.get({ path: '/', signal: forever, maxBytes: mostBytes })).body.toArray();
     assert.equal(Buffer.concat((await most(3000)) as Buffer[]).length, 3000);
     await fails(most(2999), 'http.tooLarge');
   });
@@ -295,10 +295,10 @@ describe('the HTTP client', () => {
 describe('Retry-After', () => {
   it('is seconds or a date', () => {
     const now = Date.parse('2024-01-01T00:00:00Z');
-    assert.equal(retryAfter('3', now), 3000);
-    assert.equal(retryAfter('Mon, 01 Jan 2024 00:00:10 GMT', now), 10_000);
-    assert.equal(retryAfter('Mon, 01 Jan 2020 00:00:10 GMT', now), 0);
-    assert.equal(retryAfter('soon', now), undefined);
-    assert.equal(retryAfter(undefined, now), undefined);
+    assert.equal(parseRetryAfter('3', now), 3000);
+    assert.equal(parseRetryAfter('Mon, 01 Jan 2024 00:00:10 GMT', now), 10_000);
+    assert.equal(parseRetryAfter('Mon, 01 Jan 2020 00:00:10 GMT', now), 0);
+    assert.equal(parseRetryAfter('soon', now), undefined);
+    assert.equal(parseRetryAfter(undefined, now), undefined);
   });
 });

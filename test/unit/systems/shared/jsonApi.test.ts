@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import * as z from 'zod';
-import { isStatus, JsonApi } from '../../../../src/systems/shared/jsonApi';
-import { TokenKeeper } from '../../../../src/systems/shared/tokens';
+import { hasHttpStatus, JsonApi } from '../../../../src/systems/shared/jsonApi';
+import { TokenCache } from '../../../../src/systems/shared/tokens';
 import { errorTable } from '../../../../src/core/errors';
-import { fails } from '../../core/fakes';
+import { assertFails } from '../../core/fakes';
 import { ApiServer } from './apiServer';
 
 const forever = new AbortController().signal;
@@ -37,10 +37,10 @@ describe('the JSON API of a platform', () => {
         where: 'Thing "a"',
       },
       errors,
-      words: (text) => /"error":"([^"]*)"/.exec(text)?.[1],
+      parseErrorMessage: (text) => /"error":"([^"]*)"/.exec(text)?.[1],
       who: '"admin"',
       login: {
-        tokens: new TokenKeeper(() => Promise.resolve({ value: `token-${++logins}` }), 0),
+        tokens: new TokenCache(() => Promise.resolve({ value: `token-${++logins}` }), 0),
         header: (token) => ({ authorization: `token=${token}` }),
       },
       secrets: ['the password'],
@@ -84,16 +84,16 @@ describe('the JSON API of a platform', () => {
 
   it('is denied where the new token is refused as well', async () => {
     server.replies = [{ status: 401, body: '<html>who?</html>' }];
-    const error = await fails(get(), 'thing.denied', /"admin" is not logged in/);
+    const error = await assertFails(get(), 'thing.denied', /"admin" is not logged in/);
     assert.equal(server.seen.length, 2);
     assert.equal(logins, 2);
-    assert.ok(isStatus(error, 401));
-    assert.ok(!isStatus(error, 403));
+    assert.ok(hasHttpStatus(error, 401));
+    assert.ok(!hasHttpStatus(error, 403));
   });
 
   it('does not log in again where we may not do it', async () => {
     server.replies = [{ status: 403, body: { error: 'no right' } }];
-    await fails(
+    await assertFails(
       send(),
       'thing.denied',
       /"admin" does not have permission \(status 403: .*no right/,
@@ -127,8 +127,12 @@ describe('the JSON API of a platform', () => {
 
   it('does not wait for ever: who asks for more than half a minute is told of', async () => {
     server.replies = [{ status: 429, headers: { 'retry-after': '3600' }, body: { error: 'slow' } }];
-    await fails(send(), 'thing.limited', /did not list its things .*slow.* wait 3600 seconds/);
-    await fails(get(), 'thing.limited');
+    await assertFails(
+      send(),
+      'thing.limited',
+      /did not list its things .*slow.* wait 3600 seconds/,
+    );
+    await assertFails(get(), 'thing.limited');
     assert.equal(server.seen.length, 2);
   });
 
@@ -140,7 +144,7 @@ describe('the JSON API of a platform', () => {
         return { status: 429, headers: { 'retry-after': '29' } };
       },
     ];
-    await fails(send({ signal: stop.signal }), 'core.cancelled');
+    await assertFails(send({ signal: stop.signal }), 'core.cancelled');
     assert.equal(server.seen.length, 1);
   });
 
@@ -148,7 +152,7 @@ describe('the JSON API of a platform', () => {
     for (const status of [500, 502, 503, 504]) {
       server.seen.length = 0;
       server.replies = [{ status, headers: { 'retry-after': '0' }, body: { error: 'broken' } }];
-      await fails(send(), 'thing.failed', new RegExp(`status ${status}: broken`));
+      await assertFails(send(), 'thing.failed', new RegExp(`status ${status}: broken`));
       assert.equal(server.seen.length, 1);
     }
   });
@@ -164,23 +168,23 @@ describe('the JSON API of a platform', () => {
     assert.deepEqual(await get(), { name: 'x' });
     assert.equal(server.seen.length, 2);
     server.replies = [{ status: 500 }];
-    await fails(get(), 'thing.failed');
+    await assertFails(get(), 'thing.failed');
     assert.equal(server.seen.length, 3);
   });
 
   it('never shows a page of HTML, nor a secret', async () => {
     server.replies = [{ status: 500, body: ' <!DOCTYPE html><p>secret lore</p>' }];
-    const page = await fails(send(), 'thing.failed', /status 500: a page of HTML/);
+    const page = await assertFails(send(), 'thing.failed', /status 500: a page of HTML/);
     assert.doesNotMatch(page.message, /lore/);
     const text = 'the password and token-1,\n\n both';
     server.replies = [{ status: 400, body: { error: text } }, GOOD];
-    const told = await fails(send(), 'thing.refused', /both/);
+    const told = await assertFails(send(), 'thing.refused', /both/);
     assert.doesNotMatch(told.message, /the password|token-1|\n/);
     server.replies = [{ status: 400, body: { error: 'abc def is too short' } }];
-    const own = await fails(send({ secrets: ['abc def'] }), 'thing.refused', /is too short/);
+    const own = await assertFails(send({ secrets: ['abc def'] }), 'thing.refused', /is too short/);
     assert.doesNotMatch(own.message, /abc def/);
     server.replies = [{ status: 418, body: 'x'.repeat(5000) }];
-    const long = await fails(get(), 'thing.refused');
+    const long = await assertFails(get(), 'thing.refused');
     assert.ok(long.message.length < 500);
   });
 
@@ -191,16 +195,16 @@ describe('the JSON API of a platform', () => {
       [{ title: 'x' }, /JSON in an unknown format/],
     ] as const) {
       server.replies = [{ body }];
-      await fails(get(), 'thing.notApi', words);
-      await fails(send(), 'thing.notApi', words);
+      await assertFails(get(), 'thing.notApi', words);
+      await assertFails(send(), 'thing.notApi', words);
     }
   });
 
   it('tells what it knows nothing of apart from other refusals', async () => {
     server.replies = [{ status: 404 }];
-    await fails(get(), 'thing.unknown', /not found \(status 404/);
+    await assertFails(get(), 'thing.unknown', /not found \(status 404/);
     server.replies = [{ status: 409, body: { error: 'busy' } }];
-    await fails(send(), 'thing.refused', /status 409: busy/);
+    await assertFails(send(), 'thing.refused', /status 409: busy/);
   });
 
   it('sends the body of a DELETE with its length, and an empty POST with one of nothing', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { sharedTokens, TokenKeeper } from '../../../../src/systems/shared/tokens';
+import { sharedTokenCache, TokenCache } from '../../../../src/systems/shared/tokens';
 import type { Token } from '../../../../src/systems/shared/tokens';
-import { fails } from '../../core/fakes';
+import { assertFails } from '../../core/fakes';
 
 const forever = new AbortController().signal;
 
@@ -11,7 +11,7 @@ describe('a token that is renewed', () => {
   /** Produces the next token. Calls are counted. */
   let give: () => Promise<Token>;
   const keeper = (margin = 60) =>
-    new TokenKeeper(
+    new TokenCache(
       () => {
         asked++;
         return give();
@@ -81,11 +81,11 @@ describe('a token that is renewed', () => {
     const first = tokens.get(stop.signal);
     const second = tokens.get(forever);
     stop.abort();
-    await fails(first, 'core.cancelled');
+    await assertFails(first, 'core.cancelled');
     arrive({ value: 'late', expires: now + 900 });
     assert.equal(await second, 'late');
     assert.equal(asked, 1);
-    await fails(tokens.get(stop.signal), 'core.cancelled');
+    await assertFails(tokens.get(stop.signal), 'core.cancelled');
   });
 
   it('is asked for again after a failure', async () => {
@@ -124,14 +124,14 @@ describe('a token that is renewed', () => {
 
   it('is shared by who has the same credentials, and by nobody else', () => {
     const make = () => keeper();
-    const mine = sharedTokens(['test', 'https://a', 'user', 'secret'], make);
-    assert.equal(sharedTokens(['test', 'https://a', 'user', 'secret'], make), mine);
+    const mine = sharedTokenCache(['test', 'https://a', 'user', 'secret'], make);
+    assert.equal(sharedTokenCache(['test', 'https://a', 'user', 'secret'], make), mine);
     for (const other of [
       ['test', 'https://b', 'user', 'secret'],
       ['test', 'https://a', 'user', 'other'],
       ['test', 'https://a', 'users', 'ecret'],
     ]) {
-      assert.notEqual(sharedTokens(other, make), mine);
+      assert.notEqual(sharedTokenCache(other, make), mine);
     }
   });
 });

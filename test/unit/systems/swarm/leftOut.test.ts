@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import type { DockerEngine } from '../../../../src/systems/shared/docker/engine/engine';
 import type { ReachedEngines } from '../../../../src/systems/shared/docker/cluster/engines';
 import type { ClusterDefinitions } from '../../../../src/systems/swarm/definitions';
-import { unreached } from '../../../../src/systems/swarm/leftOut';
-import type { Chosen } from '../../../../src/systems/swarm/scope';
+import { leftOutUnreachable } from '../../../../src/systems/swarm/leftOut';
+import type { BackupSelection } from '../../../../src/systems/swarm/scope';
 
 const Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];
 const service = {
@@ -32,10 +32,10 @@ describe('Docker Swarm: what no engine was reached for', () => {
     } as unknown as ReachedEngines;
     const nodes = new Map([1, 2, 3].map((at) => [`n${at}`, `node${at}`]));
     const definitions = [service];
-    const { left, incomplete } = await unreached(
+    const { left, incomplete } = await leftOutUnreachable(
       reached,
       { definitions, nodes } as unknown as ClusterDefinitions,
-      { definitions } as unknown as Chosen,
+      { definitions } as unknown as BackupSelection,
       [],
       new AbortController().signal,
     );

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createPrivateKey } from 'node:crypto';
 import {
   isLockedKey,
-  openManagerKey,
+  decryptManagerKey,
 } from '../../../../src/systems/shared/docker/recovery/managerKey';
 
 /** From a throwaway test swarm: Docker 20.10.24, `swarm init --autolock`. */
@@ -21,7 +21,7 @@ QZ9sKxJs2243VNB9SReHcLbhSWn72tk7zpQ3xsJp04Cf
 
 describe('The key file of an autolocked manager', () => {
   it('is opened with the unlock key as Docker writes it without autolock', async () => {
-    const opened = await openManagerKey(LOCKED, UNLOCK_KEY);
+    const opened = await decryptManagerKey(LOCKED, UNLOCK_KEY);
     assert.equal(isLockedKey(LOCKED), true);
     assert.equal(isLockedKey(opened), false);
     assert.match(opened, /^-----BEGIN PRIVATE KEY-----\nkek-version: 0\nraft-dek: EiD/);
@@ -40,7 +40,7 @@ describe('The key file of an autolocked manager', () => {
   it('stays closed to another key, and to what is none', async () => {
     const other = `SWMKEY-1-${Buffer.alloc(32, 7).toString('base64').replace('=', '')}`;
     for (const key of [other, '', 'SWMKEY-1-', `${UNLOCK_KEY}x`, 'nonsense']) {
-      await assert.rejects(openManagerKey(LOCKED, key), (error: Error & { code?: string }) => {
+      await assert.rejects(decryptManagerKey(LOCKED, key), (error: Error & { code?: string }) => {
         assert.equal(error.code, 'recovery.wrongUnlockKey');
         assert.ok(key === '' || !error.message.includes(key));
         return true;
@@ -58,7 +58,11 @@ describe('The key file of an autolocked manager', () => {
       LOCKED.replace(/raft-dek: .*/, 'raft-dek: EP8B'),
     ];
     for (const text of damaged) {
-      await assert.rejects(openManagerKey(text, UNLOCK_KEY), { code: 'recovery.badKeyFile' }, text);
+      await assert.rejects(
+        decryptManagerKey(text, UNLOCK_KEY),
+        { code: 'recovery.badKeyFile' },
+        text,
+      );
     }
   });
 

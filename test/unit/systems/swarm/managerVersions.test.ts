@@ -3,7 +3,7 @@ import {
   newestManager,
   type NodeEngine,
 } from '../../../../src/systems/shared/docker/cluster/engines';
-import { newerManager } from '../../../../src/systems/swarm/definitions';
+import { newerManagerText } from '../../../../src/systems/swarm/definitions';
 
 const engine = (node: string, ServerVersion: string, manager = true) =>
   ({ node, manager, info: { ServerVersion } }) as NodeEngine;
@@ -30,9 +30,9 @@ describe('Docker Swarm: managers of different versions', () => {
 
   it('names a manager that knows settings which the asked one would drop', () => {
     const nodes = [node('one', '20.10.24'), node('two', '28.5.2')];
-    assert.match(newerManager('20.10.24', nodes) ?? '', /two runs Docker 28\.5\.2.*20\.10\.24/);
-    assert.equal(newerManager('28.5.1', nodes), undefined);
-    assert.equal(newerManager('20.10.24', [node('w', '28.5.2', 'worker')]), undefined);
-    assert.equal(newerManager(undefined, nodes), undefined);
+    assert.match(newerManagerText('20.10.24', nodes) ?? '', /two runs Docker 28\.5\.2.*20\.10\.24/);
+    assert.equal(newerManagerText('28.5.1', nodes), undefined);
+    assert.equal(newerManagerText('20.10.24', [node('w', '28.5.2', 'worker')]), undefined);
+    assert.equal(newerManagerText(undefined, nodes), undefined);
   });
 });

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { tmpdir } from 'node:os';
 import { planBackup } from '../../../../src/systems/swarm/backupPlan';
 import { waitFor } from '../../../../src/sandbox/parts/wait';
-import { standInEngine } from '../../../support/swarm/standInEngine';
+import { startMockEngine } from '../../../support/swarm/standInEngine';
 import { SwarmConnections } from '../../../../src/systems/swarm/connections';
 
 describe('Docker Swarm: the plan of a consistent backup', () => {
   /** Returns the requests that an engine gets for a swarm with that many services, in any order. */
-  async function askedFor(services: number): Promise<string[]> {
-    const engine = await standInEngine(services);
+  async function requestsFor(services: number): Promise<string[]> {
+    const engine = await startMockEngine(services);
     const cluster = {
       name: 'prod',
       system: 'swarm',
@@ -27,10 +27,10 @@ describe('Docker Swarm: the plan of a consistent backup', () => {
       assert.equal(plan.groups.length, services);
       assert.deepEqual(plan.incomplete, []);
       assert.equal(plan.size(), undefined, 'nothing waits for the sizes');
-      engine.tellSizes();
+      engine.releaseSizes();
       const size = await waitFor('the sizes', () => plan.size(), { timeoutMs: 5_000 });
       assert.equal(size, 10 * services);
-      return engine.asked.sort();
+      return engine.requestedPaths.sort();
     } finally {
       await connections.close();
       await engine.close();
@@ -38,6 +38,6 @@ describe('Docker Swarm: the plan of a consistent backup', () => {
   }
 
   it('asks an engine for three hundred services what it asks for three', async () => {
-    assert.deepEqual(await askedFor(300), await askedFor(3));
+    assert.deepEqual(await requestsFor(300), await requestsFor(3));
   });
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { EngineRequest } from '../../../../src/systems/shared/docker/engine/engine';
 import { EngineStatusError } from '../../../../src/systems/shared/docker/engine/errors';
-import { rebuildOn } from '../../../../src/systems/shared/docker/recovery/rebuild';
+import { rebuildSwarm } from '../../../../src/systems/shared/docker/recovery/rebuild';
 
 describe('An engine that is to make a new swarm of what it knows', () => {
   const at = { listen: '0.0.0.0:2377', address: '10.0.0.1' };
@@ -28,7 +28,7 @@ describe('An engine that is to make a new swarm of what it knows', () => {
     const slow = engine([held, bound]);
     setTimeout(() => cancel.abort(), 5);
     let waits = 0;
-    await rebuildOn(slow, at, cancel.signal, { pause: 10, waits: () => (waits += 1) });
+    await rebuildSwarm(slow, at, cancel.signal, { pause: 10, onRetry: () => (waits += 1) });
     assert.equal(slow.calls.length, 3);
     assert.equal(waits, 1);
     assert.ok(cancel.signal.aborted);
@@ -38,7 +38,7 @@ describe('An engine that is to make a new swarm of what it knows', () => {
     const other = new EngineStatusError(500, 'context deadline exceeded', '');
     const refusing = engine([other]);
     await assert.rejects(
-      rebuildOn(refusing, at, new AbortController().signal, { pause: 1 }),
+      rebuildSwarm(refusing, at, new AbortController().signal, { pause: 1 }),
       other,
     );
     assert.equal(refusing.calls.length, 1);
@@ -46,8 +46,8 @@ describe('An engine that is to make a new swarm of what it knows', () => {
 
   it('is told of with what to do by hand, where the files stay held', async () => {
     const stuck = engine(new Array<Error>(1000).fill(held));
-    const soon = { pause: 1, patience: 20 };
-    await assert.rejects(rebuildOn(stuck, at, new AbortController().signal, soon), {
+    const soon = { pause: 1, timeoutMs: 20 };
+    await assert.rejects(rebuildSwarm(stuck, at, new AbortController().signal, soon), {
       next: /no swarm; its data is whole\..*--force-new-cluster --advertise-addr 10\.0\.0\.1/,
     });
   });

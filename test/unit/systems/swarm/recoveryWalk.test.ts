@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { SwarmNode } from '../../../../src/systems/shared/docker/cluster/wire';
-import { walkOf } from '../../../../src/systems/shared/docker/recovery/steps';
+import { planRecovery } from '../../../../src/systems/shared/docker/recovery/steps';
 import {
   hasQuorum,
-  type SeenEngine,
+  type SurveyedEngine,
   type Survey,
 } from '../../../../src/systems/shared/docker/recovery/survey';
 import type { Recovery, RecoveryStep } from '../../../../src/core/recovery';
@@ -13,7 +13,7 @@ import type { Recovery, RecoveryStep } from '../../../../src/core/recovery';
 const ADDRESSES = ['10.199.0.1', '10.199.0.2', '10.199.0.3'];
 const REMOTE = ADDRESSES.map((address, i) => ({ id: `id${i + 1}`, address: `${address}:2377` }));
 
-function engine(number: number, change: Partial<SeenEngine> = {}): SeenEngine {
+function engine(number: number, change: Partial<SurveyedEngine> = {}): SurveyedEngine {
   return {
     where: `unix:///run/${number}.sock`,
     name: `node${number}`,
@@ -28,7 +28,7 @@ function engine(number: number, change: Partial<SeenEngine> = {}): SeenEngine {
   };
 }
 
-const silent = (number: number): SeenEngine => ({
+const silent = (number: number): SurveyedEngine => ({
   where: `node${number}`,
   name: `node${number}`,
   reason: 'no connection',
@@ -56,7 +56,7 @@ function node(
   };
 }
 
-function survey(engines: SeenEngine[], more: Partial<Survey> = {}): Survey {
+function survey(engines: SurveyedEngine[], more: Partial<Survey> = {}): Survey {
   const lead = engines.find(hasQuorum);
   return {
     engines,
@@ -77,7 +77,9 @@ const states = (walk: Recovery) => Object.fromEntries(walk.steps.map((s) => [s.i
 describe('The walk back from lost quorum, worked out from what was seen', () => {
   it('has nothing to do where all is well', () => {
     const nodes = [node(1, 'reachable'), node(2, 'reachable'), node(3, 'reachable')];
-    const walk = walkOf(survey([engine(1, { nodes }), engine(2, { nodes }), engine(3, { nodes })]));
+    const walk = planRecovery(
+      survey([engine(1, { nodes }), engine(2, { nodes }), engine(3, { nodes })]),
+    );
     assert.equal(walk.state, 'healthy');
     assert.deepEqual(
       walk.steps.filter((s) => s.state === 'next' || s.state === 'waiting'),
@@ -86,7 +88,7 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
   });
 
   it('offers to rebuild on the one that is left, and nothing that comes later', () => {
-    const walk = walkOf(survey([engine(1, { error: 'no leader' }), silent(2), silent(3)]));
+    const walk = planRecovery(survey([engine(1, { error: 'no leader' }), silent(2), silent(3)]));
     assert.equal(walk.state, 'lost');
     assert.deepEqual(states(walk), {
       look: 'done',
@@ -115,7 +117,7 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
   it('does not take the word of a leader that has just lost the others', () => {
     const nodes = [node(1, 'reachable'), node(2, 'unreachable'), node(3, 'unreachable')];
     assert.equal(hasQuorum({ nodes }), false);
-    const walk = walkOf(survey([engine(1, { nodes }), silent(2), silent(3)]));
+    const walk = planRecovery(survey([engine(1, { nodes }), silent(2), silent(3)]));
     assert.equal(walk.state, 'lost');
     assert.equal(hasQuorum({ nodes: nodes.slice(0, 1) }), true);
     assert.equal(hasQuorum({ nodes: [] }), false);
@@ -124,7 +126,7 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
   });
 
   it('asks on which manager where several are left', () => {
-    const walk = walkOf(survey([engine(1), engine(2), silent(3), silent(3)]));
+    const walk = planRecovery(survey([engine(1), engine(2), silent(3), silent(3)]));
     const [question] = step(walk, 'forceNewCluster').questions ?? [];
     assert.deepEqual(
       question?.options?.map((o) => o.label),
@@ -134,7 +136,7 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
 
   it('refuses a rebuild while a manager that is not the first has a quorum', () => {
     const nodes = [node(1, 'unreachable'), node(2, 'reachable'), node(3, 'reachable')];
-    const walk = walkOf(survey([engine(1), engine(2, { nodes }), engine(3, { nodes })]));
+    const walk = planRecovery(survey([engine(1), engine(2, { nodes }), engine(3, { nodes })]));
     assert.equal(step(walk, 'forceNewCluster').state, 'done');
     assert.match(step(walk, 'forceNewCluster').reason ?? '', /2 of 3 managers/);
     assert.equal(step(walk, 'removeOld').state, 'optional');
@@ -146,7 +148,7 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
       const { nodeId: _id, ...rest } = { ...engine(n), ...locked };
       return { ...rest, remoteManagers: [] };
     });
-    const walk = walkOf(survey([...engines, silent(3)]));
+    const walk = planRecovery(survey([...engines, silent(3)]));
     assert.equal(step(walk, 'unlock').state, 'next');
     assert.equal(step(walk, 'forceNewCluster').state, 'waiting');
     assert.deepEqual(
@@ -160,7 +162,7 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
 
   it('keeps the entry of an old manager that lives until it has joined, and removes the dead', () => {
     const nodes = [node(1, 'reachable'), node(2, undefined), node(3, undefined)];
-    const walk = walkOf(survey([engine(1, { nodes }), engine(2), silent(3)]));
+    const walk = planRecovery(survey([engine(1, { nodes }), engine(2), silent(3)]));
     assert.equal(walk.state, 'degraded');
     assert.deepEqual(step(walk, 'removeOld').facts, [['node3', 'down']]);
     assert.deepEqual(step(walk, 'removeOld').commands, ['docker node rm --force id3']);
@@ -175,7 +177,7 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
 
   it('demotes a member that is away before it removes it, and only if asked', () => {
     const nodes = [node(1, 'reachable'), node(2, 'reachable'), node(3, 'unreachable')];
-    const walk = walkOf(survey([engine(1, { nodes }), engine(2, { nodes }), silent(3)]));
+    const walk = planRecovery(survey([engine(1, { nodes }), engine(2, { nodes }), silent(3)]));
     assert.equal(step(walk, 'removeOld').state, 'optional');
     assert.deepEqual(step(walk, 'removeOld').commands, [
       'docker node demote id3',
@@ -186,7 +188,7 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
 
   it('tells of the way out of the trap and of the cold way where no manager is left', () => {
     const idle = engine(1, { state: 'inactive', manager: false, remoteManagers: [] });
-    const walk = walkOf(survey([idle, silent(2)]));
+    const walk = planRecovery(survey([idle, silent(2)]));
     const cold = step(walk, 'cold');
     assert.equal(cold.state, 'next');
     assert.equal(cold.automatic, false);
@@ -194,13 +196,13 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
     assert.equal(step(walk, 'forceNewCluster').state, 'waiting');
     const worker = engine(1, { manager: false });
     assert.match(
-      step(walkOf(survey([worker])), 'forceNewCluster').reason ?? '',
+      step(planRecovery(survey([worker])), 'forceNewCluster').reason ?? '',
       /A worker can’t be used/,
     );
   });
 
   it('can only look where nobody answers', () => {
-    const walk = walkOf(survey([silent(1), silent(2)]));
+    const walk = planRecovery(survey([silent(1), silent(2)]));
     assert.equal(step(walk, 'look').state, 'next');
     assert.deepEqual(
       walk.steps.filter((s) => s.automatic && (s.state === 'next' || s.state === 'optional')),
@@ -214,7 +216,7 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
       { name: 'once', job: true, running: 0, desired: 1 },
       { name: 'api', job: false, running: 1, desired: 2 },
     ];
-    const walk = walkOf(survey([engine(1, { nodes })], { services }));
+    const walk = planRecovery(survey([engine(1, { nodes })], { services }));
     assert.match(walk.summary, /not at full strength: api\.$/);
     assert.deepEqual(step(walk, 'healthy').facts?.at(-1), ['api', '1 of 2 tasks']);
   });
@@ -224,7 +226,7 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
       rootDir: '/mnt/big disk',
       name: "it's; reboot\nhalt",
     });
-    const { commands } = step(walkOf(survey([odd])), 'copyRaft');
+    const { commands } = step(planRecovery(survey([odd])), 'copyRaft');
     assert.ok(commands.includes("# on it's; reboot halt"), commands.join('\n'));
     assert.ok(
       commands.some((one) =>

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { lostItems } from '../../../../src/systems/swarm/restore/lostData';
+import { lostDataNotices } from '../../../../src/systems/swarm/restore/lostData';
 import { planObjects } from '../../../../src/systems/swarm/restore/planner';
 import type { VolumeState } from '../../../../src/systems/swarm/restore/model';
 import { definitionsOf } from '../../../support/swarm/definitions';
@@ -262,7 +262,7 @@ describe('the plan of a swarm restore', () => {
       assert.match(plan?.reason ?? '', /The service db is stopped/);
       const unnamed = { node: 'node1', name: 'a'.repeat(64), path: '/cache' };
       const live = inUse({ unnamedVolumes: new Map([['db', [unnamed]]]) });
-      const [item] = lostItems(plan === undefined ? [] : [plan], live);
+      const [item] = lostDataNotices(plan === undefined ? [] : [plan], live);
       assert.equal(item?.severity, 'warning');
       assert.match(item.detail ?? '', /db at \/cache on node1/);
       // A container that belongs to no service must not be stopped.

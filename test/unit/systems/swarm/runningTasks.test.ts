@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { ReachedEngines } from '../../../../src/systems/shared/docker/cluster/engines';
 import type { DockerEngine } from '../../../../src/systems/shared/docker/engine/engine';
-import { runningTasks } from '../../../../src/systems/swarm/runningTasks';
+import { listRunningTasks } from '../../../../src/systems/swarm/runningTasks';
 
 const task = (node: string, state = 'running') => ({
   ServiceID: 'db',
@@ -27,7 +27,7 @@ describe('The running tasks of a swarm', () => {
   const { signal } = new AbortController();
 
   it('are reached through the engine of their node, and have their secrets as files', async () => {
-    const tasks = await runningTasks(reachedWith('28.5.2'), signal);
+    const tasks = await listRunningTasks(reachedWith('28.5.2'), signal);
     assert.deepEqual(
       tasks.map(({ container, engine }) => [container, engine !== undefined]),
       [
@@ -39,7 +39,7 @@ describe('The running tasks of a swarm', () => {
   });
 
   it('are all reached through a controller of UCP or MKE', async () => {
-    const tasks = await runningTasks(reachedWith('ucp/3.2.5'), signal);
+    const tasks = await listRunningTasks(reachedWith('ucp/3.2.5'), signal);
     assert.ok(tasks.every(({ engine }) => engine !== undefined));
   });
 });

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { SwarmContentsReader } from '../../../../src/systems/swarm/contents/reader';
-import { SwarmTexts } from '../../../../src/systems/swarm/archive/texts';
+import { SwarmTextsReader } from '../../../../src/systems/swarm/archive/texts';
 import { readSwarmHead } from '../../../../src/systems/swarm/archive/walkArchive';
 import { Readable } from 'node:stream';
-import { memoryScratch } from '../../../support/snapshots/reading';
+import { memoryTempFile } from '../../../support/snapshots/reading';
 import { swarmArchive } from '../../../support/snapshots/swarm';
 
 const OPTIONS = { type: 'cifs', device: '//me:s3cret@nas/s', o: 'username=me,password=s3cret' };
@@ -23,14 +23,14 @@ describe('a volume on a share with a password', () => {
   });
 
   it('is shown without it, until somebody asks for secrets', async () => {
-    const reader = new SwarmContentsReader(memoryScratch(), () => Promise.resolve());
+    const reader = new SwarmContentsReader(memoryTempFile(), () => Promise.resolve());
     await reader.push(bytes);
     await reader.finish();
     const thing = reader.contents().find('volume/node1/nas');
     const masked = await thing?.content(false);
     const whole = await thing?.content(true);
     assert.equal(masked?.masked, true);
-    assert.equal(thing?.holds(Buffer.from('s3cret'), false), false);
+    assert.equal(thing?.contains(Buffer.from('s3cret'), false), false);
     const { Options } = JSON.parse(masked.bytes.toString()) as { Options: typeof OPTIONS };
     const [device, o] = ['//me:********@nas/s', 'username=me,password=********'];
     assert.deepEqual(Options, { device, o, type: 'cifs' });
@@ -38,7 +38,7 @@ describe('a volume on a share with a password', () => {
   });
 
   it('is opened without it as a document, in every form', async () => {
-    const texts = new SwarmTexts();
+    const texts = new SwarmTextsReader();
     await texts.push(bytes);
     await texts.finish();
     for (const as of ['json', 'portable'] as const) {

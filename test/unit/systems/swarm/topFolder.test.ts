@@ -62,7 +62,10 @@ describe('moving a tar from ./ to v/', () => {
       ],
     );
     // Strictly read, checksums included.
-    const reader = new TarReader({ entry: () => undefined }, { what: 'It', filled: true });
+    const reader = new TarReader(
+      { entry: () => undefined },
+      { what: 'It', allowTrailingZeros: true },
+    );
     reader.push(result);
     reader.finish();
   });

@@ -1,16 +1,23 @@
 import assert from 'node:assert/strict';
 import type { RestoreChoices } from '../../../../src/core/model';
-import type { Source, Target, VolumeState } from '../../../../src/systems/swarm/restore/model';
-import { nameVolumes, servicesToName } from '../../../../src/systems/swarm/restore/nameVolumes';
+import type {
+  RestoreSource,
+  RestoreTarget,
+  VolumeState,
+} from '../../../../src/systems/swarm/restore/model';
+import {
+  nameUnnamedVolumes,
+  servicesToName,
+} from '../../../../src/systems/swarm/restore/nameVolumes';
 import { planObjects } from '../../../../src/systems/swarm/restore/planner';
-import { mountsOf } from '../../../../src/systems/swarm/restore/unnamed';
-import { slotOf, type MountedBy } from '../../../../src/systems/swarm/unnamedVolumes';
+import { serviceMounts } from '../../../../src/systems/swarm/restore/unnamed';
+import { taskSlotOf, type MountedBy } from '../../../../src/systems/swarm/unnamedVolumes';
 import { node, service, sourceWith, targetWith, volume } from '../../../support/swarm/restoring';
 
 const [A, B] = ['a'.repeat(64), 'b'.repeat(64)];
 
 /** A backup of the service `store`, whose tasks had unnamed volumes at /data/db. */
-function backupOf(users: Record<string, MountedBy>, replicas = 1): Source {
+function backupOf(users: Record<string, MountedBy>, replicas = 1): RestoreSource {
   const source = sourceWith({
     nodes: [node('node1')],
     volumes: Object.keys(users).map((name) =>
@@ -33,19 +40,19 @@ const db = (slot?: number): MountedBy => ({
 
 /** Like `planWith`, but without requests to engines. */
 function plan(
-  source: Source,
-  target: Target,
+  source: RestoreSource,
+  target: RestoreTarget,
   choices: RestoreChoices = {},
   states: Record<string, VolumeState> = {},
 ) {
   const input = { source, target, choices, payloads: {} };
   const facts = { images: new Map(), contents: new Map(Object.entries(states)) };
   const services = servicesToName(input, planObjects({ ...input, facts }));
-  const named = nameVolumes(input, services);
+  const named = nameUnnamedVolumes(input, services);
   const changes = planObjects({ ...input, source: named, facts });
   const byId = Object.fromEntries(changes.map((change) => [change.id, change]));
   const store = named.definitions.find(({ id }) => id === 'service/store');
-  return { byId, mounts: store === undefined ? [] : mountsOf(store), named };
+  return { byId, mounts: store === undefined ? [] : serviceMounts(store), named };
 }
 
 describe('unnamed volumes of a swarm', () => {
@@ -145,7 +152,7 @@ describe('unnamed volumes of a swarm', () => {
   });
 
   it('are told apart by the names of tasks', () => {
-    assert.equal(slotOf('store.12.k3xabcdefghijklmnopqrstuv'), 12);
-    assert.equal(slotOf('store.k3xabcdefghijklmnopqrstuv.abc'), undefined);
+    assert.equal(taskSlotOf('store.12.k3xabcdefghijklmnopqrstuv'), 12);
+    assert.equal(taskSlotOf('store.k3xabcdefghijklmnopqrstuv.abc'), undefined);
   });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { ReachedEngines } from '../../../../src/systems/shared/docker/cluster/engines';
-import { volumeSizes } from '../../../../src/systems/swarm/volumes';
+import { readVolumeSizes } from '../../../../src/systems/swarm/volumes';
 import type {
   DockerEngine,
   EngineRequest,
@@ -27,7 +27,7 @@ describe('Docker Swarm: the sizes of volumes', () => {
         },
       } as unknown as DockerEngine;
       const reached = { all: [{ engine, node: 'node1' }] } as unknown as ReachedEngines;
-      const sizes = await volumeSizes(reached, new Map(), 1, new AbortController().signal);
+      const sizes = await readVolumeSizes(reached, new Map(), 1, new AbortController().signal);
       assert.deepEqual([...sizes], [['volume/node1/data', { bytes: 42, users: 2 }]]);
       assert.deepEqual(asked[0]?.query, { type: 'volume', verbose: true });
     });

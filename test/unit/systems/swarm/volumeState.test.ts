@@ -2,12 +2,13 @@ import assert from 'node:assert/strict';
 import { buffer } from 'node:stream/consumers';
 import { Readable } from 'node:stream';
 import { pack } from 'tar-stream';
-import { stateOf } from '../../../../src/systems/swarm/restore/volumeState';
-import { refused } from '../../../support/refused';
+import { compareVolumeTar } from '../../../../src/systems/swarm/restore/volumeState';
+import { expectError } from '../../../support/refused';
 
 describe('What a volume holds that is there already', () => {
   const content = { folder: 'volumes/node1/data', sha256: 'other', bytes: 1 << 20 };
-  const look = (tar: Buffer) => stateOf(Readable.from([tar]), 'data', content, () => undefined);
+  const look = (tar: Buffer) =>
+    compareVolumeTar(Readable.from([tar]), 'data', content, () => undefined);
 
   async function tarOf(...files: string[]): Promise<Buffer> {
     const tar = pack();
@@ -21,6 +22,6 @@ describe('What a volume holds that is there already', () => {
     assert.equal(await look(await tarOf()), 'empty');
     const full = await tarOf('./file');
     assert.equal(await look(full), 'differs');
-    await refused(look(full.subarray(0, 512)), 'snapshot.truncated');
+    await expectError(look(full.subarray(0, 512)), 'snapshot.truncated');
   });
 });

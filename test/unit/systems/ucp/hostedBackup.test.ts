@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { apiBackupsSchema, createdSchema, errorWords } from '../../../../src/systems/ucp/apiWire';
+import { apiBackupsSchema, createdSchema, ucpErrorText } from '../../../../src/systems/ucp/apiWire';
 import type { ApiBackup } from '../../../../src/systems/ucp/apiWire';
-import { hostedBackup, placeOf, stateOf } from '../../../../src/systems/ucp/hostedBackup';
-import { fileNameFor } from '../../../../src/systems/ucp/hostedCreate';
-import { singleFile } from '../../../../src/systems/shared/tar/singleFile';
+import { toHostedBackup, fileLocationOf, stateOf } from '../../../../src/systems/ucp/hostedBackup';
+import { uniqueFileName } from '../../../../src/systems/ucp/hostedCreate';
+import { extractSingleFile } from '../../../../src/systems/shared/tar/singleFile';
 import { tarWith } from '../../../support/snapshots/swarm';
 
 const WIRE = {
@@ -41,22 +41,22 @@ describe('what the HTTP API of UCP says of a backup', () => {
     assert.equal(createdSchema.parse({ backup_id: 'x' }), 'x');
     assert.equal(createdSchema.parse({ ok: true }), undefined);
     assert.equal(
-      errorWords('{"errors":[{"message":"a","detail":"b"},{"message":"c"}]}'),
+      ucpErrorText('{"errors":[{"message":"a","detail":"b"},{"message":"c"}]}'),
       'a: b; c',
     );
-    assert.equal(errorWords('no JSON'), undefined);
+    assert.equal(ucpErrorText('no JSON'), undefined);
   });
 
   it('is told in the words of all systems', () => {
-    const told = hostedBackup(read(WIRE), 'It is not finished.');
+    const told = toHostedBackup(read(WIRE), 'It is not finished.');
     assert.equal(told.state, 'inProgress');
     assert.equal(told.where, 'manager1:/backups');
     assert.equal(told.finished, undefined);
-    assert.equal(hostedBackup(read({ ...WIRE, backupState: 'NEW' }), '').state, 'unknown');
+    assert.equal(toHostedBackup(read({ ...WIRE, backupState: 'NEW' }), '').state, 'unknown');
   });
 
   it('says where its file lies, and nothing that leads elsewhere is followed', () => {
-    const place = (more: object) => placeOf(read({ ...WIRE, ...more }));
+    const place = (more: object) => fileLocationOf(read({ ...WIRE, ...more }));
     assert.deepEqual(place({}), { folder: '/backups', name: 'a.tar' });
     assert.deepEqual(place({ backupPath: '/backups/' }), { folder: '/backups', name: 'a.tar' });
     assert.deepEqual(place({ backupPath: '/b/a.tar' }), { folder: '/b', name: 'a.tar' });
@@ -76,7 +76,7 @@ describe('what the HTTP API of UCP says of a backup', () => {
 
   it('is given a name that is not there yet', () => {
     const now = new Date('2026-11-21T12:00:00.500Z');
-    const name = (taken: string[], label?: string) => fileNameFor('prod', now, label, taken);
+    const name = (taken: string[], label?: string) => uniqueFileName('prod', now, label, taken);
     assert.equal(name([]), 'prod-20261121T120000Z.tar');
     assert.equal(name([], 'abc'), 'prod-20261121T120000Z-abc.tar');
     const taken = ['PROD-20261121T120000Z.tar', 'prod-20261121T120000Z-2.tar'];
@@ -96,12 +96,12 @@ describe('the one file of a tar', () => {
     const content = 'what is in it\n'.repeat(1000);
     const tar = await tarWith([{ name: 'a.tar', content }]);
     for (const size of [1, 511, 512, 513, 70_000]) {
-      const file = await singleFile(pieces(tar, size), 'The tar');
+      const file = await extractSingleFile(pieces(tar, size), 'The tar');
       assert.equal(file.size, content.length);
       assert.ok(file.head.length > 0 && content.startsWith(file.head.toString()));
       assert.equal((await buffer(file.stream)).toString(), content);
     }
-    const empty = await singleFile(
+    const empty = await extractSingleFile(
       pieces(await tarWith([{ name: 'a.tar', content: '' }]), 512),
       'The tar',
     );
@@ -112,7 +112,7 @@ describe('the one file of a tar', () => {
   it('is refused where there is another thing, several, or none, and where the tar ends early', async () => {
     const code = async (bytes: Buffer): Promise<unknown> => {
       try {
-        await buffer((await singleFile(pieces(bytes, 1000), 'The tar')).stream);
+        await buffer((await extractSingleFile(pieces(bytes, 1000), 'The tar')).stream);
         return undefined;
       } catch (error) {
         return (error as { code?: unknown }).code;
@@ -132,7 +132,7 @@ describe('the one file of a tar', () => {
   it('lets go of the tar when it is let go', async () => {
     const tar = await tarWith([{ name: 'a', content: 'x'.repeat(5_000_000) }]);
     const source = pieces(tar, 10_000);
-    const { stream } = await singleFile(source, 'The tar');
+    const { stream } = await extractSingleFile(source, 'The tar');
     stream.destroy();
     await new Promise((resolve) => source.once('close', resolve));
     assert.ok(source.destroyed);

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { ucpConnectionSchema } from '../../../../src/systems/ucp/definition';
-import { hostedLines } from '../../../../src/systems/ucp/hostedCreate';
-import { versionOf } from '../../../../src/systems/ucp/versions';
+import { hostedBackupLines } from '../../../../src/systems/ucp/hostedCreate';
+import { resolveUcpVersion } from '../../../../src/systems/ucp/versions';
 
 const lines = (version: string, encryptedBy: 'us' | 'product', passphrase?: string, on?: string) =>
-  hostedLines(
+  hostedBackupLines(
     { connection: ucpConnectionSchema.parse({ encryptedBy }) },
     {
       ...(passphrase === undefined ? {} : { encryption: { kind: 'passphrase', passphrase } }),
       ...(on === undefined ? {} : { on }),
     },
-    versionOf(version),
+    resolveUcpVersion(version),
   ).map(({ severity, code }) => `${severity} ${code}`);
 
 describe('What is said before a backup over the HTTP API', () => {

@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict';
-import { candidates, hindrance, pick } from '../../../../src/systems/ucp/managers';
+import {
+  backupCandidates,
+  findManagerProblem,
+  chooseBackupManager,
+} from '../../../../src/systems/ucp/managers';
 import type { UcpManager, UcpManagers } from '../../../../src/systems/ucp/managers';
 
 const up = { version: '3.2.4', status: 'Up 3 hours (healthy)', running: true, healthy: true };
@@ -37,8 +41,11 @@ describe('The manager that takes the backup', () => {
   const leader = manager('one', { leader: true });
 
   it('is not the leader where there is a choice', () => {
-    assert.equal(pick(cluster(leader, manager('two'), manager('three')), undefined).name, 'two');
-    assert.equal(pick(cluster(leader), undefined).name, 'one');
+    assert.equal(
+      chooseBackupManager(cluster(leader, manager('two'), manager('three')), undefined).name,
+      'two',
+    );
+    assert.equal(chooseBackupManager(cluster(leader), undefined).name, 'one');
   });
 
   it('is a healthy one, and the leader before one that is not', () => {
@@ -48,17 +55,17 @@ describe('The manager that takes the backup', () => {
       manager('three', { controller: down }),
       manager('four', { reachable: false }),
     );
-    assert.equal(pick(found, undefined).name, 'one');
+    assert.equal(chooseBackupManager(found, undefined).name, 'one');
     assert.deepEqual(
-      candidates(found).map(({ name }) => name),
+      backupCandidates(found).map(({ name }) => name),
       ['one', 'two', 'three', 'four'],
     );
   });
 
   it('is the one that was asked for, though it be the leader or ill', () => {
     const found = cluster(leader, manager('two'), manager('three', { controller: ill }));
-    assert.equal(pick(found, 'one').name, 'one');
-    assert.equal(pick(found, 'three').name, 'three');
+    assert.equal(chooseBackupManager(found, 'one').name, 'one');
+    assert.equal(chooseBackupManager(found, 'three').name, 'three');
   });
 
   it('has to be known, reached, and have UCP on it', () => {
@@ -68,25 +75,33 @@ describe('The manager that takes the backup', () => {
       manager('bare', { controller: undefined }),
     );
     assert.equal(
-      code(() => pick(found, 'nobody')),
+      code(() => chooseBackupManager(found, 'nobody')),
       'ucp.unknownManager',
     );
     for (const name of ['far', 'bare']) {
       assert.equal(
-        code(() => pick(found, name)),
+        code(() => chooseBackupManager(found, name)),
         'ucp.noManager',
       );
     }
     assert.equal(
-      code(() => pick(cluster(manager('bare', { controller: undefined })), undefined)),
+      code(() =>
+        chooseBackupManager(cluster(manager('bare', { controller: undefined })), undefined),
+      ),
       'ucp.notInstalled',
     );
   });
 
   it('says what is wrong with one', () => {
-    assert.equal(hindrance(manager('two')), undefined);
-    assert.match(hindrance(manager('two', { controller: ill })) ?? '', /not healthy.*unhealthy/);
-    assert.match(hindrance(manager('two', { controller: down })) ?? '', /is not running.*Exited/);
-    assert.match(hindrance(manager('two', { reachable: false })) ?? '', /can't reach two/);
+    assert.equal(findManagerProblem(manager('two')), undefined);
+    assert.match(
+      findManagerProblem(manager('two', { controller: ill })) ?? '',
+      /not healthy.*unhealthy/,
+    );
+    assert.match(
+      findManagerProblem(manager('two', { controller: down })) ?? '',
+      /is not running.*Exited/,
+    );
+    assert.match(findManagerProblem(manager('two', { reachable: false })) ?? '', /can't reach two/);
   });
 });

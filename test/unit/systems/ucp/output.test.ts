@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { ProductLog, parseLogLine, phaseOf } from '../../../../src/systems/ucp/output';
+import { UcpCommandLog, parseLogLine, phaseOf } from '../../../../src/systems/ucp/output';
 import type { LogLine } from '../../../../src/systems/ucp/output';
 
 describe('The log of UCP and MKE', () => {
@@ -103,7 +103,7 @@ describe('The log of UCP and MKE', () => {
   });
 });
 
-function open(): { log: ProductLog; told: LogLine[] } {
+function open(): { log: UcpCommandLog; told: LogLine[] } {
   const told: LogLine[] = [];
-  return { log: new ProductLog([], (line) => told.push(line)), told };
+  return { log: new UcpCommandLog([], (line) => told.push(line)), told };
 }

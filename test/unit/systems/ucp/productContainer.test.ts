@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { DockerEngine } from '../../../../src/systems/shared/docker/engine/engine';
 import type { NodeEngine } from '../../../../src/systems/shared/docker/cluster/engines';
-import { ProductContainer } from '../../../../src/systems/ucp/productContainer';
-import { versionOf } from '../../../../src/systems/ucp/versions';
+import { UcpCommandContainer } from '../../../../src/systems/ucp/productContainer';
+import { resolveUcpVersion } from '../../../../src/systems/ucp/versions';
 
 interface Created {
   Tty: boolean;
@@ -20,9 +20,9 @@ async function created(...SecurityOptions: string[]): Promise<Created> {
     }) as unknown as DockerEngine['json'],
   };
   const on = { node: 'one', engine, info: { SecurityOptions } } as unknown as NodeEngine;
-  const version = versionOf('3.2.6');
+  const version = resolveUcpVersion('3.2.6');
   const command = { version, command: 'backup', args: [], secrets: [], purpose: 'test' };
-  assert.equal(await new ProductContainer(on, command, 'run').create(), true);
+  assert.equal(await new UcpCommandContainer(on, command, 'run').create(), true);
   return asked ?? assert.fail('nothing was asked');
 }
 

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import type { PingedManager } from '../../../../src/systems/ucp/healthyManagers';
-import type { Pinged } from '../../../../src/systems/ucp/ping';
-import type { ProductSeen } from '../../../../src/systems/ucp/recoverySteps';
-import { joinSteps } from '../../../../src/systems/ucp/recoverySteps';
-import { walkOf } from '../../../../src/systems/shared/docker/recovery/steps';
-import type { SeenEngine, Survey } from '../../../../src/systems/shared/docker/recovery/survey';
+import type { PingResult } from '../../../../src/systems/ucp/ping';
+import type { UcpState } from '../../../../src/systems/ucp/recoverySteps';
+import { addUcpSteps } from '../../../../src/systems/ucp/recoverySteps';
+import { planRecovery } from '../../../../src/systems/shared/docker/recovery/steps';
+import type { SurveyedEngine, Survey } from '../../../../src/systems/shared/docker/recovery/survey';
 import type { Recovery } from '../../../../src/core/recovery';
 
-const orphan: SeenEngine = {
+const orphan: SurveyedEngine = {
   where: 'unix:///run/1.sock',
   name: 'node1',
   nodeId: 'id1',
@@ -16,7 +16,7 @@ const orphan: SeenEngine = {
   manager: true,
   remoteManagers: [],
 };
-const lead: SeenEngine = {
+const lead: SurveyedEngine = {
   ...orphan,
   nodes: [
     {
@@ -29,28 +29,28 @@ const lead: SeenEngine = {
     },
   ],
 };
-const survey = (engine: SeenEngine): Survey => ({
+const survey = (engine: SurveyedEngine): Survey => ({
   engines: [engine],
   services: [{ name: 'web', job: false, running: 1, desired: 1 }],
   ...(engine === lead ? { lead, autolock: false } : {}),
 });
-const lost = walkOf(survey(orphan));
-const rebuilt = walkOf(survey(lead));
+const lost = planRecovery(survey(orphan));
+const rebuilt = planRecovery(survey(lead));
 
-const pinged = (answer: Pinged): PingedManager => ({
+const pinged = (answer: PingResult): PingedManager => ({
   name: 'node1',
   address: '10.0.0.1',
   isUp: true,
   answer,
 });
 
-function seen(change: Partial<ProductSeen> = {}): ProductSeen {
+function seen(change: Partial<UcpState> = {}): UcpState {
   return {
     node: 'node1',
     instance: 'swarm1',
     installed: { version: '3.2.6', containers: ['ucp-controller'], volumes: ['ucp-kv'] },
     images: [{ reference: 'docker/ucp:3.2.6', version: '3.2.6' }],
-    health: { expected: [pinged({ state: 'healthy' })], left: [] },
+    health: { expected: [pinged({ state: 'healthy' })], skipped: [] },
     nodes: [{ name: 'node1', role: 'manager', state: 'ready' }],
     ...change,
   };
@@ -58,13 +58,13 @@ function seen(change: Partial<ProductSeen> = {}): ProductSeen {
 
 const bare = seen({
   installed: { containers: [], volumes: [] },
-  health: { expected: [], left: [] },
+  health: { expected: [], skipped: [] },
 });
 const ill = seen({
-  health: { expected: [pinged({ state: 'unhealthy', status: 500 })], left: [] },
+  health: { expected: [pinged({ state: 'unhealthy', status: 500 })], skipped: [] },
 });
 const mute = seen({
-  health: { expected: [pinged({ state: 'silent', reason: 'no route' })], left: [] },
+  health: { expected: [pinged({ state: 'silent', reason: 'no route' })], skipped: [] },
 });
 
 const own = (walk: Recovery) =>
@@ -79,7 +79,7 @@ const step = (walk: Recovery, id: string) => {
 
 describe('The walk back from lost quorum with UCP on the swarm', () => {
   it('has the documented steps in their order', () => {
-    const ids = joinSteps(lost, undefined).steps.map(({ id }) => id);
+    const ids = addUcpSteps(lost, undefined).steps.map(({ id }) => id);
     const documented = [
       ...['forceNewCluster', 'ucpBackup', 'ucpUninstall', 'ucpRestore'],
       ...['ucpHealthy', 'ucpNodes', 'removeOld', 'joinOthers'],
@@ -95,13 +95,13 @@ describe('The walk back from lost quorum with UCP on the swarm', () => {
   });
 
   it('waits with all of the product until there is a quorum', () => {
-    const walk = joinSteps(lost, undefined);
+    const walk = addUcpSteps(lost, undefined);
     assert.equal(walk.state, 'lost');
     assert.deepEqual(new Set(Object.values(own(walk))), new Set(['waiting']));
   });
 
   it('asks for an uninstallation where the product says that it is not well', () => {
-    const walk = joinSteps(rebuilt, ill);
+    const walk = addUcpSteps(rebuilt, ill);
     assert.deepEqual(own(walk), {
       ucpBackup: 'optional',
       ucpUninstall: 'next',
@@ -119,7 +119,7 @@ describe('The walk back from lost quorum with UCP on the swarm', () => {
   });
 
   it('does not push to uninstall what only can’t be asked from here', () => {
-    const walk = joinSteps(rebuilt, mute);
+    const walk = addUcpSteps(rebuilt, mute);
     assert.equal(own(walk)['ucpUninstall'], 'optional');
     assert.equal(own(walk)['ucpHealthy'], 'next');
     assert.match(
@@ -129,7 +129,7 @@ describe('The walk back from lost quorum with UCP on the swarm', () => {
   });
 
   it('asks for the restore where nothing is installed', () => {
-    const walk = joinSteps(rebuilt, bare);
+    const walk = addUcpSteps(rebuilt, bare);
     assert.deepEqual(own(walk), {
       ucpBackup: 'done',
       ucpUninstall: 'done',
@@ -142,7 +142,7 @@ describe('The walk back from lost quorum with UCP on the swarm', () => {
   });
 
   it('has nothing left to do where the product is healthy', () => {
-    const walk = joinSteps(rebuilt, seen());
+    const walk = addUcpSteps(rebuilt, seen());
     assert.deepEqual(own(walk), {
       ucpBackup: 'optional',
       ucpUninstall: 'optional',
@@ -157,17 +157,17 @@ describe('The walk back from lost quorum with UCP on the swarm', () => {
   it('asks which version left parts without a controller', () => {
     const parts = seen({
       installed: { containers: ['ucp-kv'], volumes: [] },
-      health: { expected: [], left: [] },
+      health: { expected: [], skipped: [] },
     });
-    const [question] = step(joinSteps(rebuilt, parts), 'ucpUninstall').questions ?? [];
+    const [question] = step(addUcpSteps(rebuilt, parts), 'ucpUninstall').questions ?? [];
     assert.deepEqual([question?.field, question?.value], ['version', '3.2.6']);
-    assert.equal(own(joinSteps(rebuilt, parts))['ucpUninstall'], 'next');
+    assert.equal(own(addUcpSteps(rebuilt, parts))['ucpUninstall'], 'next');
   });
 
   it('gives each family its own command of a backup', () => {
     const command = (version: string) =>
       step(
-        joinSteps(
+        addUcpSteps(
           rebuilt,
           seen({ installed: { version, containers: ['ucp-controller'], volumes: [] } }),
         ),
@@ -178,7 +178,7 @@ describe('The walk back from lost quorum with UCP on the swarm', () => {
   });
 
   it('hands nothing over that another entry’s backups are for', () => {
-    const walk = joinSteps(rebuilt, seen());
+    const walk = addUcpSteps(rebuilt, seen());
     for (const id of ['copyRaft', 'restore']) {
       assert.equal(step(walk, id).handover, undefined);
       assert.match(step(walk, id).detail, /"system": "swarm"/);

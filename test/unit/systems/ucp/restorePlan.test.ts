@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { repositoryFor, type ProductImage } from '../../../../src/systems/ucp/productImages';
+import { repositoryFor, type UcpImage } from '../../../../src/systems/ucp/productImages';
 import { restoreArguments } from '../../../../src/systems/ucp/restore';
 import type { RestoreFacts } from '../../../../src/systems/ucp/restoreFacts';
-import { decideImage, restores } from '../../../../src/systems/ucp/restoreImage';
-import { noSafetyBackup, planLines } from '../../../../src/systems/ucp/restoreLines';
+import { chooseRestoreImage, canRestore } from '../../../../src/systems/ucp/restoreImage';
+import { noSafetyBackupReason, ucpRestoreLines } from '../../../../src/systems/ucp/restoreLines';
 import {
   uninstallArguments,
   isUninstallChosen,
@@ -13,7 +13,7 @@ import type { PlanLine } from '../../../../src/core/plan';
 
 const KEY = `SWMKEY-1-${'A'.repeat(43)}`;
 
-const images = (...versions: string[]): ProductImage[] =>
+const images = (...versions: string[]): UcpImage[] =>
   versions.map((version) => ({
     version,
     reference: `${repositoryFor(version, undefined) ?? '?'}:${version}`,
@@ -43,17 +43,17 @@ function facts(change: Partial<RestoreFacts> = {}): RestoreFacts {
 }
 
 const told = (change: Partial<RestoreFacts>) =>
-  Object.fromEntries(planLines(facts(change)).map((line) => [line.code, line.severity]));
+  Object.fromEntries(ucpRestoreLines(facts(change)).map((line) => [line.code, line.severity]));
 
 function line(change: Partial<RestoreFacts>, code: string): PlanLine {
-  const lines = planLines(facts(change));
+  const lines = ucpRestoreLines(facts(change));
   const found = lines.find((one) => one.code === code);
   assert.ok(found, `${code} is not among ${lines.map((one) => one.code).join()}`);
   return found;
 }
 
 const blockers = (change: Partial<RestoreFacts>) =>
-  planLines(facts(change))
+  ucpRestoreLines(facts(change))
     .filter(({ severity }) => severity === 'blocker')
     .map(({ code }) => code);
 
@@ -68,7 +68,7 @@ describe('The plan of a restore of UCP', () => {
       'ucp.minimums': 'info',
       'ucp.notRestored': 'info',
     });
-    assert.match(noSafetyBackup(facts()) ?? '', /nothing to back up/);
+    assert.match(noSafetyBackupReason(facts()) ?? '', /nothing to back up/);
     assert.match(line({}, 'ucp.notRestored').title, /services.*networks.*secrets.*registry/);
   });
 
@@ -86,19 +86,19 @@ describe('The plan of a restore of UCP', () => {
       ['4.0.0', '3.8.1', false],
     ] as const) {
       it(`${image} ${expected ? 'restores' : 'does not restore'} a backup of ${backup}`, () => {
-        assert.equal(restores(image, backup), expected);
+        assert.equal(canRestore(image, backup), expected);
       });
     }
 
     it('takes the same version before a later patch, and offers what else is there', () => {
       const given = { images: images('3.2.5', '3.2.6', '3.2.8') };
-      assert.equal(decideImage(facts(given)).image?.reference, 'docker/ucp:3.2.6');
+      assert.equal(chooseRestoreImage(facts(given)).image?.reference, 'docker/ucp:3.2.6');
       const [question] = line(given, 'ucp.version').questions ?? [];
       assert.equal(question?.answer, 'image');
       assert.equal(question.value, 'docker/ucp:3.2.6');
       assert.equal(question.options?.length, 3);
       const chosen = { ...given, answers: { image: 'mirantis/ucp:3.2.8' } };
-      assert.equal(decideImage(facts(chosen)).image?.version, '3.2.8');
+      assert.equal(chooseRestoreImage(facts(chosen)).image?.version, '3.2.8');
       assert.equal(line(chosen, 'ucp.laterPatch').severity, 'warning');
     });
 
@@ -123,13 +123,13 @@ describe('The plan of a restore of UCP', () => {
       assert.equal(blocked.severity, 'blocker');
       assert.equal(blocked.acceptable, true);
       assert.deepEqual(
-        [decideImage(facts(given)).force, decideImage(facts(given)).image],
+        [chooseRestoreImage(facts(given)).force, chooseRestoreImage(facts(given)).image],
         [false, undefined],
       );
       const accepted = { ...given, accepted: new Set(['ucp.versionDiffers']) };
       assert.equal(line(accepted, 'ucp.versionDiffers').severity, 'warning');
       assert.equal(line(accepted, 'ucp.versionDiffers').acceptable, true);
-      assert.deepEqual(decideImage(facts(accepted)).force, true);
+      assert.deepEqual(chooseRestoreImage(facts(accepted)).force, true);
     });
 
     it('can not force what knows no --force', () => {
@@ -153,7 +153,7 @@ describe('The plan of a restore of UCP', () => {
       );
       const answered = { ...given, answers: { version: '3.1.7' } };
       assert.equal(line(answered, 'ucp.versionUnknown').severity, 'warning');
-      assert.equal(decideImage(facts(answered)).image?.version, '3.1.7');
+      assert.equal(chooseRestoreImage(facts(answered)).image?.version, '3.1.7');
       assert.deepEqual(blockers(answered), []);
     });
 
@@ -164,7 +164,7 @@ describe('The plan of a restore of UCP', () => {
       assert.match(missing.detail ?? '', /^A backup of 3\.2\.6 can be restored only by 3\.2\.6\. /);
       const chosen = { ...later, answers: { image: 'mirantis/ucp:3.2.8' } };
       assert.match(line(chosen, 'ucp.versionDiffers').detail ?? '', /only exactly 3\.2\.6/);
-      assert.equal(decideImage(facts({ images: images('3.2.8') })).image?.version, '3.2.8');
+      assert.equal(chooseRestoreImage(facts({ images: images('3.2.8') })).image?.version, '3.2.8');
     });
 
     it('restores none of 2.0, which does that itself', () => {
@@ -192,7 +192,7 @@ describe('The plan of a restore of UCP', () => {
         ['3.2.5'],
       );
       assert.deepEqual(blockers({ ...both, answers: { uninstall: '3.2.4' } }), ['ucp.installed']);
-      assert.equal(noSafetyBackup(facts(both)), undefined);
+      assert.equal(noSafetyBackupReason(facts(both)), undefined);
     });
 
     it('names it as destructive, with its own limit, once it is said', () => {
@@ -229,7 +229,7 @@ describe('The plan of a restore of UCP', () => {
       const parts = { installed: { containers: ['ucp-kv'], volumes: [] } };
       assert.deepEqual(blockers(parts), ['ucp.installed']);
       assert.deepEqual(blockers({ ...parts, answers: { uninstall: '3.2.6' } }), []);
-      assert.match(noSafetyBackup(facts(parts)) ?? '', /Only parts/);
+      assert.match(noSafetyBackupReason(facts(parts)) ?? '', /Only parts/);
     });
 
     it('warns of volumes that were left', () => {
@@ -286,7 +286,7 @@ describe('The plan of a restore of UCP', () => {
       const given = line({ swarm, unlockKey: KEY }, 'ucp.unlockKeyShown');
       assert.match(given.detail ?? '', /docker inspect/);
       assert.equal(
-        JSON.stringify(planLines(facts({ swarm, unlockKey: KEY }))).includes(KEY),
+        JSON.stringify(ucpRestoreLines(facts({ swarm, unlockKey: KEY }))).includes(KEY),
         false,
       );
     });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { backupArguments, versionOf } from '../../../../src/systems/ucp/versions';
+import { backupArguments, resolveUcpVersion } from '../../../../src/systems/ucp/versions';
 
 const table = [
   { text: '2.1.4', image: 'docker/ucp:2.1.4', id: true, stops: true, shortest: 1, rule: 'older' },
@@ -51,12 +51,12 @@ const long = 'twelve chars';
 describe('Versions of UCP and MKE', () => {
   for (const { text, image, id, stops, shortest, rule } of table) {
     it(`${text} takes its own options`, () => {
-      const version = versionOf(text);
+      const version = resolveUcpVersion(text);
       assert.equal(version.image, image);
-      assert.equal(version.stops, stops);
+      assert.equal(version.stopsContainers, stops);
       assert.equal(version.rule, rule);
-      assert.equal(version.passphraseLength, shortest);
-      assert.ok(version.described);
+      assert.equal(version.minPassphraseLength, shortest);
+      assert.ok(version.isDocumented);
       const own = id ? ['--jsonlog', '--id', 'abc'] : ['--jsonlog'];
       assert.deepEqual(backupArguments(version, { instance: 'abc', passphrase: undefined }), [
         ...own,
@@ -81,29 +81,32 @@ describe('Versions of UCP and MKE', () => {
   it('has its image where the vendor published it then', () => {
     const images = ['3.1.14', '3.1.15', '3.2.7', '3.2.8', '3.3.1', '3.3.2', '3.4.0', '3.0.17'];
     assert.deepEqual(
-      images.map((text) => versionOf(text).repository === 'mirantis/ucp'),
+      images.map((text) => resolveUcpVersion(text).repository === 'mirantis/ucp'),
       [false, true, false, true, false, true, true, false],
     );
   });
 
   it('takes the repository of the entry', () => {
-    assert.equal(versionOf('3.8.1', 'registry.local/ucp').image, 'registry.local/ucp:3.8.1');
+    assert.equal(
+      resolveUcpVersion('3.8.1', 'registry.local/ucp').image,
+      'registry.local/ucp:3.8.1',
+    );
   });
 
   it('names the product as its vendor does', () => {
-    assert.equal(versionOf('3.2.4').title, 'Docker UCP 3.2.4');
-    assert.equal(versionOf('v3.7.2-tp1').title, 'Mirantis MKE 3.7.2-tp1');
+    assert.equal(resolveUcpVersion('3.2.4').title, 'Docker UCP 3.2.4');
+    assert.equal(resolveUcpVersion('v3.7.2-tp1').title, 'Mirantis MKE 3.7.2-tp1');
   });
 
   it('says of a newer one that nobody described it', () => {
-    assert.equal(versionOf('3.10.0').described, false);
-    assert.equal(versionOf('3.10.0').choosesPassphrase, true);
+    assert.equal(resolveUcpVersion('3.10.0').isDocumented, false);
+    assert.equal(resolveUcpVersion('3.10.0').choosesPassphrase, true);
   });
 
   it('refuses what is another product, too old, or no version', () => {
     const code = (text: string): unknown => {
       try {
-        versionOf(text);
+        resolveUcpVersion(text);
         return undefined;
       } catch (error) {
         return (error as { code: string }).code;
@@ -119,7 +122,7 @@ describe('Versions of UCP and MKE', () => {
 
   it('asks for the instance where the product does', () => {
     assert.throws(() =>
-      backupArguments(versionOf('3.1.0'), { instance: undefined, passphrase: undefined }),
+      backupArguments(resolveUcpVersion('3.1.0'), { instance: undefined, passphrase: undefined }),
     );
   });
 });

@@ -25,7 +25,7 @@ describe('Upsun: the log of an activity', () => {
     // Cut off in the middle of a line.
     assert.deepEqual(reader.push(line('3', 'c').slice(0, 20)), []);
     assert.equal(reader.isSealed(), false);
-    reader.again();
+    reader.restart();
     const all = line('1', 'a') + line('2', 'b') + line('3', 'c') + SEAL;
     assert.deepEqual(reader.push(all), ['c']);
     assert.equal(reader.isSealed(), true);
@@ -34,9 +34,9 @@ describe('Upsun: the log of an activity', () => {
   it('does so without ids too, by counting', () => {
     const reader = new LogReader();
     assert.deepEqual(reader.push(line(undefined, 'x') + line(undefined, 'x')), ['x', 'x']);
-    reader.again();
+    reader.restart();
     assert.deepEqual(reader.push(line(undefined, 'x')), []);
-    reader.again();
+    reader.restart();
     const more = [1, 2, 3].map(() => line(undefined, 'x')).join('');
     assert.deepEqual(reader.push(more), ['x']);
   });
@@ -57,7 +57,7 @@ describe('Upsun: the log of an activity', () => {
   it('counts a line without an ID once, however often it is read', () => {
     const reader = new LogReader();
     for (let i = 0; i < 300; i++) {
-      reader.again();
+      reader.restart();
       reader.push(line(undefined, 'x'.repeat(1 << 16)));
     }
     assert.equal(reader.isFull(), false);

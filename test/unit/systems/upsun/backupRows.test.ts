@@ -1,11 +1,15 @@
 import assert from 'node:assert/strict';
-import { backupRow, newestFirst, runningRow } from '../../../../src/systems/upsun/backupRows';
+import {
+  toHostedBackup,
+  newestFirst,
+  activityToHostedBackup,
+} from '../../../../src/systems/upsun/backupRows';
 import {
   activitySchema,
   backupSchema,
   environmentSchema,
 } from '../../../../src/systems/upsun/wire';
-import { atText } from '../../../../src/systems/upsun/times';
+import { utcMinuteText } from '../../../../src/systems/upsun/times';
 
 const told = {
   id: '5ouvtgo4v75axijww7sqnftste',
@@ -25,7 +29,7 @@ const told = {
   automated: false,
 };
 const row = (more: Record<string, unknown> = {}) =>
-  backupRow(
+  toHostedBackup(
     backupSchema.parse({ ...told, ...more }),
     environmentSchema.parse({ id: 'main', title: 'The shop', type: 'production' }),
   );
@@ -57,7 +61,7 @@ describe('Upsun: a backup in the words of all systems', () => {
       ['Deployment', 'dep1'],
       ['Size of volumes', '4096 (the platform reports no unit)'],
       ['Size used', '1024 (the platform reports no unit)'],
-      ['Changed', atText(told.updated_at)],
+      ['Changed', utcMinuteText(told.updated_at)],
       ['Attribute reason', 'before the merge'],
       ['later', '{"field":1}'],
     ]);
@@ -84,7 +88,7 @@ describe('Upsun: a backup in the words of all systems', () => {
   });
 
   it('bears a platform that tells little', () => {
-    const one = backupRow(backupSchema.parse({ id: 'x' }), 'main');
+    const one = toHostedBackup(backupSchema.parse({ id: 'x' }), 'main');
     assert.equal(one.state, 'unknown');
     assert.equal(one.bytes, undefined);
     assert.equal(fact(one, 'Size used'), 'not reported');
@@ -96,13 +100,13 @@ describe('Upsun: a backup in the words of all systems', () => {
       type: 'environment.restore',
       state: 'pending',
     });
-    const one = backupRow(backupSchema.parse(told), 'main', activity);
+    const one = toHostedBackup(backupSchema.parse(told), 'main', activity);
     assert.deepEqual([one.state, one.stateText], ['restoring', 'pending']);
     assert.equal(one.restore, 'It is being restored.');
   });
 
   it('is shown while it is made, by its activity', () => {
-    const one = runningRow(
+    const one = activityToHostedBackup(
       activitySchema.parse({
         id: 'act1',
         type: 'environment.backup',

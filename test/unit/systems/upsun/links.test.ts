@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { pathOf, rebased, withoutQuery } from '../../../../src/systems/upsun/links';
+import { encodePath, linkToApiPath, withoutQuery } from '../../../../src/systems/upsun/links';
 
 describe('Upsun: links and paths', () => {
   it('keep the path of a link and forget its host', () => {
@@ -12,25 +12,28 @@ describe('Upsun: links and paths', () => {
       `https://user:secret@evil.example.com:8443/api${path}`,
       path,
     ]) {
-      assert.equal(rebased(href, ''), path, href);
+      assert.equal(linkToApiPath(href, ''), path, href);
     }
   });
 
   it('take off the prefix that our own address has', () => {
-    assert.equal(rebased('https://proxy.example.com/upsun/projects/p', '/upsun'), '/projects/p');
-    assert.equal(rebased('https://eu.platform.sh/api/projects/p', '/upsun'), '/projects/p');
-    assert.equal(rebased('https://proxy.example.com/upsunny/p', '/upsun'), '/upsunny/p');
+    assert.equal(
+      linkToApiPath('https://proxy.example.com/upsun/projects/p', '/upsun'),
+      '/projects/p',
+    );
+    assert.equal(linkToApiPath('https://eu.platform.sh/api/projects/p', '/upsun'), '/projects/p');
+    assert.equal(linkToApiPath('https://proxy.example.com/upsunny/p', '/upsun'), '/upsunny/p');
   });
 
   it('keep a query, and cut it off for a log', () => {
     const href = 'https://eu.platform.sh/api/projects/p/activities/a/logs?count=20&start_at=1';
-    assert.equal(rebased(href, ''), '/projects/p/activities/a/logs?count=20&start_at=1');
-    assert.equal(withoutQuery(rebased(href, '')), '/projects/p/activities/a/logs');
+    assert.equal(linkToApiPath(href, ''), '/projects/p/activities/a/logs?count=20&start_at=1');
+    assert.equal(withoutQuery(linkToApiPath(href, '')), '/projects/p/activities/a/logs');
   });
 
   it('encode every id: an environment is called after its branch', () => {
     assert.equal(
-      pathOf('environments', 'feature/ä ?#%2F'),
+      encodePath('environments', 'feature/ä ?#%2F'),
       '/environments/feature%2F%C3%A4%20%3F%23%252F',
     );
   });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { forecast, mayGo, quotaLine } from '../../../../src/systems/upsun/quota';
-import { backupSchema, keptSchema } from '../../../../src/systems/upsun/wire';
+import { forecastQuota, backupsAtRisk, quotaLine } from '../../../../src/systems/upsun/quota';
+import { backupSchema, projectSettingsSchema } from '../../../../src/systems/upsun/wire';
 
 const backup = (id: string, day: number, more: Record<string, unknown> = {}) =>
   backupSchema.parse({
@@ -12,7 +12,7 @@ const backup = (id: string, day: number, more: Record<string, unknown> = {}) =>
     ...more,
   });
 const kept = (manual: number | undefined, all?: number) =>
-  keptSchema.parse({
+  projectSettingsSchema.parse({
     data_retention: {
       production: {
         ...(all === undefined ? {} : { max_backups: all }),
@@ -27,9 +27,9 @@ describe('Upsun: which backup goes for a further one', () => {
 
   it('is the oldest one made by hand, at the limit and above', () => {
     for (const limit of [1, 2, 3]) {
-      const seen = forecast(three, kept(limit), 'production');
+      const seen = forecastQuota(three, kept(limit), 'production');
       assert.equal(seen.kind, 'evicts');
-      assert.equal(mayGo(seen)[0]?.id, 'a');
+      assert.equal(backupsAtRisk(seen)[0]?.id, 'a');
       const line = quotaLine(seen, 'main');
       assert.equal(line.severity, 'warning');
       assert.equal(line.code, 'upsun.evicts');
@@ -39,9 +39,9 @@ describe('Upsun: which backup goes for a further one', () => {
   });
 
   it('is more than one where the limit was lowered', () => {
-    const seen = forecast(three, kept(2), 'production');
+    const seen = forecastQuota(three, kept(2), 'production');
     assert.deepEqual(
-      mayGo(seen).map(({ id }) => id),
+      backupsAtRisk(seen).map(({ id }) => id),
       ['a', 'b'],
     );
     const line = quotaLine(seen, 'main');
@@ -50,15 +50,15 @@ describe('Upsun: which backup goes for a further one', () => {
   });
 
   it('is none below it', () => {
-    const seen = forecast(three, kept(4), 'production');
+    const seen = forecastQuota(three, kept(4), 'production');
     assert.deepEqual(seen, { kind: 'fits', manual: 3, limit: 4 });
-    assert.deepEqual(mayGo(seen), []);
+    assert.deepEqual(backupsAtRisk(seen), []);
     assert.equal(quotaLine(seen, 'main').severity, 'info');
     assert.match(quotaLine(seen, 'main').detail ?? '', /3 of 4/);
   });
 
   it('is not worked out from a limit of 0 over all, whose meaning nobody says', () => {
-    assert.deepEqual(forecast(three, kept(4, 0), 'production'), {
+    assert.deepEqual(forecastQuota(three, kept(4, 0), 'production'), {
       kind: 'fits',
       manual: 3,
       limit: 4,
@@ -71,8 +71,8 @@ describe('Upsun: which backup goes for a further one', () => {
       backup('going', 1, { status: 'DELETING' }),
       ...three,
     ];
-    assert.equal(forecast(others, kept(4), 'production').kind, 'fits');
-    assert.equal(mayGo(forecast(others, kept(3), 'production'))[0]?.id, 'a');
+    assert.equal(forecastQuota(others, kept(4), 'production').kind, 'fits');
+    assert.equal(backupsAtRisk(forecastQuota(others, kept(3), 'production'))[0]?.id, 'a');
   });
 
   it('is the oldest of all, whoever made it, where the limit of all backups is reached', () => {
@@ -84,10 +84,10 @@ describe('Upsun: which backup goes for a further one', () => {
       }),
     );
     const all = [...automated, ...three];
-    const seen = forecast(all, kept(9, 6), 'production');
+    const seen = forecastQuota(all, kept(9, 6), 'production');
     assert.equal(seen.kind, 'evicts');
     assert.deepEqual(
-      mayGo(seen).map(({ id }) => id),
+      backupsAtRisk(seen).map(({ id }) => id),
       ['auto1'],
     );
     const { detail = '', destructive } = quotaLine(seen, 'main');
@@ -96,17 +96,19 @@ describe('Upsun: which backup goes for a further one', () => {
       /6 backups of this environment, manual and automatic, and has 6\..* We expect it to delete the oldest/,
     );
     assert.equal(destructive, true);
-    assert.equal(forecast(all, kept(9, 7), 'production').kind, 'fits');
+    assert.equal(forecastQuota(all, kept(9, 7), 'production').kind, 'fits');
   });
 
   it('both limits: what goes by the one makes room for the other', () => {
     const auto = backup('auto', 1, { automated: true, created_at: '2026-10-31T00:00:00+00:00' });
     const ids = (manual: number, all: number) =>
-      mayGo(forecast([...three, auto], kept(manual, all), 'production')).map(({ id }) => id);
+      backupsAtRisk(forecastQuota([...three, auto], kept(manual, all), 'production')).map(
+        ({ id }) => id,
+      );
     assert.deepEqual(ids(3, 4), ['a']);
     assert.deepEqual(ids(3, 3), ['auto', 'a']);
     assert.deepEqual(ids(4, 4), ['auto']);
-    const line = quotaLine(forecast([...three, auto], kept(3, 3), 'production'), 'main');
+    const line = quotaLine(forecastQuota([...three, auto], kept(3, 3), 'production'), 'main');
     assert.match(
       line.detail ?? '',
       /keeps 3 manual backups .* keeps 3 backups of this environment, manual and automatic/,
@@ -114,24 +116,28 @@ describe('Upsun: which backup goes for a further one', () => {
   });
 
   it('is not known without a policy for that type: it says so, and names the first to go', () => {
-    for (const settings of [kept(1), keptSchema.parse({ data_retention: null }), undefined]) {
-      const seen = forecast(three, settings, 'staging');
+    for (const settings of [
+      kept(1),
+      projectSettingsSchema.parse({ data_retention: null }),
+      undefined,
+    ]) {
+      const seen = forecastQuota(three, settings, 'staging');
       assert.equal(seen.kind, 'unknown');
-      assert.equal(mayGo(seen)[0]?.id, 'a');
+      assert.equal(backupsAtRisk(seen)[0]?.id, 'a');
       const line = quotaLine(seen, 'stage');
       assert.equal(line.severity, 'warning');
       assert.match(line.title, /may replace backup a/);
       assert.match(line.title, /does not report/);
     }
     // The smallest plan keeps two.
-    const one = forecast([backup('a', 1)], undefined, 'staging');
-    assert.deepEqual(mayGo(one), []);
+    const one = forecastQuota([backup('a', 1)], undefined, 'staging');
+    assert.deepEqual(backupsAtRisk(one), []);
     assert.equal(quotaLine(one, 'stage').severity, 'info');
   });
 
   it('is none where none is there; a policy that keeps none is told', () => {
-    assert.equal(forecast([], kept(2), 'production').kind, 'fits');
-    const none = forecast([], kept(0), 'production');
+    assert.equal(forecastQuota([], kept(2), 'production').kind, 'fits');
+    const none = forecastQuota([], kept(0), 'production');
     assert.equal(none.kind, 'keepsNone');
     assert.equal(quotaLine(none, 'main').severity, 'warning');
   });

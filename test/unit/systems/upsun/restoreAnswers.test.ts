@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import {
-  badAnswers,
+  invalidAnswerLines,
   codeLines,
   restoreBody,
   targetLines,
-  targetOf,
+  resolveRestoreTarget,
 } from '../../../../src/systems/upsun/restoreAnswers';
 import type { Answers } from '../../../../src/systems/upsun/restoreAnswers';
 import { backupSchema, environmentsSchema } from '../../../../src/systems/upsun/wire';
@@ -14,12 +14,12 @@ const all = environmentsSchema.parse([
   { id: 'feature/x', type: 'development', status: 'inactive' },
 ]);
 const body = (answers: Answers) => {
-  const target = targetOf(answers, 'main', all);
+  const target = resolveRestoreTarget(answers, 'main', all);
   assert.ok(target.id !== undefined);
   return restoreBody({ ...target, id: target.id }, answers);
 };
 const lines = (answers: Answers) =>
-  targetLines(targetOf(answers, 'main', all), answers, 'main', all);
+  targetLines(resolveRestoreTarget(answers, 'main', all), answers, 'main', all);
 const questions = (answers: Answers) =>
   lines(answers).flatMap(({ questions: asked = [] }) => asked.map(({ answer }) => answer));
 const codes = (answers: Answers) => lines(answers).map(({ code }) => code);
@@ -93,8 +93,8 @@ describe('Upsun: what a restore asks for', () => {
   });
 
   it('takes no other answers', () => {
-    assert.deepEqual(badAnswers({ code: 'yes', resources: 'minimum' }), []);
-    const found = badAnswers({ code: 'maybe', resources: 'more' });
+    assert.deepEqual(invalidAnswerLines({ code: 'yes', resources: 'minimum' }), []);
+    const found = invalidAnswerLines({ code: 'maybe', resources: 'more' });
     assert.deepEqual(
       found.map(({ severity, code }) => [severity, code]),
       [

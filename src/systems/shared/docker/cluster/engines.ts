@@ -2,8 +2,8 @@ import { isCancellation, messageOf } from '../../../../core/errors';
 import type { ConnectedCluster, Log } from '../../../../core/ports';
 import { openEngine } from '../engine/client';
 import type { DockerEngine } from '../engine/engine';
-import { bindingOf, engineEntries, type EngineEntry } from '../engine/fields';
-import { resolveTarget, type EngineTarget } from '../engine/target';
+import { engineSecretBinding, engineEntries, type EngineEntry } from '../engine/fields';
+import { resolveEngineTarget, type EngineTarget } from '../engine/target';
 import { swarmErrors } from './errors';
 import { journalFolder } from './journal';
 import { infoSchema } from './wire';
@@ -45,7 +45,7 @@ export interface ReachedEngines {
 /** The configured engines of one cluster. They connect on first use, and are closed together. */
 export class ClusterEngines {
   readonly #entries: readonly [EngineEntry, ...EngineEntry[]];
-  readonly #work = new Set<Promise<void>>();
+  readonly #backgroundWork = new Set<Promise<void>>();
   readonly #opened = new Map<number, Promise<DockerEngine>>();
   readonly #targets = new WeakMap<DockerEngine, EngineTarget>();
 
@@ -65,7 +65,7 @@ export class ClusterEngines {
     const named = host ?? context ?? clientBundle;
     // Without a configured engine, the environment identifies the cluster.
     const { DOCKER_HOST, DOCKER_CONTEXT } = named === undefined ? this.env : {};
-    const address = [bindingOf(main), DOCKER_HOST, DOCKER_CONTEXT].join(' ');
+    const address = [engineSecretBinding(main), DOCKER_HOST, DOCKER_CONTEXT].join(' ');
     return journalFolder(this.state, this.cluster.name, address);
   }
 
@@ -76,7 +76,7 @@ export class ClusterEngines {
 
   /** Returns the main engine with the identity of its node. */
   async main(signal: AbortSignal): Promise<NodeEngine> {
-    return identify(await this.engine(), signal);
+    return identifyNode(await this.engine(), signal);
   }
 
   /**
@@ -91,21 +91,21 @@ export class ClusterEngines {
     log?: Log,
     { anyMain = false }: { anyMain?: boolean } = {},
   ): Promise<ReachedEngines> {
-    const [, ...further] = this.#entries;
-    let silence: unknown;
+    const [, ...additional] = this.#entries;
+    let mainError: unknown;
     const [first, others] = await Promise.all([
       this.main(signal).catch((error: unknown) => {
         if (!anyMain || isCancellation(error)) throw error;
-        silence = error;
+        mainError = error;
         return undefined;
       }),
       Promise.all(
-        further.map(async ({ node }, index) => {
+        additional.map(async ({ node }, index) => {
           let where = `engines[${index}]`;
           try {
             const engine = await this.#open(index + 1);
             where = engine.where;
-            const found = await identify(engine, signal);
+            const found = await identifyNode(engine, signal);
             return { where, node, found, reason: '' };
           } catch (error) {
             if (isCancellation(error)) throw error;
@@ -117,19 +117,19 @@ export class ClusterEngines {
       ),
     ]);
     const main = first ?? others.find(({ found }) => found !== undefined)?.found;
-    if (main === undefined) throw silence;
+    if (main === undefined) throw mainError;
     const all = [main];
     const unreached: UnreachedEngine[] =
       first === undefined
-        ? [{ where: 'the main engine', node: undefined, reason: messageOf(silence) }]
+        ? [{ where: 'the main engine', node: undefined, reason: messageOf(mainError) }]
         : [];
     for (const { where, node, found, reason } of others) {
       if (found === undefined) {
         unreached.push({ where, node, reason });
         continue;
       }
-      check(main, found, node);
-      if (all.some((known) => isSame(known, found))) continue;
+      assertExpectedNode(main, found, node);
+      if (all.some((known) => isSameNode(known, found))) continue;
       // Two machines may have the same host name.
       const taken = all.some((known) => known.node === found.node);
       const id = found.nodeId ?? found.info.ID ?? String(all.length);
@@ -149,18 +149,18 @@ export class ClusterEngines {
   }
 
   /** Keeps the connections open until background work has finished. */
-  keepFor(work: Promise<unknown>): void {
-    const over = work.then(
+  keepOpenUntil(work: Promise<unknown>): void {
+    const settled = work.then(
       () => undefined,
       () => undefined,
     );
-    this.#work.add(over);
-    void over.then(() => this.#work.delete(over));
+    this.#backgroundWork.add(settled);
+    void settled.then(() => this.#backgroundWork.delete(settled));
   }
 
   /** Waits for background work, then closes the connections. */
   async close(): Promise<void> {
-    await Promise.all(this.#work);
+    await Promise.all(this.#backgroundWork);
     const opened = [...this.#opened.values()];
     this.#opened.clear();
     await Promise.all(opened.map(async (engine) => (await engine.catch(() => undefined))?.close()));
@@ -181,14 +181,14 @@ export class ClusterEngines {
   async #connect(index: number): Promise<DockerEngine> {
     const entry = this.#entries[index];
     if (entry === undefined) throw new Error('No such engine.');
-    const target = await resolveTarget(entry, this.env);
+    const target = await resolveEngineTarget(entry, this.env);
     const engine = openEngine(target, this.env);
     this.#targets.set(engine, target);
     return engine;
   }
 }
 
-async function identify(engine: DockerEngine, signal: AbortSignal): Promise<NodeEngine> {
+async function identifyNode(engine: DockerEngine, signal: AbortSignal): Promise<NodeEngine> {
   const info = await engine.json('/info', { purpose: 'ask for its state', signal }, infoSchema);
   const swarm = info.Swarm;
   const states = ['pending', 'active', 'error', 'locked'] as const;
@@ -205,12 +205,16 @@ async function identify(engine: DockerEngine, signal: AbortSignal): Promise<Node
 }
 
 /** Compares node IDs where possible, because cloned machines share their engine ID. */
-function isSame(one: NodeEngine, other: NodeEngine): boolean {
+function isSameNode(one: NodeEngine, other: NodeEngine): boolean {
   if (one.nodeId !== undefined || other.nodeId !== undefined) return one.nodeId === other.nodeId;
   return one.info.ID === other.info.ID && one.info.Name === other.info.Name;
 }
 
-function check(main: NodeEngine, found: NodeEngine, expected: string | undefined): void {
+function assertExpectedNode(
+  main: NodeEngine,
+  found: NodeEngine,
+  expected: string | undefined,
+): void {
   const { where } = found.engine;
   if (expected !== undefined && expected !== found.node) {
     throw swarmErrors.wrongNode({
@@ -238,13 +242,15 @@ export function newestManager(engines: readonly NodeEngine[]): NodeEngine | unde
     .filter(({ manager }) => manager)
     .reduce<NodeEngine | undefined>(
       (best, one) =>
-        best === undefined || isNewer(one.info.ServerVersion, best.info.ServerVersion) ? one : best,
+        best === undefined || isNewerEngineVersion(one.info.ServerVersion, best.info.ServerVersion)
+          ? one
+          : best,
       undefined,
     );
 }
 
 /** Compares major and minor versions only, because patch releases do not change definitions. */
-export function isNewer(one: string | undefined, other: string | undefined): boolean {
+export function isNewerEngineVersion(one: string | undefined, other: string | undefined): boolean {
   const [a, b] = [one, other].map((version) => /^\d+\.\d+/.exec(version ?? '')?.[0]);
   return a !== undefined && b !== undefined && a.localeCompare(b, 'en', { numeric: true }) > 0;
 }

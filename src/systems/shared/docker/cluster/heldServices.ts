@@ -1,19 +1,19 @@
 import * as z from 'zod';
-import { unlessInvalid } from '../../../../core/failures';
+import { tryParse } from '../../../../core/failures';
 import { counted } from '../../../../text/figures';
 import { pauseFor } from '../../retry';
 import type { DockerEngine } from '../engine/engine';
 import { isStatus } from '../engine/errors';
 import { swarmErrors } from './errors';
-import type { HeldEntry } from './journal';
+import type { StoppedService } from './journal';
 import { labelledSchema, objectSchema, serviceSchema, type SwarmService } from './wire';
 
 /** The label of a service that was scaled to zero by a restore, or by a backup of an earlier release. */
-export const HELD_LABEL = 'cluster-backup.held';
+export const STOPPED_LABEL = 'cluster-backup.held';
 /** A constraint that no node meets, used to stop a global service. */
-const HELD_CONSTRAINT = 'node.labels.cluster-backup.held == nowhere';
+const STOP_CONSTRAINT = 'node.labels.cluster-backup.held == nowhere';
 
-const heldSchema = z.object({
+const stopLabelSchema = z.object({
   /** When the service was stopped. */
   since: z.string().max(64),
   /** The ID of the run that stopped the service. */
@@ -21,48 +21,55 @@ const heldSchema = z.object({
   /** The previous number of replicas, or null for a global service. */
   replicas: z.number().int().nonnegative().nullable(),
 });
-type Held = z.infer<typeof heldSchema>;
+type StopLabel = z.infer<typeof stopLabelSchema>;
 
 /** Parses the label of a stopped service. Returns undefined if it is missing or invalid. */
-function heldOf(labels: Readonly<Record<string, string>> | null | undefined): Held | undefined {
-  const text = labels?.[HELD_LABEL];
+function parseStopLabel(
+  labels: Readonly<Record<string, string>> | null | undefined,
+): StopLabel | undefined {
+  const text = labels?.[STOPPED_LABEL];
   if (text === undefined) return undefined;
-  return unlessInvalid(() => heldSchema.parse(JSON.parse(text)));
+  return tryParse(() => stopLabelSchema.parse(JSON.parse(text)));
 }
 
 /** A warning for each service that is still scaled to zero. */
-export function heldServices(services: readonly SwarmService[]): string[] {
+export function stoppedServiceWarnings(services: readonly SwarmService[]): string[] {
   return services.flatMap(({ Spec }) => {
-    if (Spec.Labels?.[HELD_LABEL] === undefined) return [];
-    const held = heldOf(Spec.Labels);
-    const since = held === undefined ? '' : ` since ${held.since}`;
+    if (Spec.Labels?.[STOPPED_LABEL] === undefined) return [];
+    const stopLabel = parseStopLabel(Spec.Labels);
+    const since = stopLabel === undefined ? '' : ` since ${stopLabel.since}`;
     const before =
-      typeof held?.replicas !== 'number' ? '' : ` It had ${counted(held.replicas, 'replica')}.`;
+      typeof stopLabel?.replicas !== 'number'
+        ? ''
+        : ` It had ${counted(stopLabel.replicas, 'replica')}.`;
     return [
       `Service ${Spec.Name} has been scaled to zero${since} by a restore, or by a backup of an earlier release, that is running or was interrupted.${before}`,
     ];
   });
 }
 
-type Value = Record<string, unknown>;
+type JsonObject = Record<string, unknown>;
 
 /** The pause before retrying an update that conflicted with another one. */
-const AGAIN = 250;
-const TRIES = 20;
+const RETRY_DELAY_MS = 250;
+const MAX_ATTEMPTS = 20;
 /** The timeout of an update, which can't be cancelled once it is sent. */
-const MUST = 60_000;
+const UPDATE_TIMEOUT_MS = 60_000;
 
 /** Returns the new spec of a service, or undefined to leave it unchanged. */
-type Change = (spec: Value, value: Value) => Promise<Value | undefined> | Value | undefined;
+type SpecChange = (
+  spec: JsonObject,
+  value: JsonObject,
+) => Promise<JsonObject | undefined> | JsonObject | undefined;
 
 /**
  * Rejects a service that another run has stopped, because that run would restart it during this one.
  *
  * @throws `swarm.busy`
  */
-function refuseHeld({ Spec }: SwarmService): void {
-  if (Spec.Labels?.[HELD_LABEL] === undefined) return;
-  const since = heldOf(Spec.Labels)?.since;
+function assertNotStopped({ Spec }: SwarmService): void {
+  if (Spec.Labels?.[STOPPED_LABEL] === undefined) return;
+  const since = parseStopLabel(Spec.Labels)?.since;
   throw swarmErrors.busy({
     message: `Service ${Spec.Name} has been stopped by another run${since === undefined ? '' : ` that began at ${since}`}.`,
   });
@@ -75,11 +82,11 @@ function refuseHeld({ Spec }: SwarmService): void {
  * @returns false if the service no longer exists or is already at zero
  * @throws `swarm.busy` if another run has stopped it
  */
-export async function holdService(
+export async function stopService(
   engine: DockerEngine,
   id: string,
-  held: Omit<Held, 'replicas'>,
-  before: (entry: HeldEntry) => Promise<void>,
+  stopLabel: Omit<StopLabel, 'replicas'>,
+  before: (entry: StoppedService) => Promise<void>,
   signal: AbortSignal,
 ): Promise<boolean> {
   return updateService(
@@ -88,15 +95,15 @@ export async function holdService(
     async (spec, value) => {
       const service = serviceSchema.parse(value);
       const { Spec } = service;
-      refuseHeld(service);
+      assertNotStopped(service);
       const isGlobal = Spec.Mode?.Global !== undefined;
       const replicas = isGlobal ? null : Number(Spec.Mode?.Replicated?.Replicas ?? 1);
       if (replicas === 0) return undefined;
       await before({ id, name: Spec.Name, replicas });
-      const label = JSON.stringify({ ...held, replicas } satisfies Held);
-      const labelled = { ...spec, Labels: { ...Spec.Labels, [HELD_LABEL]: label } };
+      const label = JSON.stringify({ ...stopLabel, replicas } satisfies StopLabel);
+      const labelled = { ...spec, Labels: { ...Spec.Labels, [STOPPED_LABEL]: label } };
       return isGlobal
-        ? withConstraints(labelled, (all) => [...all, HELD_CONSTRAINT])
+        ? withConstraints(labelled, (all) => [...all, STOP_CONSTRAINT])
         : withReplicas(labelled, 0);
     },
     signal,
@@ -110,9 +117,9 @@ export async function holdService(
  * @param run the ID of the run that stopped the service
  * @returns false if there was nothing to do
  */
-export async function releaseService(
+export async function restartService(
   engine: DockerEngine,
-  entry: HeldEntry,
+  entry: StoppedService,
   run: string,
   signal: AbortSignal,
 ): Promise<boolean> {
@@ -121,26 +128,26 @@ export async function releaseService(
     entry.id,
     (spec, value) => {
       const { Spec } = serviceSchema.parse(value);
-      if (!isHeldBy(Spec.Labels, run)) return undefined;
-      const { [HELD_LABEL]: _, ...labels } = Spec.Labels;
-      let back = withConstraints({ ...spec, Labels: labels }, (all) =>
-        all.filter((constraint) => constraint !== HELD_CONSTRAINT),
+      if (!isStoppedBy(Spec.Labels, run)) return undefined;
+      const { [STOPPED_LABEL]: _, ...labels } = Spec.Labels;
+      let restored = withConstraints({ ...spec, Labels: labels }, (all) =>
+        all.filter((constraint) => constraint !== STOP_CONSTRAINT),
       );
       const replicated = Spec.Mode?.Replicated;
       const stopped = replicated !== undefined && Number(replicated.Replicas ?? 1) === 0;
-      if (stopped && entry.replicas !== null) back = withReplicas(back, entry.replicas);
-      return back;
+      if (stopped && entry.replicas !== null) restored = withReplicas(restored, entry.replicas);
+      return restored;
     },
     signal,
   );
   // `docker service rollback` would return to the stopped state. The engine keeps only one previous spec, so the
   // original previous spec is lost. A second update without changes at least makes it equal to the current one.
-  const isHeldBefore = (value: Value) =>
-    isHeldBy(previousSchema.parse(value).PreviousSpec?.Labels, run);
+  const wasStoppedInPreviousSpec = (value: JsonObject) =>
+    isStoppedBy(previousSchema.parse(value).PreviousSpec?.Labels, run);
   await updateService(
     engine,
     entry.id,
-    (spec, value) => (isHeldBefore(value) ? spec : undefined),
+    (spec, value) => (wasStoppedInPreviousSpec(value) ? spec : undefined),
     signal,
   );
   return released;
@@ -149,29 +156,29 @@ export async function releaseService(
 const previousSchema = z.looseObject({ PreviousSpec: labelledSchema.nullish() });
 
 /** An invalid label counts as this run's label, edited by hand. */
-function isHeldBy(
+function isStoppedBy(
   labels: Readonly<Record<string, string>> | null | undefined,
   run: string,
 ): labels is Readonly<Record<string, string>> {
-  if (labels?.[HELD_LABEL] === undefined) return false;
-  const held = heldOf(labels);
-  return held === undefined || held.by === run;
+  if (labels?.[STOPPED_LABEL] === undefined) return false;
+  const stopLabel = parseStopLabel(labels);
+  return stopLabel === undefined || stopLabel.by === run;
 }
 
 /** Reads a service, changes its spec and writes it back. Retries after a concurrent update. */
 async function updateService(
   engine: DockerEngine,
   id: string,
-  change: Change,
+  change: SpecChange,
   signal: AbortSignal,
 ): Promise<boolean> {
   const path = `/services/${encodeURIComponent(id)}`;
-  for (let tries = 1; ; tries++) {
+  for (let attempt = 1; ; attempt++) {
     try {
       const request = { purpose: 'look at a service', signal };
       const value = await engine.json(path, request, objectSchema);
       const { Version } = serviceSchema.parse(value);
-      const spec = await change(value.Spec as Value, value);
+      const spec = await change(value.Spec as JsonObject, value);
       if (spec === undefined) return false;
       await engine.json(`${path}/update`, {
         method: 'POST',
@@ -180,28 +187,28 @@ async function updateService(
         body: spec,
         purpose: 'change how many of a service run',
         // Not cancellable, because the result would be unknown.
-        signal: AbortSignal.timeout(MUST),
+        signal: AbortSignal.timeout(UPDATE_TIMEOUT_MS),
       });
       return true;
     } catch (error) {
       if (isStatus(error, 404)) return false;
       const outdated =
         isStatus(error, 400, 409, 500) && /update out of sequence/i.test(error.engineMessage);
-      if (!outdated || tries >= TRIES) throw error;
-      await pauseFor(AGAIN, signal);
+      if (!outdated || attempt >= MAX_ATTEMPTS) throw error;
+      await pauseFor(RETRY_DELAY_MS, signal);
     }
   }
 }
 
-function withReplicas(spec: Value, replicas: number): Value {
-  const mode = spec.Mode as { Replicated?: Value } | undefined;
+function withReplicas(spec: JsonObject, replicas: number): JsonObject {
+  const mode = spec.Mode as { Replicated?: JsonObject } | undefined;
   return { ...spec, Mode: { ...mode, Replicated: { ...mode?.Replicated, Replicas: replicas } } };
 }
 
 /** Returns the spec itself if no constraint is added or removed, so that it gets no empty placement. */
-function withConstraints(spec: Value, change: (all: string[]) => string[]): Value {
-  const task = (spec.TaskTemplate ?? {}) as Value;
-  const placement = task.Placement as Value | null | undefined;
+function withConstraints(spec: JsonObject, change: (all: string[]) => string[]): JsonObject {
+  const task = (spec.TaskTemplate ?? {}) as JsonObject;
+  const placement = task.Placement as JsonObject | null | undefined;
   const before = (placement?.Constraints ?? []) as string[];
   const after = change(before);
   if (after.length === before.length) return spec;

@@ -7,7 +7,7 @@ import { isClusterBackupError } from '../../../../core/errors';
 import type { Log } from '../../../../core/ports';
 import type { DockerEngine } from '../engine/engine';
 import { unlessNotFound } from '../engine/errors';
-import { onlyFile } from '../engine/onlyFile';
+import { readFirstTarFile } from '../engine/onlyFile';
 import { swarmErrors } from './errors';
 import { Journal, type RunKind } from './journal';
 import { containerSchema, createdSchema, labelledSchema } from './wire';
@@ -18,10 +18,10 @@ export const RUN_LABEL = 'cluster-backup.run';
 export const PAUSED_LABEL = 'cluster-backup.paused';
 const REPOSITORY = 'cluster-backup-empty';
 /** The folder at the root of a helper container in which the volume or folder is mounted. */
-export const MOUNT = 'v';
-const TARGET = `/${MOUNT}`;
+export const HELPER_MOUNT = 'v';
+const TARGET = `/${HELPER_MOUNT}`;
 /** The timeout of requests that must finish even after a cancellation. */
-const MUST = 30_000;
+const UNCANCELLABLE_TIMEOUT_MS = 30_000;
 
 /** What a helper container gives access to. */
 export type HelperMount = ({ volume: string } | { folder: string }) & { writable?: boolean };
@@ -45,11 +45,16 @@ export class HelperContainers {
    * @throws `swarm.volumeLost` if the volume does not exist, because a container would create it
    */
   async create(mount: HelperMount, signal: AbortSignal): Promise<string> {
-    if ((await this.#labels(mount, signal)) === undefined) throw lost(this.engine, nameOf(mount));
-    const own = { [RUN_LABEL]: this.run };
+    if ((await this.#readVolumeLabels(mount, signal)) === undefined)
+      throw volumeLostError(this.engine, nameOf(mount));
+    const runLabel = { [RUN_LABEL]: this.run };
     const source =
       'volume' in mount
-        ? { Type: 'volume', Source: mount.volume, VolumeOptions: { NoCopy: true, Labels: own } }
+        ? {
+            Type: 'volume',
+            Source: mount.volume,
+            VolumeOptions: { NoCopy: true, Labels: runLabel },
+          }
         : {
             Type: 'bind',
             Source: mount.folder,
@@ -57,10 +62,15 @@ export class HelperContainers {
             ...(mount.writable === true && { BindOptions: { CreateMountpoint: true } }),
           };
     const mounts = [{ ...source, Target: TARGET, ReadOnly: mount.writable !== true }];
-    const Id = await this.#make({}, mounts, 'make a container to reach a volume through', signal);
+    const Id = await this.#createContainer(
+      {},
+      mounts,
+      'make a container to reach a volume through',
+      signal,
+    );
     let labels: VolumeLabels | undefined;
     try {
-      labels = await this.#labels(mount, signal);
+      labels = await this.#readVolumeLabels(mount, signal);
     } catch (error) {
       // The caller never gets this ID, and the container would block removing the volume.
       await this.remove(Id);
@@ -69,15 +79,18 @@ export class HelperContainers {
     // If the volume was deleted in the meantime, the mount has recreated it empty, with this run's label.
     if ('volume' in mount && labels?.[RUN_LABEL] === this.run) {
       await this.remove(Id);
-      await remove(this.engine, `/volumes/${encodeURIComponent(mount.volume)}`, {});
-      throw lost(this.engine, mount.volume);
+      await removeEngineObject(this.engine, `/volumes/${encodeURIComponent(mount.volume)}`, {});
+      throw volumeLostError(this.engine, mount.volume);
     }
     return Id;
   }
 
   /** Creates a container that only carries labels for other runs to read. `remove` or `close` removes it. */
-  label(labels: Readonly<Record<string, string>>, signal: AbortSignal): Promise<string> {
-    return this.#make(labels, [], 'make a container that keeps a note', signal);
+  createLabelContainer(
+    labels: Readonly<Record<string, string>>,
+    signal: AbortSignal,
+  ): Promise<string> {
+    return this.#createContainer(labels, [], 'make a container that keeps a note', signal);
   }
 
   /** Returns the content as a tar whose names start with `./`. The stream fails if the engine aborts it. */
@@ -125,9 +138,9 @@ export class HelperContainers {
   }
 
   /** Reads a small file on the engine's machine. @throws like `readFile` */
-  smallFile(path: string, most: number, signal: AbortSignal) {
+  readSmallFile(path: string, maxBytes: number, signal: AbortSignal) {
     return this.use({ folder: posix.dirname(path) }, signal, async (container) =>
-      onlyFile(await this.readFile(container, posix.basename(path), signal), most),
+      readFirstTarFile(await this.readFile(container, posix.basename(path), signal), maxBytes),
     );
   }
 
@@ -138,7 +151,7 @@ export class HelperContainers {
   }
 
   async remove(container: string): Promise<void> {
-    await remove(this.engine, `/containers/${container}`, { force: true, v: false });
+    await removeEngineObject(this.engine, `/containers/${container}`, { force: true, v: false });
   }
 
   /** Removes everything that this run created on the engine. */
@@ -148,14 +161,14 @@ export class HelperContainers {
     await removeLeftovers(this.engine, this.run, log);
   }
 
-  async #make(
+  async #createContainer(
     labels: Readonly<Record<string, string>>,
     mounts: readonly object[],
     purpose: string,
     signal: AbortSignal,
   ): Promise<string> {
     this.#isUsed = true;
-    const image = await (this.#image ??= this.#import().catch((error: unknown) => {
+    const image = await (this.#image ??= this.#importEmptyImage().catch((error: unknown) => {
       // Do not cache the failure: the next attempt may succeed.
       this.#image = undefined;
       throw error;
@@ -168,16 +181,21 @@ export class HelperContainers {
       HostConfig: { Mounts: mounts, NetworkMode: 'none' },
     };
     // Not cancellable, because the ID of the new container would be lost.
-    const request = { method: 'POST', body, purpose, signal: AbortSignal.timeout(MUST) } as const;
+    const request = {
+      method: 'POST',
+      body,
+      purpose,
+      signal: AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS),
+    } as const;
     return (await this.engine.json('/containers/create', request, createdSchema)).Id;
   }
 
-  async #import(): Promise<string> {
+  async #importEmptyImage(): Promise<string> {
     const tar = pack();
     tar.entry({ name: '.', type: 'directory', mode: 0o755 });
     tar.finalize();
     // Sent as one buffer: a server may reject it without waiting for the rest, and its response would be lost.
-    const said = await this.engine.send('/images/create', await buffer(tar), {
+    const responseText = await this.engine.send('/images/create', await buffer(tar), {
       method: 'POST',
       query: {
         fromSrc: '-',
@@ -187,15 +205,18 @@ export class HelperContainers {
       },
       headers: { 'Content-Type': 'application/x-tar' },
       purpose: 'make an empty image',
-      signal: AbortSignal.timeout(MUST),
+      signal: AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS),
     });
-    const problem = /"error"\s*:\s*"([^"]*)"/.exec(said)?.[1];
+    const problem = /"error"\s*:\s*"([^"]*)"/.exec(responseText)?.[1];
     if (problem !== undefined) throw new Error(`The engine can't import an image: ${problem}`);
     return `${REPOSITORY}:${this.run}`;
   }
 
   /** Returns the labels of the volume, or undefined if it does not exist. Folders are checked by the engine instead. */
-  async #labels(mount: HelperMount, signal: AbortSignal): Promise<VolumeLabels | undefined> {
+  async #readVolumeLabels(
+    mount: HelperMount,
+    signal: AbortSignal,
+  ): Promise<VolumeLabels | undefined> {
     if (!('volume' in mount)) return {};
     const path = `/volumes/${encodeURIComponent(mount.volume)}`;
     const request = { purpose: `look at volume ${mount.volume}`, signal };
@@ -211,11 +232,13 @@ function nameOf(mount: HelperMount): string {
 }
 
 /** Whether a container is a helper of a backup or a restore, and so does not count as a user of its volume. */
-export function isHelper(labels: Readonly<Record<string, string>> | null | undefined): boolean {
+export function isHelperContainer(
+  labels: Readonly<Record<string, string>> | null | undefined,
+): boolean {
   return labels?.[RUN_LABEL] !== undefined;
 }
 
-function lost(engine: DockerEngine, volume: string) {
+function volumeLostError(engine: DockerEngine, volume: string) {
   return swarmErrors.volumeLost({
     message: `The volume ${volume} on ${engine.where} was deleted in the meantime.`,
   });
@@ -233,7 +256,7 @@ export async function removeHelpersAt(
   for (const { Id, Mounts } of helpers) {
     // An engine that does not support the filter returns all helpers.
     if (Mounts?.some(({ Name }) => Name === volume) !== true) continue;
-    await remove(engine, `/containers/${Id}`, { force: true, v: false });
+    await removeEngineObject(engine, `/containers/${Id}`, { force: true, v: false });
   }
 }
 
@@ -247,18 +270,18 @@ export async function removeLeftovers(
   const request = () => ({
     query: { all: true, filters },
     purpose: 'look for what was left',
-    signal: AbortSignal.timeout(MUST),
+    signal: AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS),
   });
   const done = { containers: 0, images: 0 };
   try {
     const containers = z.array(containerSchema);
     for (const { Id, Labels } of await engine.json('/containers/json', request(), containers)) {
       if (Labels?.[PAUSED_LABEL] !== undefined) continue;
-      await remove(engine, `/containers/${Id}`, { force: true, v: false });
+      await removeEngineObject(engine, `/containers/${Id}`, { force: true, v: false });
       done.containers++;
     }
     for (const { Id } of await engine.json('/images/json', request(), z.array(createdSchema))) {
-      await remove(engine, `/images/${encodeURIComponent(Id)}`, { force: true });
+      await removeEngineObject(engine, `/images/${encodeURIComponent(Id)}`, { force: true });
       done.images++;
     }
   } catch (error) {
@@ -270,12 +293,12 @@ export async function removeLeftovers(
 }
 
 /** Deletes an object, even after a cancellation. An object that is already gone is not an error. */
-export async function remove(
+export async function removeEngineObject(
   engine: DockerEngine,
   path: string,
   query: Record<string, boolean> = {},
 ): Promise<void> {
-  const signal = AbortSignal.timeout(MUST);
+  const signal = AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS);
   await unlessNotFound(engine.json(path, { method: 'DELETE', query, purpose: 'clean up', signal }));
 }
 
@@ -307,6 +330,6 @@ export class RunHelpers {
     const closed = [...this.#helpers.values()].map((helpers) => helpers.close(this.log));
     const clean = (await Promise.allSettled(closed)).every(({ status }) => status === 'fulfilled');
     if (clean) await journal?.clear();
-    else journal?.leave();
+    else journal?.leaveForCleanup();
   }
 }

@@ -8,7 +8,7 @@ import type { Log } from '../../../../core/ports';
 import { syncFolder } from '../../../../vault/files';
 import { STALE_MS, startHeartbeat } from '../../../../vault/heartbeat';
 import { rm, writeFileAtomic } from '../../../../vault/patient';
-import { FileLimitError, readText, whyUnreadable } from '../../../../vault/smallFile';
+import { FileLimitError, readSmallText, unreadableReasonText } from '../../../../vault/smallFile';
 import { configErrors } from '../../../../core/config/configErrors';
 
 /** The fields that all journals have. */
@@ -20,7 +20,7 @@ export const journalFields = {
 };
 
 /** A journal read from disk. */
-export type LeftRun<C> = C & {
+export type StoredRun<C> = C & {
   path: string;
   /** Whether its run appears to be still running. */
   alive: boolean;
@@ -46,7 +46,7 @@ export abstract class RunJournal<E extends { id: string }> {
   protected abstract content(entries: readonly E[]): Record<string, unknown>;
 
   /** Writes the journal to disk, or logs a warning if that fails. */
-  protected async begun(log: Pick<Log, 'warn'>): Promise<this> {
+  protected async start(log: Pick<Log, 'warn'>): Promise<this> {
     try {
       await mkdir(this.folder, { recursive: true, mode: 0o700 });
       await this.#write();
@@ -84,7 +84,7 @@ export abstract class RunJournal<E extends { id: string }> {
   }
 
   /** Leaves the journal for the next run to clean up. */
-  leave(): void {
+  leaveForCleanup(): void {
     this.#heartbeat?.stop();
     // Backdate the file, so that the next run need not wait for the heartbeat to expire.
     const past = new Date(0);
@@ -102,16 +102,16 @@ export abstract class RunJournal<E extends { id: string }> {
 }
 
 /** Reads all journals in a folder, oldest first. */
-export async function readRuns<C extends { pid: number }>(
+export async function readStoredRuns<C extends { pid: number }>(
   folder: string,
   schema: z.ZodType<C>,
-): Promise<LeftRun<C>[]> {
+): Promise<StoredRun<C>[]> {
   const names = await readdir(folder).catch((): string[] => []);
-  const found: LeftRun<C>[] = [];
+  const found: StoredRun<C>[] = [];
   for (const name of names.filter((one) => /^[0-9a-z]{26}\.json$/.test(one)).sort()) {
     const path = join(folder, name);
     try {
-      const [text, { mtimeMs }] = await Promise.all([readText(path), stat(path)]);
+      const [text, { mtimeMs }] = await Promise.all([readSmallText(path), stat(path)]);
       const content = schema.parse(JSON.parse(text));
       const fresh = Math.abs(Date.now() - mtimeMs) < STALE_MS;
       found.push({ ...content, path, alive: fresh && isRunning(content.pid) });
@@ -121,7 +121,7 @@ export async function readRuns<C extends { pid: number }>(
       if (code === 'ENOENT') continue;
       const isDamaged = code === undefined && !(cause instanceof FileLimitError);
       throw configErrors.unreadable({
-        message: `${path}, the record of an interrupted operation, ${isDamaged ? 'is damaged' : whyUnreadable(cause)}.`,
+        message: `${path}, the record of an interrupted operation, ${isDamaged ? 'is damaged' : unreadableReasonText(cause)}.`,
         next: 'Check that your services are running, then move the file away.',
         cause,
       });
@@ -153,7 +153,7 @@ const entrySchema = z.object({
   replicas: z.number().int().nonnegative().nullable(),
 });
 /** A service that was scaled to zero, with its previous state. */
-export type HeldEntry = z.infer<typeof entrySchema>;
+export type StoppedService = z.infer<typeof entrySchema>;
 
 const kindSchema = z.enum(['backup', 'restore', 'plan']);
 export type RunKind = z.infer<typeof kindSchema>;
@@ -165,10 +165,10 @@ const journalSchema = z.object({
 });
 
 /** A `Journal` read from disk. */
-export type LeftJournal = LeftRun<z.infer<typeof journalSchema>>;
+export type StoredJournal = StoredRun<z.infer<typeof journalSchema>>;
 
 /** The journal for the helper objects of a run, and for the services that it scaled to zero. */
-export class Journal extends RunJournal<HeldEntry> {
+export class Journal extends RunJournal<StoppedService> {
   private constructor(
     folder: string,
     private readonly kind: RunKind,
@@ -178,14 +178,14 @@ export class Journal extends RunJournal<HeldEntry> {
 
   /** Creates a journal and writes it to disk. */
   static begin(folder: string, kind: RunKind, log: Pick<Log, 'warn'>): Promise<Journal> {
-    return new Journal(folder, kind).begun(log);
+    return new Journal(folder, kind).start(log);
   }
 
-  get services(): readonly HeldEntry[] {
+  get services(): readonly StoppedService[] {
     return this.entries;
   }
 
-  protected override content(services: readonly HeldEntry[]): Record<string, unknown> {
+  protected override content(services: readonly StoppedService[]): Record<string, unknown> {
     return { kind: this.kind, services };
   }
 }
@@ -195,11 +195,11 @@ export class Journal extends RunJournal<HeldEntry> {
  * name.
  */
 export function journalFolder(state: string, cluster: string, address: string): string {
-  const mark = createHash('sha256').update(address).digest('hex').slice(0, 12);
-  return join(state, 'swarm', `${cluster}-${mark}`);
+  const addressHash = createHash('sha256').update(address).digest('hex').slice(0, 12);
+  return join(state, 'swarm', `${cluster}-${addressHash}`);
 }
 
 /** Reads all journals in a folder, oldest first. */
-export function readJournals(folder: string): Promise<LeftJournal[]> {
-  return readRuns(folder, journalSchema);
+export function readJournals(folder: string): Promise<StoredJournal[]> {
+  return readStoredRuns(folder, journalSchema);
 }

@@ -28,7 +28,7 @@ export function nodeNames(nodes: readonly SwarmNode[]): Map<string, string> {
 }
 
 /** Returns a note for each host name that several nodes share, with the names that distinguish their volumes. */
-export function sharedHostNames(nodes: readonly SwarmNode[]): string[] {
+export function sharedHostNameNotes(nodes: readonly SwarmNode[]): string[] {
   const names = nodeNames(nodes);
   const byHostName = new Map<string, string[]>();
   for (const { ID, Description } of nodes) {
@@ -43,7 +43,7 @@ export function sharedHostNames(nodes: readonly SwarmNode[]): string[] {
 }
 
 /** Whether an error from a manager means that its swarm has lost its quorum (moby daemon/cluster/errors.go). */
-export function saysLeaderless(error: unknown): boolean {
+export function isLeaderlessError(error: unknown): boolean {
   return (
     isClusterBackupError(error) &&
     // The engine responded before, so a timeout means that it is waiting for a leader.
@@ -63,14 +63,14 @@ export function swarmHealth(
   { main, manager }: Pick<ReachedEngines, 'main' | 'manager'>,
   nodes: SwarmNode[] | undefined,
 ): Omit<ClusterStatus, 'warnings'> {
-  if (manager === undefined) return { ...withoutManager(main), servers: [] };
+  if (manager === undefined) return { ...healthWithoutManager(main), servers: [] };
   if (nodes !== undefined) return healthByNodes(nodes, manager);
   const reason = `${main.node} is a manager, and its swarm has no leader: too few managers are running.`;
   return { health: 'noLeader', reason, servers: [], ...quorumOfInfo(manager) };
 }
 
 /** Explains why no manager is available. */
-function withoutManager(main: NodeEngine): Pick<ClusterStatus, 'health' | 'reason'> {
+function healthWithoutManager(main: NodeEngine): Pick<ClusterStatus, 'health' | 'reason'> {
   switch (main.state) {
     case 'locked':
       return {
@@ -85,10 +85,10 @@ function withoutManager(main: NodeEngine): Pick<ClusterStatus, 'health' | 'reaso
         reason: `${main.node} is a worker. Only a manager can list services.`,
       };
     default: {
-      const why = main.info.Swarm?.Error;
+      const engineError = main.info.Swarm?.Error;
       return {
         health: 'noLeader',
-        reason: `The swarm on ${main.node} is in state "${main.state}"${why ? `: ${why}` : ''}.`,
+        reason: `The swarm on ${main.node} is in state "${main.state}"${engineError ? `: ${engineError}` : ''}.`,
       };
     }
   }
@@ -117,8 +117,8 @@ function healthByNodes(nodes: SwarmNode[], manager: NodeEngine): Omit<ClusterSta
   const lostNames = (voter: boolean) =>
     lost.filter((server) => server.voter === voter).map(({ name }) => name);
   const reasons = [
-    ...sentence(lostNames(true), 'manager', 'unreachable'),
-    ...sentence(lostNames(false), 'node', 'down'),
+    ...nodeStateSentence(lostNames(true), 'manager', 'unreachable'),
+    ...nodeStateSentence(lostNames(false), 'node', 'down'),
   ];
   return {
     ...(leader?.ManagerStatus?.Addr && { leader: leader.ManagerStatus.Addr }),
@@ -138,10 +138,10 @@ function healthByNodes(nodes: SwarmNode[], manager: NodeEngine): Omit<ClusterSta
   };
 }
 
-function sentence(names: string[], what: string, state: string): string[] {
+function nodeStateSentence(names: string[], noun: string, state: string): string[] {
   if (names.length === 0) return [];
   const one = names.length === 1;
-  return [`The ${what}${one ? '' : 's'} ${names.join(', ')} ${one ? 'is' : 'are'} ${state}.`];
+  return [`The ${noun}${one ? '' : 's'} ${names.join(', ')} ${one ? 'is' : 'are'} ${state}.`];
 }
 
 /** Estimates the quorum from the engine's `/info`. */
@@ -154,22 +154,22 @@ function quorumOfInfo({ info }: NodeEngine): Pick<ClusterStatus, 'quorum'> {
 const LOOKUP_TIMEOUT_MS = 2_000;
 
 /** Loopback, link-local and unspecified addresses, which other nodes can't use. */
-const own = new BlockList();
-own.addSubnet('127.0.0.0', 8, 'ipv4');
-own.addSubnet('169.254.0.0', 16, 'ipv4');
-own.addAddress('0.0.0.0', 'ipv4');
-own.addAddress('::', 'ipv6');
-own.addAddress('::1', 'ipv6');
-own.addSubnet('fe80::', 10, 'ipv6');
+const UNROUTABLE = new BlockList();
+UNROUTABLE.addSubnet('127.0.0.0', 8, 'ipv4');
+UNROUTABLE.addSubnet('169.254.0.0', 16, 'ipv4');
+UNROUTABLE.addAddress('0.0.0.0', 'ipv4');
+UNROUTABLE.addAddress('::', 'ipv6');
+UNROUTABLE.addAddress('::1', 'ipv6');
+UNROUTABLE.addSubnet('fe80::', 10, 'ipv6');
 
 /** Returns the addresses at which other nodes may reach the main engine, best first. The list may be empty. */
-export async function ownAddresses(
+export async function advertisableAddresses(
   { main }: ReachedEngines,
   { signal }: { signal: AbortSignal },
 ): Promise<string[]> {
-  const told = main.info.Swarm?.NodeAddr ?? '';
-  if (told !== '') return [told];
-  const address = await addressOf(main.engine.where, signal);
+  const reported = main.info.Swarm?.NodeAddr ?? '';
+  if (reported !== '') return [reported];
+  const address = await resolveEngineAddress(main.engine.where, signal);
   return address === undefined ? [] : [address];
 }
 
@@ -180,7 +180,7 @@ export async function ownAddresses(
  * @param where of the engine: `tcp://10.0.0.5:2376`, `ssh://ops@node1`
  * @param find resolves a host name
  */
-export async function addressOf(
+export async function resolveEngineAddress(
   where: string,
   signal: AbortSignal,
   find: (name: string) => Promise<string> = async (name) => (await lookup(name)).address,
@@ -188,17 +188,20 @@ export async function addressOf(
   const host = parseHost(where);
   if (host.kind === 'socket') return undefined;
   const name = host.host.replace(/^\[|\]$/g, '');
-  const address = isIP(name) === 0 ? await inTime(find(name), signal) : name;
+  const address = isIP(name) === 0 ? await awaitLookup(find(name), signal) : name;
   const version = address === undefined ? 0 : isIP(address);
   if (address === undefined || version === 0) return undefined;
-  return own.check(address, version === 6 ? 'ipv6' : 'ipv4') ? undefined : address;
+  return UNROUTABLE.check(address, version === 6 ? 'ipv6' : 'ipv4') ? undefined : address;
 }
 
 /** A DNS lookup can't be cancelled, so this only stops waiting. Without a result, no address is suggested. */
-async function inTime(found: Promise<string>, signal: AbortSignal): Promise<string | undefined> {
+async function awaitLookup(
+  found: Promise<string>,
+  signal: AbortSignal,
+): Promise<string | undefined> {
   signal.throwIfAborted();
-  const over = withTimeLimit(signal, LOOKUP_TIMEOUT_MS);
-  const ended = once(over, 'abort').then(() => undefined);
+  const timeout = withTimeLimit(signal, LOOKUP_TIMEOUT_MS);
+  const ended = once(timeout, 'abort').then(() => undefined);
   const answer = await Promise.race([found.catch(() => undefined), ended]);
   signal.throwIfAborted();
   return answer;

@@ -4,22 +4,22 @@ import type { ClusterEngines } from './engines';
 import { removeLeftovers } from './helperContainers';
 import { readJournals, removeJournal } from './journal';
 import type { RunKind } from './journal';
-import { releaseService } from './heldServices';
+import { restartService } from './heldServices';
 import { listText } from '../../../../text/figures';
 
-const NAMES: Readonly<Record<RunKind, string>> = {
+const RUN_NAMES: Readonly<Record<RunKind, string>> = {
   backup: 'a backup',
   restore: 'a restore',
   plan: 'a look at volumes',
 };
 
 /** Describes what interrupted runs left behind, using only their journals. */
-export async function interruptedRuns(connections: ClusterEngines): Promise<string[]> {
+export async function describeInterruptedRuns(connections: ClusterEngines): Promise<string[]> {
   const left = (await readJournals(connections.journals)).filter(({ alive }) => !alive);
   return left.map(({ kind, since, services }) =>
     services.length === 0
-      ? `${NAMES[kind]} of ${since} was interrupted and left temporary objects on the engines`
-      : `${NAMES[kind]} of ${since} was interrupted and left ${listText(services.map(({ name }) => name))} scaled to zero`,
+      ? `${RUN_NAMES[kind]} of ${since} was interrupted and left temporary objects on the engines`
+      : `${RUN_NAMES[kind]} of ${since} was interrupted and left ${listText(services.map(({ name }) => name))} scaled to zero`,
   );
 }
 
@@ -35,43 +35,43 @@ export async function resumeRuns(
   if (journals.length === 0) return [];
   const { signal, log } = context;
   const { all, manager, unreached } = await connections.reach(signal, log);
-  const said: string[] = [];
+  const messages: string[] = [];
   for (const journal of journals) {
-    const left: string[] = [];
+    const failures: string[] = [];
     for (const entry of journal.services) {
       context.progress({ phase: `Starting service ${entry.name}` });
       try {
         if (manager === undefined) throw new Error('no manager of the swarm was reached');
-        const changed = await releaseService(manager.engine, entry, journal.run, signal);
-        said.push(
+        const changed = await restartService(manager.engine, entry, journal.run, signal);
+        messages.push(
           changed
             ? `Service ${entry.name} was started again${entry.replicas === null ? '' : ` with ${entry.replicas} replicas`}.`
             : `Service ${entry.name} is no longer scaled to zero.`,
         );
       } catch (error) {
         if (isCancellation(error)) throw error;
-        left.push(`Service ${entry.name} can't be started now: ${messageOf(error)}`);
+        failures.push(`Service ${entry.name} can't be started now: ${messageOf(error)}`);
       }
     }
     for (const { engine, node } of all) {
       try {
         const { containers, images } = await removeLeftovers(engine, journal.run, log);
         if (containers + images > 0)
-          said.push(`Removed temporary objects of ${NAMES[journal.kind]} on ${node}.`);
+          messages.push(`Removed temporary objects of ${RUN_NAMES[journal.kind]} on ${node}.`);
       } catch (error) {
         if (isCancellation(error)) throw error;
-        left.push(
-          `Temporary objects of ${NAMES[journal.kind]} on ${node} can't be removed now: ${messageOf(error)}`,
+        failures.push(
+          `Temporary objects of ${RUN_NAMES[journal.kind]} on ${node} can't be removed now: ${messageOf(error)}`,
         );
       }
     }
-    if (left.length === 0) await removeJournal(journal.path, connections.journals);
-    said.push(...left);
+    if (failures.length === 0) await removeJournal(journal.path, connections.journals);
+    messages.push(...failures);
   }
   for (const { where, node } of unreached) {
-    said.push(
+    messages.push(
       `The engine of ${node ?? where} could not be reached; an empty container may remain there.`,
     );
   }
-  return said;
+  return messages;
 }

@@ -49,7 +49,7 @@ export const infoSchema = z.looseObject({
 export type EngineInfo = z.infer<typeof infoSchema>;
 
 /** Returns the real name of a listed container. `--link` adds more names, like `/web/db`. */
-export function ownName({ Id, Names }: Pick<ListedContainer, 'Id' | 'Names'>): string {
+export function listedContainerName({ Id, Names }: Pick<ListedContainer, 'Id' | 'Names'>): string {
   const names = (Names ?? []).map((name) => name.replace(/^\//, ''));
   return names.find((name) => !name.includes('/')) ?? names[0] ?? Id.slice(0, 12);
 }

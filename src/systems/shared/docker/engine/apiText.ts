@@ -13,7 +13,7 @@ export function withQuery(path: string, query: EngineRequest['query']): string {
 }
 
 /** Joins repeated headers into one string each. */
-export function flat({
+export function flattenHeaders({
   headers,
 }: Pick<IncomingMessage, 'headers'>): Record<string, string | undefined> {
   return Object.fromEntries(
@@ -28,22 +28,22 @@ export function flat({
  * Extracts the error message: usually `{"message": …}`, or plain text from a proxy. The result is one line of limited
  * length, without the password of a share that failed to mount.
  */
-export function engineWords(text: string): string {
-  let words = text;
+export function parseEngineMessage(text: string): string {
+  let message = text;
   try {
     const parsed: unknown = JSON.parse(text);
     if (typeof parsed === 'object' && parsed !== null && 'message' in parsed) {
-      words = String(parsed.message);
+      message = String(parsed.message);
     }
   } catch {
     // Not JSON.
   }
-  const line = maskSharePasswords(words.replace(/\s+/g, ' ').trim());
+  const line = maskSharePasswords(message.replace(/\s+/g, ' ').trim());
   return line.slice(0, 2000).replace(/\.$/, '');
 }
 
 /** Whether one API version, such as 1.41, is older than another. */
-export function isOlder(a: string, b: string): boolean {
+export function isOlderApiVersion(a: string, b: string): boolean {
   const [majorA = 0, minorA = 0] = a.split('.').map(Number);
   const [majorB = 0, minorB = 0] = b.split('.').map(Number);
   return majorA < majorB || (majorA === majorB && minorA < minorB);

@@ -2,35 +2,35 @@ import { request as httpRequest } from 'node:http';
 import type { Agent, IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { Duplex } from 'node:stream';
 
-const BUFFERED = 1024 * 1024;
+const HIGH_WATER_MARK = 1024 * 1024;
 
 /** Callbacks of an attached stream. The caller creates the errors. */
-interface AttachWatch {
+interface AttachHooks {
   /** Creates the error for a broken connection. */
-  broken: (cause: unknown, received: number) => Error;
+  brokenError: (cause: unknown, received: number) => Error;
   /** Called when the output ends. Throws if the engine has stopped, rather than the container. */
   ended: (received: number) => Promise<void>;
   /** Destroys the stream when aborted. */
   cancelled: AbortSignal;
   /** Called once, when the stream is destroyed. */
-  over: () => void;
+  onClose: () => void;
 }
 
 /** The result of an upgrade request: a bidirectional connection, or an ordinary response. */
-type Upgraded = { connection: Duplex; head: Buffer } | { message: IncomingMessage };
+type UpgradeResult = { connection: Duplex; head: Buffer } | { message: IncomingMessage };
 
 /**
  * Requests a bidirectional connection. It bypasses dockerode's modem, which sends the terminator of a chunked body that
  * the engine would treat as container input.
  */
-export function upgrade(options: {
+export function requestUpgrade(options: {
   agent: Agent;
   path: string;
   headers: OutgoingHttpHeaders;
   /** The request body, sent before the upgrade. */
   json?: Buffer | undefined;
   signal: AbortSignal;
-}): Promise<Upgraded> {
+}): Promise<UpgradeResult> {
   const { json } = options;
   return new Promise((resolve, reject) => {
     const call = httpRequest({
@@ -54,36 +54,36 @@ export function upgrade(options: {
 /** Streams the input and output of a container. Ending the writable side closes the container's input. */
 export class AttachedStream extends Duplex {
   readonly #connection: Duplex;
-  readonly #watch: AttachWatch;
+  readonly #hooks: AttachHooks;
   #received = 0;
-  #wanted = false;
+  #wantsData = false;
   #ended = false;
-  readonly #cancel = (): void => this.#break(new Error('aborted'));
+  readonly #cancel = (): void => this.#fail(new Error('aborted'));
 
-  constructor(connection: Duplex, head: Buffer, watch: AttachWatch) {
-    super({ highWaterMark: BUFFERED, allowHalfOpen: true });
+  constructor(connection: Duplex, head: Buffer, hooks: AttachHooks) {
+    super({ highWaterMark: HIGH_WATER_MARK, allowHalfOpen: true });
     this.#connection = connection;
-    this.#watch = watch;
+    this.#hooks = hooks;
     if (head.length > 0) connection.unshift(head);
-    watch.cancelled.addEventListener('abort', this.#cancel, { once: true });
-    if (watch.cancelled.aborted) this.#cancel();
-    connection.on('readable', () => this.#take());
+    hooks.cancelled.addEventListener('abort', this.#cancel, { once: true });
+    if (hooks.cancelled.aborted) this.#cancel();
+    connection.on('readable', () => this.#readAvailable());
     connection.once('end', () => this.#finish());
-    connection.once('error', (error) => this.#break(error));
+    connection.once('error', (error) => this.#fail(error));
     connection.once('close', () => {
-      if (!this.#ended) this.#break(Object.assign(new Error('closed'), { code: 'ECONNRESET' }));
+      if (!this.#ended) this.#fail(Object.assign(new Error('closed'), { code: 'ECONNRESET' }));
     });
   }
 
   override _read(): void {
-    this.#wanted = true;
-    this.#take();
+    this.#wantsData = true;
+    this.#readAvailable();
   }
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, done: (error?: Error) => void): void {
     // Do not pass the error to `done`: it is reported once, as a broken connection.
     this.#connection.write(chunk, (error) => {
-      if (error) this.#break(error);
+      if (error) this.#fail(error);
       done();
     });
   }
@@ -96,30 +96,30 @@ export class AttachedStream extends Duplex {
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
     this.#connection.on('error', () => undefined);
     this.#connection.destroy();
-    this.#watch.cancelled.removeEventListener('abort', this.#cancel);
-    this.#watch.over();
+    this.#hooks.cancelled.removeEventListener('abort', this.#cancel);
+    this.#hooks.onClose();
     done(error);
   }
 
-  #take(): void {
-    while (this.#wanted) {
+  #readAvailable(): void {
+    while (this.#wantsData) {
       const chunk = this.#connection.read() as Buffer | null;
       if (chunk === null) return;
       this.#received += chunk.length;
-      this.#wanted = this.push(chunk);
+      this.#wantsData = this.push(chunk);
     }
   }
 
   #finish(): void {
     this.#ended = true;
     if (this.destroyed) return;
-    this.#watch.ended(this.#received).then(
+    this.#hooks.ended(this.#received).then(
       () => this.push(null),
-      (error: unknown) => this.#break(error),
+      (error: unknown) => this.#fail(error),
     );
   }
 
-  #break(error: unknown): void {
-    if (!this.destroyed) this.destroy(this.#watch.broken(error, this.#received));
+  #fail(error: unknown): void {
+    if (!this.destroyed) this.destroy(this.#hooks.brokenError(error, this.#received));
   }
 }

@@ -1,37 +1,37 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { addAbortSignal, Readable } from 'node:stream';
-import { BLOCK, takeBlock } from '../../../../core/lentBlocks';
+import { POOL_BUFFER_BYTES, acquireBuffer } from '../../../../core/lentBlocks';
 
 const HEAD_END = '\r\n\r\n';
 /** A partial block is passed on after this time, so that a slow response does not look stalled. */
-const SOON = 1000;
+const FLUSH_AFTER_MS = 1000;
 
 /**
  * Reads a response from a local socket in blocks of 256 KB. The engine sends archives in chunks of 32 KB, and Node's
  * HTTP parser takes as long for each as verifying it does. This class uses HTTP/1.0, whose body is not chunked and ends
  * with the connection. Use it only for formats that mark their own end, like tar.
  */
-export class BlockAnswer extends Readable {
+export class BulkResponse extends Readable {
   /** Other statuses are handled by Node's HTTP client. */
   readonly statusCode = 200;
   /** Empty, because no caller needs the headers. */
   readonly headers: IncomingHttpHeaders = {};
   complete = false;
   readonly #socket: Socket;
-  #hasBegun = false;
-  #block = takeBlock();
+  #hasHead = false;
+  #block = acquireBuffer();
   #filled = 0;
-  #passed = performance.now();
+  #lastFlush = performance.now();
 
   /** @param onHead called with the status line and the headers */
-  private constructor(socket: string, request: string, begun: (head: string) => void) {
-    super({ highWaterMark: BLOCK });
+  private constructor(socket: string, request: string, onHead: (head: string) => void) {
+    super({ highWaterMark: POOL_BUFFER_BYTES });
     this.#socket = connect({
       path: socket,
       onread: {
         buffer: () => this.#block.subarray(this.#filled),
-        callback: (bytes: number) => this.#take(bytes, begun),
+        callback: (bytes: number) => this.#onBytes(bytes, onHead),
       },
     });
     this.#socket.on('error', (error) => this.destroy(error));
@@ -43,22 +43,22 @@ export class BlockAnswer extends Readable {
    * Resolves when the response starts. Returns undefined for an error status, or if a proxy does not support HTTP/1.0
    * or still sends chunks.
    */
-  static ask(
+  static open(
     socket: string,
     path: string,
     headers: Readonly<Record<string, string>>,
     signal: AbortSignal,
-  ): Promise<BlockAnswer | undefined> {
+  ): Promise<BulkResponse | undefined> {
     const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`);
     const request = `GET ${path} HTTP/1.0\r\n${lines.join('')}\r\n`;
     return new Promise((resolve, reject) => {
-      const answer = new BlockAnswer(socket, request, (head) => {
+      const response = new BulkResponse(socket, request, (head) => {
         const isPlain = /^HTTP\S+ 200/.test(head) && !/^transfer-encoding:/im.test(head);
-        resolve(isPlain ? answer : undefined);
-        if (!isPlain) answer.destroy();
+        resolve(isPlain ? response : undefined);
+        if (!isPlain) response.destroy();
       });
-      answer.once('error', reject);
-      addAbortSignal(signal, answer);
+      response.once('error', reject);
+      addAbortSignal(signal, response);
     });
   }
 
@@ -72,23 +72,23 @@ export class BlockAnswer extends Readable {
   }
 
   /** @returns whether to continue reading */
-  #take(bytes: number, begun: (head: string) => void): boolean {
+  #onBytes(bytes: number, onHead: (head: string) => void): boolean {
     this.#filled += bytes;
-    if (!this.#hasBegun && !this.#readHead(begun)) return true;
+    if (!this.#hasHead && !this.#readHead(onHead)) return true;
     const now = performance.now();
-    if (this.#filled < BLOCK && now - this.#passed < SOON) return true;
-    this.#passed = now;
+    if (this.#filled < POOL_BUFFER_BYTES && now - this.#lastFlush < FLUSH_AFTER_MS) return true;
+    this.#lastFlush = now;
     const block = this.#block.subarray(0, this.#filled);
-    this.#block = takeBlock();
+    this.#block = acquireBuffer();
     this.#filled = 0;
     return this.push(block);
   }
 
-  #readHead(begun: (head: string) => void): boolean {
+  #readHead(onHead: (head: string) => void): boolean {
     const end = this.#block.subarray(0, this.#filled).indexOf(HEAD_END);
     if (end < 0) return false;
-    this.#hasBegun = true;
-    begun(this.#block.toString('latin1', 0, end));
+    this.#hasHead = true;
+    onHead(this.#block.toString('latin1', 0, end));
     const from = end + HEAD_END.length;
     this.#block.copyWithin(0, from, this.#filled);
     this.#filled -= from;
@@ -96,7 +96,7 @@ export class BlockAnswer extends Readable {
   }
 
   #end(): void {
-    if (!this.#hasBegun) {
+    if (!this.#hasHead) {
       this.destroy(Object.assign(new Error('closed'), { code: 'ECONNRESET' }));
       return;
     }

@@ -2,14 +2,14 @@ import { Transform } from 'node:stream';
 import type { TransformCallback } from 'node:stream';
 import { dockerErrors } from './errors';
 
-const HEADER = 8;
+const HEADER_BYTES = 8;
 /** The engine usually writes frames of up to 32 KiB. A length above this limit is not a real frame. */
-const LONGEST = 16 * 1024 * 1024;
-const BUFFERED = 1024 * 1024;
-const JOINED = 256 * 1024;
+const MAX_FRAME_BYTES = 16 * 1024 * 1024;
+const HIGH_WATER_MARK = 1024 * 1024;
+const BLOCK_BYTES = 256 * 1024;
 /** How long a partial block waits for more output. */
-const WAITING = 100;
-const KEPT_WORDS = 2000;
+const FLUSH_AFTER_MS = 100;
+const MAX_ERROR_LENGTH = 2000;
 
 const STDIN = 0;
 const STDERR = 2;
@@ -22,11 +22,11 @@ const SYSTEM = 3;
  * are joined, because copying costs less than processing each one downstream.
  */
 export class Demultiplexer extends Transform {
-  readonly #header = Buffer.alloc(HEADER);
+  readonly #header = Buffer.alloc(HEADER_BYTES);
   #headerBytes = 0;
   #kind = 0;
-  #left = 0;
-  #words = '';
+  #remainingBytes = 0;
+  #engineError = '';
   #block: Buffer | undefined;
   #filled = 0;
   #timer: NodeJS.Timeout | undefined;
@@ -39,13 +39,13 @@ export class Demultiplexer extends Transform {
     private readonly where: string,
     private readonly stderr: (chunk: Buffer) => void,
   ) {
-    super({ readableHighWaterMark: BUFFERED, writableHighWaterMark: BUFFERED });
+    super({ readableHighWaterMark: HIGH_WATER_MARK, writableHighWaterMark: HIGH_WATER_MARK });
   }
 
   override _transform(chunk: Buffer, _: BufferEncoding, done: TransformCallback): void {
     try {
       for (let at = 0; at < chunk.length;) {
-        at += this.#left > 0 ? this.#payload(chunk, at) : this.#head(chunk, at);
+        at += this.#remainingBytes > 0 ? this.#readPayload(chunk, at) : this.#readHeader(chunk, at);
       }
       done();
     } catch (error) {
@@ -54,21 +54,23 @@ export class Demultiplexer extends Transform {
   }
 
   override _flush(done: TransformCallback): void {
-    const whole = this.#left === 0 && this.#headerBytes === 0;
-    this.#give();
-    done(whole ? null : this.#bad('output that ends in the middle of a frame'));
+    const isComplete = this.#remainingBytes === 0 && this.#headerBytes === 0;
+    this.#flushBlock();
+    done(isComplete ? null : this.#badOutputError('output that ends in the middle of a frame'));
   }
 
-  #payload(chunk: Buffer, at: number): number {
-    const part = chunk.subarray(at, at + this.#left);
-    this.#left -= part.length;
+  #readPayload(chunk: Buffer, at: number): number {
+    const part = chunk.subarray(at, at + this.#remainingBytes);
+    this.#remainingBytes -= part.length;
     if (this.#kind === STDERR) this.stderr(part);
-    else if (this.#kind !== SYSTEM) this.#join(part);
+    else if (this.#kind !== SYSTEM) this.#appendToBlock(part);
     else {
-      this.#words += part.toString('utf8').slice(0, KEPT_WORDS - this.#words.length);
-      if (this.#left === 0) {
-        const words = this.#words.replace(/\s+/g, ' ').trim();
-        throw this.#bad(`a failure in the middle of the output: ${words}`);
+      this.#engineError += part
+        .toString('utf8')
+        .slice(0, MAX_ERROR_LENGTH - this.#engineError.length);
+      if (this.#remainingBytes === 0) {
+        const message = this.#engineError.replace(/\s+/g, ' ').trim();
+        throw this.#badOutputError(`a failure in the middle of the output: ${message}`);
       }
     }
     return part.length;
@@ -79,19 +81,19 @@ export class Demultiplexer extends Transform {
     done(error);
   }
 
-  #join(part: Buffer): void {
+  #appendToBlock(part: Buffer): void {
     for (let at = 0; at < part.length;) {
-      this.#block ??= Buffer.allocUnsafeSlow(JOINED);
+      this.#block ??= Buffer.allocUnsafeSlow(BLOCK_BYTES);
       // Flush slow output too, so that progress is visible.
-      this.#timer ??= setTimeout(() => this.#give(), WAITING);
+      this.#timer ??= setTimeout(() => this.#flushBlock(), FLUSH_AFTER_MS);
       const bytes = part.copy(this.#block, this.#filled, at);
       at += bytes;
       this.#filled += bytes;
-      if (this.#filled === JOINED) this.#give();
+      if (this.#filled === BLOCK_BYTES) this.#flushBlock();
     }
   }
 
-  #give(): void {
+  #flushBlock(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     const block = this.#block?.subarray(0, this.#filled);
@@ -100,21 +102,31 @@ export class Demultiplexer extends Transform {
     if (block !== undefined && !this.destroyed) this.push(block);
   }
 
-  #head(chunk: Buffer, at: number): number {
-    const bytes = chunk.copy(this.#header, this.#headerBytes, at, at + HEADER - this.#headerBytes);
+  #readHeader(chunk: Buffer, at: number): number {
+    const bytes = chunk.copy(
+      this.#header,
+      this.#headerBytes,
+      at,
+      at + HEADER_BYTES - this.#headerBytes,
+    );
     this.#headerBytes += bytes;
-    if (this.#headerBytes < HEADER) return bytes;
+    if (this.#headerBytes < HEADER_BYTES) return bytes;
     this.#headerBytes = 0;
     this.#kind = this.#header.readUInt8(0);
-    this.#left = this.#header.readUInt32BE(4);
+    this.#remainingBytes = this.#header.readUInt32BE(4);
     const padding = this.#header.readUIntBE(1, 3);
-    if (this.#kind < STDIN || this.#kind > SYSTEM || padding !== 0 || this.#left > LONGEST) {
-      throw this.#bad('output that is not in frames');
+    if (
+      this.#kind < STDIN ||
+      this.#kind > SYSTEM ||
+      padding !== 0 ||
+      this.#remainingBytes > MAX_FRAME_BYTES
+    ) {
+      throw this.#badOutputError('output that is not in frames');
     }
     return bytes;
   }
 
-  #bad(what: string) {
+  #badOutputError(what: string) {
     return dockerErrors.badAnswer({ message: `The engine at ${this.where} gives ${what}.` });
   }
 }

@@ -5,8 +5,8 @@ import { createSecureContext } from 'node:tls';
 import * as z from 'zod';
 import { decodeText } from '../../../../core/config/textFile';
 import { messageOf } from '../../../../core/errors';
-import { succeeds, unlessInvalid } from '../../../../core/failures';
-import { readSmallFile, readText, whyUnreadable } from '../../../../vault/smallFile';
+import { succeeds, tryParse } from '../../../../core/failures';
+import { readSmallFile, readSmallText, unreadableReasonText } from '../../../../vault/smallFile';
 import type { TlsSettings } from '../../http';
 import { dockerErrors } from './errors';
 
@@ -32,14 +32,14 @@ const headersSchema = z.object({ HttpHeaders: z.record(z.string(), z.string()) }
 export async function readContext(configFolder: string, name: string): Promise<EngineContext> {
   const id = createHash('sha256').update(name).digest('hex');
   const file = join(configFolder, 'contexts', 'meta', id, 'meta.json');
-  const text = await readText(file).catch((cause: unknown) => {
-    const why = codeOf(cause) === 'ENOENT' ? 'does not exist' : whyUnreadable(cause);
+  const text = await readSmallText(file).catch((cause: unknown) => {
+    const reason = codeOf(cause) === 'ENOENT' ? 'does not exist' : unreadableReasonText(cause);
     throw dockerErrors.badContext({
-      message: `The Docker context "${name}" ${why}; Docker contexts are stored in ${configFolder}.`,
+      message: `The Docker context "${name}" ${reason}; Docker contexts are stored in ${configFolder}.`,
       cause,
     });
   });
-  const meta = metaSchema.safeParse(parsed(text));
+  const meta = metaSchema.safeParse(tryParseJson(text));
   if (!meta.success) {
     throw dockerErrors.badContext({
       message: `The Docker context "${name}" has no engine address (${file}).`,
@@ -51,14 +51,14 @@ export async function readContext(configFolder: string, name: string): Promise<E
 }
 
 /** Returns the current context of Docker's configuration, or undefined if it is `default` or not set. */
-export async function currentContext(configFolder: string): Promise<string | undefined> {
+export async function readCurrentContext(configFolder: string): Promise<string | undefined> {
   const file = join(configFolder, 'config.json');
-  const text = await readText(file).catch((cause: unknown) => {
-    if (MISSING.includes(codeOf(cause))) return undefined;
-    throw dockerErrors.badContext({ message: `${file} ${whyUnreadable(cause)}.`, cause });
+  const text = await readSmallText(file).catch((cause: unknown) => {
+    if (MISSING_FILE_CODES.includes(codeOf(cause))) return undefined;
+    throw dockerErrors.badContext({ message: `${file} ${unreadableReasonText(cause)}.`, cause });
   });
   if (text === undefined) return undefined;
-  const config = configSchema.safeParse(parsed(text));
+  const config = configSchema.safeParse(tryParseJson(text));
   // Fail rather than connect to the wrong engine.
   if (!config.success) {
     throw dockerErrors.badContext({
@@ -77,13 +77,13 @@ export async function currentContext(configFolder: string): Promise<string | und
  *
  * @throws `docker.badConnection`
  */
-export async function customHeaders(
+export async function readCustomHeaders(
   configFolder: string,
   variable: string | undefined,
 ): Promise<Readonly<Record<string, string>>> {
   if (variable === undefined || variable === '') {
-    const text = await readText(join(configFolder, 'config.json')).catch(() => '');
-    const config = headersSchema.safeParse(parsed(text));
+    const text = await readSmallText(join(configFolder, 'config.json')).catch(() => '');
+    const config = headersSchema.safeParse(tryParseJson(text));
     return config.success ? config.data.HttpHeaders : {};
   }
   // A part that contains a comma is quoted, as in CSV.
@@ -104,7 +104,7 @@ export async function customHeaders(
   );
 }
 
-const parsed = (text: string) => unlessInvalid((): unknown => JSON.parse(text));
+const tryParseJson = (text: string) => tryParse((): unknown => JSON.parse(text));
 
 /**
  * Reads the engine's address from the `env.sh` of a client bundle of UCP or MKE. The file is parsed, never run: only a
@@ -113,13 +113,13 @@ const parsed = (text: string) => unlessInvalid((): unknown => JSON.parse(text));
  * @throws `docker.badBundle`
  */
 export async function readBundleHost(folder: string): Promise<string> {
-  const text = await readText(join(folder, 'env.sh')).catch((cause: unknown) => {
+  const text = await readSmallText(join(folder, 'env.sh')).catch((cause: unknown) => {
     throw dockerErrors.badBundle({
-      message: `The env.sh of the client bundle ${folder} ${whyUnreadable(cause)}.`,
+      message: `The env.sh of the client bundle ${folder} ${unreadableReasonText(cause)}.`,
       cause,
     });
   });
-  const host = bundleHost(text);
+  const host = parseBundleHost(text);
   if (host === undefined) {
     throw dockerErrors.badBundle({
       message: `The env.sh of the client bundle ${folder} has no engine address: the line is missing: "export DOCKER_HOST=tcp://…".`,
@@ -129,7 +129,7 @@ export async function readBundleHost(folder: string): Promise<string> {
 }
 
 /** Returns the value of DOCKER_HOST in a shell script, or undefined unless it is a literal. */
-export function bundleHost(script: string): string | undefined {
+export function parseBundleHost(script: string): string | undefined {
   let host: string | undefined;
   for (const line of script.split(/\r?\n/)) {
     const [, double, single, bare] =
@@ -150,13 +150,13 @@ export interface TlsFiles {
 }
 
 /** Returns those of `ca.pem`, `cert.pem` and `key.pem` that exist in the folder. */
-export async function tlsFilesIn(folder: string): Promise<TlsFiles> {
+export async function findTlsFiles(folder: string): Promise<TlsFiles> {
   const files: TlsFiles = {};
   for (const name of ['ca', 'cert', 'key'] as const) {
     const file = join(folder, `${name}.pem`);
     const missing = await access(file).then(
       () => false,
-      (error: unknown) => MISSING.includes(codeOf(error)),
+      (error: unknown) => MISSING_FILE_CODES.includes(codeOf(error)),
     );
     if (!missing) files[name] = file;
   }
@@ -170,7 +170,7 @@ export async function tlsFilesIn(folder: string): Promise<TlsFiles> {
  * @throws `docker.badConnection`
  */
 export async function readTls(
-  whom: string,
+  subject: string,
   files: TlsFiles,
   serverName: string | undefined,
   skipVerify: boolean,
@@ -178,16 +178,16 @@ export async function readTls(
   const read = async (file: string): Promise<string> => {
     const bytes = await readSmallFile(file).catch((cause: unknown) => {
       throw dockerErrors.badConnection({
-        message: `${file}, needed for ${whom}, ${whyUnreadable(cause)}.`,
+        message: `${file}, needed for ${subject}, ${unreadableReasonText(cause)}.`,
         cause,
       });
     });
     return decodeText(bytes).text;
   };
   if ((files.cert === undefined) !== (files.key === undefined)) {
-    const there = files.cert ?? files.key ?? '';
+    const existingFile = files.cert ?? files.key ?? '';
     throw dockerErrors.badConnection({
-      message: `For ${whom} there is only a certificate or a key (${there}).`,
+      message: `For ${subject} there is only a certificate or a key (${existingFile}).`,
       next: 'Put both files into this folder, or remove the one.',
     });
   }
@@ -197,7 +197,7 @@ export async function readTls(
     // OpenSSL silently accepts a file without certificates, and then trusts no server.
     if (!ca.includes('-----END CERTIFICATE-----')) {
       throw dockerErrors.badConnection({
-        message: `${files.ca}, needed for ${whom}, contains no certificate.`,
+        message: `${files.ca}, needed for ${subject}, contains no certificate.`,
       });
     }
     settings.ca = [ca];
@@ -209,7 +209,7 @@ export async function readTls(
     createSecureContext(settings);
   } catch (cause) {
     throw dockerErrors.badConnection({
-      message: `OpenSSL can't use the certificates or the key for ${whom} (${messageOf(cause)}).`,
+      message: `OpenSSL can't use the certificates or the key for ${subject} (${messageOf(cause)}).`,
       next: 'Check that they are PEM files, that key and certificate belong together, and that the key has no passphrase.',
       cause,
     });
@@ -218,7 +218,7 @@ export async function readTls(
 }
 
 /** The error codes for a file that does not exist. */
-const MISSING = ['ENOENT', 'ENOTDIR'];
+const MISSING_FILE_CODES = ['ENOENT', 'ENOTDIR'];
 
 function codeOf(error: unknown): string {
   return (error as NodeJS.ErrnoException).code ?? 'unknown';

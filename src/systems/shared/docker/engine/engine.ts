@@ -17,7 +17,7 @@ export interface EngineRequest {
   /** Seconds without data during the response. The default is `timeouts.idle`; `Infinity` means no limit. */
   idle?: number;
   /** The minimum number of bytes within `idle`, if that is set. By default, any byte is enough. */
-  leastBytes?: number;
+  minBytes?: number;
 }
 
 export interface EngineReply {

@@ -4,10 +4,10 @@ import {
   errorTable,
   isClusterBackupError,
 } from '../../../../core/errors';
-import { connectionError, type Occasion } from '../../httpErrors';
+import { connectionError, type ConnectionErrorContext } from '../../httpErrors';
 
 /** Docker's documentation, "Linux post-installation steps" and "Install Docker Desktop on Windows". */
-const LET_IN =
+const SOCKET_ACCESS_ADVICE =
   {
     win32: 'Add this user to the group "docker-users", then log in again.',
     darwin: 'Start Docker Desktop as this user, or set `host` to the socket of another engine.',
@@ -150,38 +150,42 @@ export class SshError extends Error {
   override readonly name = 'SshError';
 }
 
-type Reason = Exclude<keyof typeof dockerErrors, 'codes'>;
+type DockerErrorName = Exclude<keyof typeof dockerErrors, 'codes'>;
 
 /** Converts a connection failure into a `docker.*` error. A `ClusterBackupError` is returned unchanged. */
-export function engineFailure(error: unknown, occasion: Occasion, purpose: string): Error {
+export function toEngineError(
+  error: unknown,
+  errorContext: ConnectionErrorContext,
+  purpose: string,
+): Error {
   if (isClusterBackupError(error)) return error;
-  const { where, signal } = occasion;
+  const { where, signal } = errorContext;
   if (signal.aborted) return coreErrors.cancelled({ message: 'Cancelled.', cause: error });
-  const wanted = `This was to ${purpose}.`;
+  const purposeText = `This was to ${purpose}.`;
   if (error instanceof SshError) {
     return dockerErrors.sshFailed({
-      message: `No connection with ${where}: ${error.message} ${wanted}`,
+      message: `No connection with ${where}: ${error.message} ${purposeText}`,
       cause: error,
     });
   }
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
   if (code === 'EACCES' || code === 'EPERM') {
     return dockerErrors.denied({
-      message: `This user may not open the socket of ${where} (${code}). ${wanted}`,
-      next: LET_IN,
+      message: `This user may not open the socket of ${where} (${code}). ${purposeText}`,
+      next: SOCKET_ACCESS_ADVICE,
       cause: error,
     });
   }
   if (error instanceof Error && /redirects? exceeded/i.test(error.message)) {
     return dockerErrors.badAnswer({
-      message: `${where} redirects to another address, which Docker engines do not do. Redirects are not followed. ${wanted}`,
+      message: `${where} redirects to another address, which Docker engines do not do. Redirects are not followed. ${purposeText}`,
       cause: error,
     });
   }
-  const known = connectionError(error, occasion);
-  const reason = known.code.replace(/^http\./, '') as Reason;
-  const make = dockerErrors[reason] as (typeof dockerErrors)[Reason] | undefined;
-  return make?.({ message: `${known.message} ${wanted}`, cause: error }) ?? known;
+  const httpError = connectionError(error, errorContext);
+  const reason = httpError.code.replace(/^http\./, '') as DockerErrorName;
+  const make = dockerErrors[reason] as (typeof dockerErrors)[DockerErrorName] | undefined;
+  return make?.({ message: `${httpError.message} ${purposeText}`, cause: error }) ?? httpError;
 }
 
 /** The response; undefined if the engine has no such object. */

@@ -6,11 +6,11 @@ import { Demultiplexer } from './demultiplex';
 import type { DockerEngine, EngineRequest } from './engine';
 
 /** The number of characters of standard error kept for messages. */
-const WORDS = 2000;
+const MAX_STDERR_LENGTH = 2000;
 /** The timeout for reading the exit code. */
-const MUST = 30_000;
+const EXIT_CODE_TIMEOUT_MS = 30_000;
 /** Less output than this does not count as progress. */
-const PROGRESS = 1024;
+const MIN_PROGRESS_BYTES = 1024;
 
 const endSchema = z.looseObject({ Running: z.boolean(), ExitCode: z.number().nullish() });
 
@@ -70,15 +70,15 @@ export async function runInContainer(
     purpose,
     signal,
     idle,
-    leastBytes: PROGRESS,
+    minBytes: MIN_PROGRESS_BYTES,
   };
   const body =
     input === undefined
       ? (await engine.stream(path, request)).body
-      : fed(await engine.attach(path, request), input);
+      : pipeInput(await engine.attach(path, request), input);
   let errors = '';
   const output = new Demultiplexer(engine.where, (chunk) => {
-    errors = (errors + chunk.toString('utf8')).slice(-WORDS);
+    errors = (errors + chunk.toString('utf8')).slice(-MAX_STDERR_LENGTH);
   });
   body.once('error', (error) => output.destroy(error));
   output.once('close', () => body.destroy());
@@ -86,7 +86,7 @@ export async function runInContainer(
   return {
     output,
     async end() {
-      const request = { purpose, signal: AbortSignal.timeout(MUST) };
+      const request = { purpose, signal: AbortSignal.timeout(EXIT_CODE_TIMEOUT_MS) };
       const { Running, ExitCode } = await engine.json(`/exec/${Id}/json`, request, endSchema);
       // The output also ends when the engine is stopped.
       if (Running) return { code: -1, errors: errors || 'it has not ended' };
@@ -96,7 +96,7 @@ export async function runInContainer(
 }
 
 /** A command may end before it has read all of its input. */
-function fed(connection: Duplex, input: Readable): Duplex {
+function pipeInput(connection: Duplex, input: Readable): Duplex {
   input.once('error', (error) => connection.destroy(error));
   input.pipe(connection);
   connection.once('close', () => input.destroy());

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { hostProblem, hostText, isLocal, parseHost, usesTls } from './host';
+import { hostProblem, hostText, isLocalEngine, parseHost, usesTls } from './host';
 
 const path = z.string().min(1);
 const seconds = z.number().positive().max(86_400);
@@ -76,9 +76,9 @@ export interface EngineEntry extends DockerConnection {
 /** Fields with a path, which is resolved against the folder of the configuration file. */
 export const dockerPathFields = ['clientBundle', 'caFile', 'clientCert', 'clientKey'] as const;
 
-export const NOT_VERIFIED =
+export const UNVERIFIED_ENGINE_WARNING =
   'The certificate of the engine is not verified (`insecureSkipVerify`). An attacker on the network could control the cluster.';
-export const IN_CLEAR =
+export const UNENCRYPTED_ENGINE_WARNING =
   'The connection to the engine is not encrypted (TCP). Anyone on that network could control the cluster. Use TLS or ssh://.';
 
 /** Parses the connection fields, and ignores all others. */
@@ -94,17 +94,17 @@ const { timeouts: _, ...engineFields } = dockerConnectionFields;
  * @param owner starts the description of `node`: "The node's"
  * @param description what the engines are for, as a sentence
  */
-export function enginesField(whose: string, why: string) {
+export function enginesField(owner: string, description: string) {
   const node = z
     .string()
     .min(1)
     .optional()
-    .describe(`${whose} host name. If the engine belongs to another node, it is refused.`);
+    .describe(`${owner} host name. If the engine belongs to another node, it is refused.`);
   return z
     .array(z.strictObject({ node, ...engineFields }))
     .max(1000)
     .optional()
-    .describe(why);
+    .describe(description);
 }
 
 const entrySchema = z.object({
@@ -121,7 +121,7 @@ export function engineEntries(connection: unknown): [EngineEntry, ...EngineEntry
 }
 
 /** Returns the address that a stored secret is bound to. An engine chosen by the environment gets a fixed value. */
-export function bindingOf(connection: unknown): string {
+export function engineSecretBinding(connection: unknown): string {
   const entry = parseDockerConnection(connection);
   if (entry.host !== undefined) {
     const host = parseHost(entry.host);
@@ -133,14 +133,15 @@ export function bindingOf(connection: unknown): string {
 }
 
 /** Returns the warnings that need no request to the engine. */
-export function warningsOf(connection: unknown): string[] {
+export function dockerConnectionWarnings(connection: unknown): string[] {
   const entry = parseDockerConnection(connection);
   const warnings: string[] = [];
-  if (entry.insecureSkipVerify) warnings.push(NOT_VERIFIED);
+  if (entry.insecureSkipVerify) warnings.push(UNVERIFIED_ENGINE_WARNING);
   if (entry.host !== undefined) {
     const host = parseHost(entry.host);
-    const inClear = host.kind === 'tcp' && !usesTls(host, hasTlsFields(entry)) && !isLocal(host);
-    if (inClear) warnings.push(IN_CLEAR);
+    const isUnencrypted =
+      host.kind === 'tcp' && !usesTls(host, hasTlsFields(entry)) && !isLocalEngine(host);
+    if (isUnencrypted) warnings.push(UNENCRYPTED_ENGINE_WARNING);
   }
   return warnings;
 }

@@ -36,23 +36,26 @@ export function parseHost(text: string): EngineHost {
     /^(?:([A-Za-z][A-Za-z0-9+.-]*):\/\/)?(.*)$/s.exec(trimmed) ?? [];
   switch (scheme.toLowerCase()) {
     case 'unix':
-      if (!rest.startsWith('/')) throw bad('the path of a socket must be absolute: unix:///path');
+      if (!rest.startsWith('/'))
+        throw badAddressError('the path of a socket must be absolute: unix:///path');
       return { kind: 'socket', path: rest };
     case 'npipe':
       if (!/^[/\\]{2}[^/\\]+[/\\]pipe[/\\]./i.test(rest)) {
-        throw bad('a named pipe is written npipe:////./pipe/docker_engine');
+        throw badAddressError('a named pipe is written npipe:////./pipe/docker_engine');
       }
       return { kind: 'socket', path: rest };
     case 'tcp':
-      return tcp(rest, undefined);
+      return parseTcpHost(rest, undefined);
     case 'http':
-      return tcp(rest, false);
+      return parseTcpHost(rest, false);
     case 'https':
-      return tcp(rest, true);
+      return parseTcpHost(rest, true);
     case 'ssh':
-      return ssh(rest);
+      return parseSshHost(rest);
     default:
-      throw bad('it does not begin with unix://, tcp://, ssh://, npipe://, https:// or http://');
+      throw badAddressError(
+        'it does not begin with unix://, tcp://, ssh://, npipe://, https:// or http://',
+      );
   }
 }
 
@@ -67,8 +70,8 @@ export function hostProblem(text: string): string | undefined {
 }
 
 /** Whether the address uses TLS. `hasTlsSettings` is true if any TLS setting is configured. */
-export function usesTls(host: EngineHost, files: boolean): boolean {
-  return host.kind === 'tcp' && (host.tls ?? (files || host.port === TLS_PORT));
+export function usesTls(host: EngineHost, hasTlsSettings: boolean): boolean {
+  return host.kind === 'tcp' && (host.tls ?? (hasTlsSettings || host.port === TLS_PORT));
 }
 
 /** Returns the port, or the default port if the address has none. */
@@ -93,47 +96,49 @@ export function hostText(host: EngineHost, tls: boolean): string {
 }
 
 /** Whether the engine is on this machine. */
-export function isLocal(host: EngineHost): boolean {
+export function isLocalEngine(host: EngineHost): boolean {
   if (host.kind !== 'tcp') return host.kind === 'socket';
   return /^(localhost|\[::1\]|127(\.\d+){3})$/i.test(host.host);
 }
 
-function tcp(rest: string, tls: boolean | undefined): EngineHost {
-  if (!URL.canParse(`http://${rest}`)) throw bad('it is not a host with a port');
+function parseTcpHost(rest: string, tls: boolean | undefined): EngineHost {
+  if (!URL.canParse(`http://${rest}`)) throw badAddressError('it is not a host with a port');
   const url = new URL(`http://${rest}`);
   // The message omits the address, which may contain a password.
-  if (url.username !== '' || url.password !== '') throw bad('it contains a user or a password');
+  if (url.username !== '' || url.password !== '')
+    throw badAddressError('it contains a user or a password');
   if (url.search !== '' || url.hash !== '' || url.pathname.replace('/', '') !== '') {
-    throw bad('it has more than a host and a port');
+    throw badAddressError('it has more than a host and a port');
   }
-  if (url.hostname === '') throw bad('it has no host');
-  return { kind: 'tcp', host: url.hostname, port: givenPort(rest), tls };
+  if (url.hostname === '') throw badAddressError('it has no host');
+  return { kind: 'tcp', host: url.hostname, port: explicitPort(rest), tls };
 }
 
-function ssh(rest: string): EngineHost {
+function parseSshHost(rest: string): EngineHost {
   const [, user, host = '', portText, path = ''] =
     /^(?:([^@/]*)@)?(\[[^\]/]*\]|[^:/]*)(?::(\d*))?(\/.*)?$/s.exec(rest) ?? [];
-  if (host === '') throw bad('it has no host');
-  if (user?.includes(':')) throw bad('passwords are not supported for ssh: use a key');
+  if (host === '') throw badAddressError('it has no host');
+  if (user?.includes(':')) throw badAddressError('passwords are not supported for ssh: use a key');
   if (!SSH_HOST.test(host) || (user !== undefined && !SSH_USER.test(user))) {
-    throw bad('the host or user has invalid characters');
+    throw badAddressError('the host or user has invalid characters');
   }
   const port = portText === undefined || portText === '' ? undefined : Number(portText);
-  if (port !== undefined && (port < 1 || port > 65_535)) throw bad('the port is invalid');
+  if (port !== undefined && (port < 1 || port > 65_535))
+    throw badAddressError('the port is invalid');
   const socket = path === '' || path === '/' ? undefined : path;
   if (socket !== undefined && !SSH_SOCKET.test(socket)) {
-    throw bad('the path of the remote socket has invalid characters');
+    throw badAddressError('the path of the remote socket has invalid characters');
   }
   return { kind: 'ssh', host: host.replace(/^\[|\]$/g, ''), user, port, socket };
 }
 
 // `URL` drops the default port of its scheme, but here port 80 may be meant for TLS.
-function givenPort(rest: string): number | undefined {
+function explicitPort(rest: string): number | undefined {
   const port = /:(\d+)\/?$/.exec(rest)?.[1];
   return port === undefined ? undefined : Number(port);
 }
 
 // The message omits the address, which may contain a password.
-function bad(why: string) {
-  return dockerErrors.badConnection({ message: `The engine's address can't be used: ${why}.` });
+function badAddressError(reason: string) {
+  return dockerErrors.badConnection({ message: `The engine's address can't be used: ${reason}.` });
 }

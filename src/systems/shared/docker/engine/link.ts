@@ -13,7 +13,7 @@ import type { EngineHost } from './host';
 type Done = (error: Error | null, connection?: Duplex) => void;
 
 /** A pool of keep-alive connections to one engine, over a socket, TCP or ssh. */
-export class EngineLink extends Agent {
+export class EngineConnectionPool extends Agent {
   readonly #open = new Set<Duplex>();
 
   constructor(
@@ -79,17 +79,17 @@ export class EngineLink extends Agent {
         const port = portOf(host, tls !== undefined);
         const name = host.host.replace(/^\[|\]$/g, '');
         if (tls === undefined) {
-          return { connection: tuned(connect({ host: name, port })), ready: 'connect' };
+          return { connection: tuneSocket(connect({ host: name, port })), ready: 'connect' };
         }
         const connection = connectTls({ host: name, port, ALPNProtocols: ['http/1.1'], ...tls });
-        return { connection: tuned(connection), ready: 'secureConnect' };
+        return { connection: tuneSocket(connection), ready: 'secureConnect' };
       }
     }
   }
 }
 
 // TCP keep-alive detects a peer that disappears during a response that takes hours.
-function tuned<S extends Socket>(socket: S): S {
+function tuneSocket<S extends Socket>(socket: S): S {
   socket.setNoDelay(true);
   socket.setKeepAlive(true, 30_000);
   return socket;
@@ -102,7 +102,7 @@ type BuildRequest = (options: object, ...rest: unknown[]) => void;
  * Creates dockerode's modem on top of the pool. DOCKER_HOST and DOCKER_CERT_PATH are hidden from it, because the engine
  * is already chosen and the certificates of another one must not be mixed in.
  */
-export function newModem(dockerode: typeof Dockerode, link: EngineLink): Modem {
+export function createModem(dockerode: typeof Dockerode, link: EngineConnectionPool): Modem {
   const modem: Modem = withoutDockerVariables(
     () => new dockerode({ host: 'docker', protocol: 'http' }).modem,
   );
@@ -147,9 +147,9 @@ export function dial(
   });
 }
 
-const KEPT_STDERR = 4096;
+const MAX_STDERR_LENGTH = 4096;
 /** How long ssh may take to exit after SIGTERM. */
-const PATIENCE = 2000;
+const KILL_AFTER_MS = 2000;
 
 /**
  * Builds the ssh arguments for a remote engine, like docker/cli cli/connhelper. The user's ssh verifies the host key
@@ -171,9 +171,9 @@ export function sshArguments(host: EngineHost & { kind: 'ssh' }, connectTimeout:
 /** A connection to an engine through the user's ssh. It fails with an `SshError` that contains the output of ssh. */
 export class SshConnection extends Duplex {
   readonly #child: ChildProcessWithoutNullStreams;
-  #said = '';
+  #stderr = '';
   #outEnded = false;
-  #code: number | string | undefined;
+  #exitCode: number | string | undefined;
 
   constructor(args: readonly string[], env: Readonly<Record<string, string | undefined>>) {
     super({ allowHalfOpen: true, readableHighWaterMark: 256 * 1024 });
@@ -187,7 +187,7 @@ export class SshConnection extends Duplex {
       this.#finish();
     });
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
-      this.#said = (this.#said + text).slice(-KEPT_STDERR);
+      this.#stderr = (this.#stderr + text).slice(-MAX_STDERR_LENGTH);
     });
     // Ignored, because the exit of ssh explains more than a broken pipe.
     child.stdin.on('error', () => undefined);
@@ -198,7 +198,7 @@ export class SshConnection extends Duplex {
     });
     // Not 'close': an ssh master connection may keep stderr open.
     child.once('exit', (code, signal) => {
-      this.#code = code ?? signal ?? 'unknown';
+      this.#exitCode = code ?? signal ?? 'unknown';
       this.#finish();
     });
   }
@@ -223,17 +223,17 @@ export class SshConnection extends Duplex {
     const child = this.#child;
     child.stdin.destroy();
     child.stdout.destroy();
-    if (this.#code === undefined) {
+    if (this.#exitCode === undefined) {
       child.kill('SIGTERM');
-      setTimeout(() => child.kill('SIGKILL'), PATIENCE).unref();
+      setTimeout(() => child.kill('SIGKILL'), KILL_AFTER_MS).unref();
     }
     done(error);
   }
 
   #finish(): void {
-    if (this.#code === undefined || !this.#outEnded || this.destroyed) return;
-    if (this.#code === 0) this.push(null);
-    else this.destroy(new SshError(sshReason(this.#said, this.#code)));
+    if (this.#exitCode === undefined || !this.#outEnded || this.destroyed) return;
+    if (this.#exitCode === 0) this.push(null);
+    else this.destroy(new SshError(formatSshFailure(this.#stderr, this.#exitCode)));
   }
 
   // Node's HTTP client calls these socket methods, which do not apply to ssh.
@@ -257,12 +257,12 @@ export class SshConnection extends Duplex {
 }
 
 /** Formats the error output of ssh as one line. */
-export function sshReason(said: string, code: number | string): string {
-  const lines = said
+export function formatSshFailure(stderr: string, code: number | string): string {
+  const lines = stderr
     .split(/\r?\n/)
     // eslint-disable-next-line no-control-regex
     .map((line) => line.replace(/[\u0000-\u001f\u007f]+/g, ' ').trim())
     .filter((line) => line !== '' && !/^[@\s]+$/.test(line));
-  const words = lines.slice(-4).join(' ').slice(-600);
-  return words === '' ? `ssh ended with ${code} and printed nothing.` : `ssh says: ${words}`;
+  const message = lines.slice(-4).join(' ').slice(-600);
+  return message === '' ? `ssh ended with ${code} and printed nothing.` : `ssh says: ${message}`;
 }

@@ -4,7 +4,7 @@ import { isClusterBackupError } from '../../../../core/errors';
 import { dockerErrors } from './errors';
 
 /** Allows for tar headers and read-ahead, in addition to the content. */
-const OVERHEAD = 8 << 20;
+const MAX_OVERHEAD_BYTES = 8 << 20;
 
 interface SmallFile {
   header: { Mode: number; UID: number; GID: number };
@@ -17,7 +17,10 @@ interface SmallFile {
  * @param maxBytes 0 reads only the header
  * @throws `docker.badAnswer`, or the error of the stream
  */
-export async function onlyFile(body: Readable, most: number): Promise<SmallFile | undefined> {
+export async function readFirstTarFile(
+  body: Readable,
+  maxBytes: number,
+): Promise<SmallFile | undefined> {
   const tar = extract();
   let received = 0;
   body.on('error', (error) => tar.destroy(error));
@@ -25,14 +28,15 @@ export async function onlyFile(body: Readable, most: number): Promise<SmallFile 
   // Any number of extended headers can come before the first entry.
   body.on('data', (chunk: Buffer) => {
     received += chunk.length;
-    if (received > most + OVERHEAD) tar.destroy(new Error('its headers are too large'));
+    if (received > maxBytes + MAX_OVERHEAD_BYTES)
+      tar.destroy(new Error('its headers are too large'));
   });
   try {
     for await (const entry of tar) {
       const { type, size, mode, uid, gid }: Header = entry.header;
-      if (type !== 'file' || (most > 0 && size > most)) return undefined;
+      if (type !== 'file' || (maxBytes > 0 && size > maxBytes)) return undefined;
       const header = { Mode: mode & 0o7777, UID: uid, GID: gid };
-      if (most === 0) return { header, bytes: Buffer.alloc(0) };
+      if (maxBytes === 0) return { header, bytes: Buffer.alloc(0) };
       const bytes = Buffer.alloc(size);
       let filled = 0;
       for await (const chunk of entry as AsyncIterable<Buffer>) filled += chunk.copy(bytes, filled);

@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import { readAnswer } from '../../smallAnswer';
+import { readResponseText } from '../../smallAnswer';
 import { dockerErrors } from './errors';
 
 interface TextRequest {
@@ -18,21 +18,21 @@ interface TextRequest {
  *
  * @throws `docker.badAnswer` if it is too large, `docker.timeout`, or the error of the stream
  */
-export function responseText(
+export function readEngineResponse(
   body: Readable,
   { where, purpose, size, time }: TextRequest,
 ): Promise<string> {
-  const wanted = `Cluster Backup was trying to ${purpose}.`;
-  return readAnswer(body, {
+  const purposeText = `Cluster Backup was trying to ${purpose}.`;
+  return readResponseText(body, {
     size,
     time,
     tooLarge: () =>
       dockerErrors.badAnswer({
-        message: `The server at ${where} returned more than ${size / 1024} KiB. ${wanted}`,
+        message: `The server at ${where} returned more than ${size / 1024} KiB. ${purposeText}`,
       }),
     tooSlow: () =>
       dockerErrors.timeout({
-        message: `Docker at ${where} started to respond, but did not finish within ${time / 1000} seconds. ${wanted}`,
+        message: `Docker at ${where} started to respond, but did not finish within ${time / 1000} seconds. ${purposeText}`,
       }),
   });
 }

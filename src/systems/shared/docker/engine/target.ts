@@ -5,20 +5,25 @@ import { join } from 'node:path';
 import { succeeds } from '../../../../core/failures';
 import type { TlsSettings } from '../../http';
 import {
-  currentContext,
-  customHeaders,
+  readCurrentContext,
+  readCustomHeaders,
   readBundleHost,
   readContext,
   readTls,
-  tlsFilesIn,
+  findTlsFiles,
   type TlsFiles,
 } from './dockerFiles';
 import { dockerErrors } from './errors';
-import { hasTlsFields, IN_CLEAR, NOT_VERIFIED, type DockerConnection } from './fields';
-import { hostText, isLocal, parseHost, usesTls, type EngineHost } from './host';
+import {
+  hasTlsFields,
+  UNENCRYPTED_ENGINE_WARNING,
+  UNVERIFIED_ENGINE_WARNING,
+  type DockerConnection,
+} from './fields';
+import { hostText, isLocalEngine, parseHost, usesTls, type EngineHost } from './host';
 
 /** Short, because a local engine accepts a connection immediately. */
-const PROBE_MS = 1_000;
+const PROBE_TIMEOUT_MS = 1_000;
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -39,11 +44,11 @@ export interface EngineTarget {
 }
 
 /** Lets tests override the default sockets. */
-export interface Places {
+export interface SocketOverrides {
   sockets?: readonly string[];
 }
 
-interface Meant {
+interface EngineSource {
   from: string;
   host: EngineHost;
   files: TlsFiles;
@@ -58,19 +63,19 @@ interface Meant {
  *
  * @throws `docker.badConnection`, `docker.badContext`, `docker.badBundle`, `docker.noSocket`
  */
-export async function resolveTarget(
+export async function resolveEngineTarget(
   entry: DockerConnection,
   env: Environment,
-  places: Places = {},
+  overrides: SocketOverrides = {},
 ): Promise<EngineTarget> {
-  refuseContradictions(entry);
-  const meant = await find(entry, env, places);
-  const { host, from } = meant;
-  const files = { ...meant.files };
+  assertConsistentFields(entry);
+  const source = await findEngineSource(entry, env, overrides);
+  const { host, from } = source;
+  const files = { ...source.files };
   const skip = entry.insecureSkipVerify === true;
   const configured = Object.values(files).some((file) => file !== undefined);
   const ownTls = hasTlsFields(entry);
-  const tls = host.kind === 'tcp' && (meant.tls === true || usesTls(host, configured || ownTls));
+  const tls = host.kind === 'tcp' && (source.tls === true || usesTls(host, configured || ownTls));
   const where = hostText(host, tls);
   if (!tls && ownTls) {
     throw dockerErrors.badConnection({
@@ -82,7 +87,7 @@ export async function resolveTarget(
     where,
     from,
     host,
-    headers: await customHeaders(configFolder(env), env['DOCKER_CUSTOM_HEADERS']),
+    headers: await readCustomHeaders(dockerConfigFolder(env), env['DOCKER_CUSTOM_HEADERS']),
     tls: tls
       ? await readTls(`the engine at ${where}`, files, entry.tlsServerName, skip)
       : undefined,
@@ -92,13 +97,13 @@ export async function resolveTarget(
       idle: entry.timeouts.idle * 1000,
     },
     warnings: [
-      ...(tls && skip ? [NOT_VERIFIED] : []),
-      ...(host.kind === 'tcp' && !tls && !isLocal(host) ? [IN_CLEAR] : []),
+      ...(tls && skip ? [UNVERIFIED_ENGINE_WARNING] : []),
+      ...(host.kind === 'tcp' && !tls && !isLocalEngine(host) ? [UNENCRYPTED_ENGINE_WARNING] : []),
     ],
   };
 }
 
-function refuseContradictions(entry: DockerConnection): void {
+function assertConsistentFields(entry: DockerConnection): void {
   const named = (['host', 'context', 'clientBundle'] as const).filter(
     (f) => entry[f] !== undefined,
   );
@@ -129,7 +134,11 @@ function refuseContradictions(entry: DockerConnection): void {
   }
 }
 
-async function find(entry: DockerConnection, env: Environment, places: Places): Promise<Meant> {
+async function findEngineSource(
+  entry: DockerConnection,
+  env: Environment,
+  overrides: SocketOverrides,
+): Promise<EngineSource> {
   if (entry.host !== undefined) {
     const { caFile, clientCert, clientKey } = entry;
     const files = { ca: caFile, cert: clientCert, key: clientKey };
@@ -138,10 +147,10 @@ async function find(entry: DockerConnection, env: Environment, places: Places): 
   const { clientBundle } = entry;
   if (clientBundle !== undefined) {
     const host = parseHost(await readBundleHost(clientBundle));
-    const files = await tlsFilesIn(clientBundle);
+    const files = await findTlsFiles(clientBundle);
     return { from: `the client bundle ${clientBundle}`, host, files, tls: true };
   }
-  const config = configFolder(env);
+  const config = dockerConfigFolder(env);
   if (entry.context !== undefined && entry.context !== 'default') {
     return fromContext(config, entry.context);
   }
@@ -149,37 +158,41 @@ async function find(entry: DockerConnection, env: Environment, places: Places): 
   if (named !== undefined) return fromEnvironment(named, config, env);
   // The context `default` means the same as no context.
   const context =
-    entry.context ?? (env['DOCKER_CONTEXT'] || (await currentContext(config))) ?? 'default';
+    entry.context ?? (env['DOCKER_CONTEXT'] || (await readCurrentContext(config))) ?? 'default';
   if (context !== 'default') return fromContext(config, context);
-  const path = await findSocket(places.sockets ?? usualSockets(env));
+  const path = await findSocket(overrides.sockets ?? defaultSockets(env));
   return { from: 'the usual places', host: { kind: 'socket', path }, files: {} };
 }
 
-async function fromContext(config: string, name: string): Promise<Meant> {
+async function fromContext(config: string, name: string): Promise<EngineSource> {
   const context = await readContext(config, name);
-  const files = context.tlsFolder === undefined ? {} : await tlsFilesIn(context.tlsFolder);
+  const files = context.tlsFolder === undefined ? {} : await findTlsFiles(context.tlsFolder);
   return { from: `the Docker context "${name}"`, host: parseHost(context.host), files };
 }
 
-async function fromEnvironment(text: string, config: string, env: Environment): Promise<Meant> {
+async function fromEnvironment(
+  text: string,
+  config: string,
+  env: Environment,
+): Promise<EngineSource> {
   const host = parseHost(text);
   const wanted = Boolean(env['DOCKER_TLS_VERIFY'] || env['DOCKER_TLS']);
   const tls = host.kind === 'tcp' && (wanted || usesTls(host, false));
   const folder = env['DOCKER_CERT_PATH'] || config;
-  return { from: 'DOCKER_HOST', host, files: tls ? await tlsFilesIn(folder) : {}, tls };
+  return { from: 'DOCKER_HOST', host, files: tls ? await findTlsFiles(folder) : {}, tls };
 }
 
 /** Returns the configuration folder of the Docker CLI. */
-export function configFolder(env: Environment): string {
-  return env['DOCKER_CONFIG'] || join(home(env), '.docker');
+export function dockerConfigFolder(env: Environment): string {
+  return env['DOCKER_CONFIG'] || join(homeFolder(env), '.docker');
 }
 
-function home(env: Environment): string {
+function homeFolder(env: Environment): string {
   return env[process.platform === 'win32' ? 'USERPROFILE' : 'HOME'] || homedir();
 }
 
 /** Returns the default sockets of a system-wide engine, a rootless engine and Docker Desktop. */
-export function usualSockets(env: Environment): string[] {
+export function defaultSockets(env: Environment): string[] {
   if (process.platform === 'win32') {
     return ['//./pipe/docker_engine', '//./pipe/dockerDesktopLinuxEngine'];
   }
@@ -187,8 +200,8 @@ export function usualSockets(env: Environment): string[] {
   return [
     '/var/run/docker.sock',
     ...(runtime === undefined ? [] : [join(runtime, 'docker.sock')]),
-    join(home(env), '.docker', 'run', 'docker.sock'),
-    join(home(env), '.docker', 'desktop', 'docker.sock'),
+    join(homeFolder(env), '.docker', 'run', 'docker.sock'),
+    join(homeFolder(env), '.docker', 'desktop', 'docker.sock'),
   ];
 }
 
@@ -197,7 +210,7 @@ export function usualSockets(env: Environment): string[] {
  * problem.
  */
 async function findSocket(sockets: readonly string[]): Promise<string> {
-  for (const probe of [answers, exists]) {
+  for (const probe of [acceptsConnection, exists]) {
     for (const socket of sockets) if (await probe(socket)) return socket;
   }
   throw dockerErrors.noSocket({
@@ -206,14 +219,14 @@ async function findSocket(sockets: readonly string[]): Promise<string> {
 }
 
 /** Tests by connecting: a Windows named pipe shows no permissions, and a stopped engine leaves its socket behind. */
-function answers(path: string): Promise<boolean> {
+function acceptsConnection(path: string): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(path);
-    const end = (does: boolean) => {
+    const end = (accepted: boolean) => {
       socket.destroy();
-      resolve(does);
+      resolve(accepted);
     };
-    socket.setTimeout(PROBE_MS, () => end(false));
+    socket.setTimeout(PROBE_TIMEOUT_MS, () => end(false));
     socket.once('connect', () => end(true));
     socket.once('error', () => end(false));
   });

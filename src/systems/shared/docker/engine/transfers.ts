@@ -1,10 +1,10 @@
 import { setMaxListeners } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
-import type { Pace } from '../../pace';
+import type { StallDetector } from '../../pace';
 
 /** Limits the time until a response starts, and makes the request cancellable. */
-export class AnswerWait {
+export class ResponseDeadline {
   readonly #inner = new AbortController();
   readonly #cancel = (): void => this.#inner.abort();
   #timer: NodeJS.Timeout | undefined;
@@ -19,7 +19,7 @@ export class AnswerWait {
   constructor(
     private readonly outer: AbortSignal,
     private readonly limit: number,
-    private readonly late: () => Error,
+    private readonly timeoutError: () => Error,
   ) {
     // One signal cancels many requests, and Node would print a warning about a listener leak.
     setMaxListeners(0, outer);
@@ -35,7 +35,7 @@ export class AnswerWait {
   /** Starts the timer. Call it when the request has been sent. */
   readonly begin = (): void => {
     if (this.limit === Infinity) return;
-    this.#timer = setTimeout(() => this.fail(this.late()), this.limit);
+    this.#timer = setTimeout(() => this.fail(this.timeoutError()), this.limit);
   };
 
   /** Stops the timer. Call it when the response starts. */
@@ -57,67 +57,69 @@ export class AnswerWait {
 }
 
 /** A response whose headers have arrived, from either HTTP client. */
-export type Answer = Readable & Pick<IncomingMessage, 'statusCode' | 'headers' | 'complete'>;
+export type EngineResponse = Readable &
+  Pick<IncomingMessage, 'statusCode' | 'headers' | 'complete'>;
 
 /** Callbacks of a response body. The caller creates the errors. */
-interface BodyWatch {
-  pace: Pace;
+interface BodyHooks {
+  pace: StallDetector;
   /** Creates the error for a connection that broke or ended early. */
-  broken: (cause: unknown, received: number) => Error;
+  brokenError: (cause: unknown, received: number) => Error;
   /** Creates the error for an engine that sends too little data. */
-  silent: (received: number) => Error;
+  stalledError: (received: number) => Error;
   /** Called once, when the stream is destroyed. */
-  over: () => void;
+  onClose: () => void;
 }
 
 /** Small, so that V8 collects the buffers in its young generation. */
-const BUFFERED = 1 << 18;
+const HIGH_WATER_MARK = 1 << 18;
 
 /** Streams the body of a response. It ends normally only if the response was complete. */
-export class AnswerBody extends Readable {
-  readonly #answer: Answer;
-  readonly #watch: BodyWatch;
+export class EngineResponseBody extends Readable {
+  readonly #response: EngineResponse;
+  readonly #hooks: BodyHooks;
   readonly #timer: NodeJS.Timeout;
   #received = 0;
 
-  constructor(answer: Answer, watch: BodyWatch) {
-    super({ highWaterMark: BUFFERED });
-    this.#answer = answer;
-    this.#watch = watch;
-    answer.on('data', (chunk: Buffer) => {
+  constructor(response: EngineResponse, hooks: BodyHooks) {
+    super({ highWaterMark: HIGH_WATER_MARK });
+    this.#response = response;
+    this.#hooks = hooks;
+    response.on('data', (chunk: Buffer) => {
       this.#received += chunk.length;
-      watch.pace.received(chunk.length);
-      if (!this.push(chunk)) answer.pause();
+      hooks.pace.received(chunk.length);
+      if (!this.push(chunk)) response.pause();
     });
-    answer.once('end', () => {
-      if (answer.complete) this.push(null);
-      else this.destroy(watch.broken(new Error('incomplete'), this.#received));
+    response.once('end', () => {
+      if (response.complete) this.push(null);
+      else this.destroy(hooks.brokenError(new Error('incomplete'), this.#received));
     });
-    answer.once('error', (error) => this.destroy(watch.broken(error, this.#received)));
-    answer.once('close', () => {
-      if (!answer.readableEnded) this.destroy(watch.broken(new Error('closed'), this.#received));
+    response.once('error', (error) => this.destroy(hooks.brokenError(error, this.#received)));
+    response.once('close', () => {
+      if (!response.readableEnded)
+        this.destroy(hooks.brokenError(new Error('closed'), this.#received));
     });
-    this.#timer = setInterval(() => this.#look(), watch.pace.every);
+    this.#timer = setInterval(() => this.#checkForStall(), hooks.pace.checkIntervalMs);
     this.#timer.unref();
   }
 
   override _read(): void {
-    if (!this.#answer.isPaused()) return;
+    if (!this.#response.isPaused()) return;
     // Time spent paused by back-pressure does not count against the engine.
-    this.#watch.pace.restart();
-    this.#answer.resume();
+    this.#hooks.pace.restart();
+    this.#response.resume();
   }
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
     clearInterval(this.#timer);
-    this.#answer.on('error', () => undefined);
-    if (!this.#answer.complete || !this.#answer.readableEnded) this.#answer.destroy();
-    this.#watch.over();
+    this.#response.on('error', () => undefined);
+    if (!this.#response.complete || !this.#response.readableEnded) this.#response.destroy();
+    this.#hooks.onClose();
     done(error);
   }
 
-  #look(): void {
-    if (this.#answer.isPaused() || !this.#watch.pace.hasStalled()) return;
-    if (!this.readableEnded) this.destroy(this.#watch.silent(this.#received));
+  #checkForStall(): void {
+    if (this.#response.isPaused() || !this.#hooks.pace.hasStalled()) return;
+    if (!this.readableEnded) this.destroy(this.#hooks.stalledError(this.#received));
   }
 }

@@ -3,16 +3,16 @@ import type { IncomingMessage, RequestOptions } from 'node:http';
 import { Writable } from 'node:stream';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { BLOCK, giveBack } from '../../../../core/lentBlocks';
+import { POOL_BUFFER_BYTES, releaseBuffer } from '../../../../core/lentBlocks';
 
 /** The idle timeout and the callbacks of an upload. */
-interface UploadWatch {
+interface UploadHooks {
   /** Milliseconds within which the engine must accept a chunk. */
   idle: number;
   /** Called when everything has been sent. */
   sent: () => void;
   /** Called when the engine stops accepting data. */
-  silent: (bytes: number) => void;
+  onStall: (bytes: number) => void;
   /** Called when the source fails. The caller must abort the request, so that the engine never gets a complete one. */
   failed: (error: unknown) => void;
 }
@@ -23,10 +23,10 @@ interface UploadWatch {
  *
  * @returns the response, which may start before the upload ends, and `end`, which must be called afterwards
  */
-export function upload(
+export function startUpload(
   options: RequestOptions,
   source: Readable,
-  { idle, sent, silent, failed }: UploadWatch,
+  { idle, sent, onStall, failed }: UploadHooks,
 ): { answer: Promise<IncomingMessage>; end: () => void } {
   const call = httpRequest(options);
   const answer = new Promise<IncomingMessage>((resolve, reject) => {
@@ -37,7 +37,7 @@ export function upload(
   /** When the write of the current chunk started. */
   let since = Infinity;
   const body = new Writable({
-    highWaterMark: BLOCK,
+    highWaterMark: POOL_BUFFER_BYTES,
     write(chunk: Buffer, _encoding, done) {
       since = Date.now();
       call.write(chunk, (error) => {
@@ -45,7 +45,7 @@ export function upload(
         if (error) return;
         since = Infinity;
         bytes += chunk.length;
-        giveBack(chunk);
+        releaseBuffer(chunk);
         done();
       });
     },
@@ -54,10 +54,10 @@ export function upload(
       done();
     },
   });
-  const look = (): void => {
-    if (Date.now() - since >= idle) silent(bytes);
+  const checkForStall = (): void => {
+    if (Date.now() - since >= idle) onStall(bytes);
   };
-  const timer = setInterval(look, Math.max(10, Math.min(1000, idle / 4)));
+  const timer = setInterval(checkForStall, Math.max(10, Math.min(1000, idle / 4)));
   pipeline(source, body).catch(failed);
   return {
     answer,

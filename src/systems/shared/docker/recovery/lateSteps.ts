@@ -2,13 +2,20 @@ import type { RecoveryStep } from '../../../../core/recovery';
 import type { SwarmNode } from '../cluster/wire';
 import type { Situation } from './survey';
 import { nodeName } from './survey';
-import { engineQuestion, engineWords } from './stepTexts';
+import { engineQuestion, engineStateText } from './stepTexts';
 import { commentText, shellWord } from '../../../../text/escape';
 import { counted } from '../../../../text/figures';
 
 /** The steps that need a quorum. */
-export function lateSteps(situation: Situation): RecoveryStep[] {
-  const steps = [removeOld, restore, joinOthers, healthy, rotate, autolockOn];
+export function stepsAfterQuorum(situation: Situation): RecoveryStep[] {
+  const steps = [
+    removeOldStep,
+    restoreStep,
+    joinOthersStep,
+    healthyStep,
+    rotateStep,
+    autolockOnStep,
+  ];
   const waiting = situation.lead === undefined ? NO_QUORUM : {};
   return steps.map((step) => ({ ...step(situation), ...waiting }));
 }
@@ -16,13 +23,13 @@ export function lateSteps(situation: Situation): RecoveryStep[] {
 const NO_QUORUM = { state: 'waiting', reason: 'The swarm has no quorum yet.' } as const;
 
 /** Returns the dead managers, or if there are none, the absent ones that may still come back. */
-export function removable({ dead, absent }: Situation): SwarmNode[] {
+export function removableManagers({ dead, absent }: Situation): SwarmNode[] {
   return dead.length > 0 ? dead : absent;
 }
 
-function removeOld(situation: Situation): RecoveryStep {
+function removeOldStep(situation: Situation): RecoveryStep {
   const { dead, absent } = situation;
-  const names = removable(situation);
+  const names = removableManagers(situation);
   const demote = dead.length === 0;
   return {
     id: 'removeOld',
@@ -46,17 +53,17 @@ function removeOld(situation: Situation): RecoveryStep {
             ...(demote ? [`docker node demote ${shellWord(n.ID)}`] : []),
             `docker node rm --force ${shellWord(n.ID)}`,
           ]),
-    facts: names.map((n) => [nodeName(n), nodeWords(n)]),
+    facts: names.map((n) => [nodeName(n), nodeStateText(n)]),
   };
 }
 
-function nodeWords(node: SwarmNode): string {
+function nodeStateText(node: SwarmNode): string {
   const labels = Object.entries(node.Spec.Labels ?? {}).map(([k, v]) => `${k}=${v}`);
   const state = node.Status?.State ?? 'unknown';
   return labels.length === 0 ? state : `${state}; labels ${labels.join(', ')}`;
 }
 
-function restore({ services }: Situation): RecoveryStep {
+function restoreStep({ services }: Situation): RecoveryStep {
   return {
     id: 'restore',
     title: 'Restore missing objects',
@@ -72,12 +79,12 @@ function restore({ services }: Situation): RecoveryStep {
   };
 }
 
-function joinOthers(situation: Situation): RecoveryStep {
+function joinOthersStep(situation: Situation): RecoveryStep {
   const { lead, outsiders, managers } = situation;
   const address =
     lead?.nodes?.find((n) => n.ID === lead.nodeId)?.ManagerStatus?.Addr ?? 'MANAGER:2377';
   const questions = engineQuestion('Which engine joins?', outsiders, situation);
-  const few =
+  const fewManagersNote =
     managers.all === 2
       ? 'Two managers are no safer than one, because both are needed for a majority. '
       : managers.all === 1
@@ -87,7 +94,7 @@ function joinOthers(situation: Situation): RecoveryStep {
     id: 'joinOthers',
     title: 'Let the others join as managers',
     detail:
-      `${few}An engine that was in the old swarm leaves it and joins the new one, one at a time; labels and ` +
+      `${fewManagersNote}An engine that was in the old swarm leaves it and joins the new one, one at a time; labels and ` +
       'availability of its old entry are carried over while that entry is there. Three managers survive the loss of one, five of two. ' +
       'The token is a secret: the first command prints it in your own terminal.',
     state: outsiders.length > 0 ? 'next' : managers.all >= 3 ? 'done' : 'optional',
@@ -116,17 +123,17 @@ function joinOthers(situation: Situation): RecoveryStep {
       'docker swarm leave --force',
       `docker swarm join --token TOKEN ${shellWord(address)}`,
     ],
-    facts: outsiders.map((e) => [e.name, engineWords(e, situation)]),
+    facts: outsiders.map((e) => [e.name, engineStateText(e, situation)]),
   };
 }
 
-function healthy({ managers, short, services }: Situation): RecoveryStep {
-  const well = managers.reachable === managers.all && short.length === 0;
+function healthyStep({ managers, degradedServices, services }: Situation): RecoveryStep {
+  const isHealthy = managers.reachable === managers.all && degradedServices.length === 0;
   return {
     id: 'healthy',
     title: 'Wait until everything is running',
     detail: 'All managers are reachable, and every service runs as many tasks as it should.',
-    state: well ? 'done' : 'next',
+    state: isHealthy ? 'done' : 'next',
     destructive: false,
     automatic: true,
     commands: ['docker node ls', 'docker service ls'],
@@ -139,7 +146,7 @@ function healthy({ managers, short, services }: Situation): RecoveryStep {
   };
 }
 
-function rotate({ autolock }: Situation): RecoveryStep {
+function rotateStep({ autolock }: Situation): RecoveryStep {
   const key = autolock === true ? ['docker swarm unlock-key --rotate'] : [];
   return {
     id: 'rotate',
@@ -164,7 +171,7 @@ function rotate({ autolock }: Situation): RecoveryStep {
   };
 }
 
-function autolockOn({ autolock }: Situation): RecoveryStep {
+function autolockOnStep({ autolock }: Situation): RecoveryStep {
   return {
     id: 'autolockOn',
     title: 'Turn autolock on again if it was on',

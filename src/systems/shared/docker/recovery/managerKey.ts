@@ -3,20 +3,20 @@ import { Readable } from 'node:stream';
 import { pack, type Pack } from 'tar-stream';
 import { createdSchema } from '../cluster/wire';
 import type { DockerEngine } from '../engine/engine';
-import { onlyFile } from '../engine/onlyFile';
+import { readFirstTarFile } from '../engine/onlyFile';
 import { recoveryErrors } from './run';
 
 /** A key file has a few hundred bytes. */
 const MAX_BYTES = 64 << 10;
-const KEY = 'swarm-node.key';
-const COPY = 'swarm-node.key.locked';
+const KEY_FILE = 'swarm-node.key';
+const LOCKED_COPY_FILE = 'swarm-node.key.locked';
 const MOUNT = '/certificates';
 
 /** The key file of a manager, accessed through its engine. */
 interface ManagerKeyFile {
   read(): Promise<string>;
   /** Replaces the file, and keeps the previous one as `swarm-node.key.locked`. */
-  replace(now: string, former: string): Promise<void>;
+  replace(replacement: string, previous: string): Promise<void>;
 }
 
 /**
@@ -84,17 +84,17 @@ export async function withKeyFile<T>(
     return {
       async read() {
         const reply = await engine.stream(archive, {
-          query: { path: `${MOUNT}/${KEY}` },
+          query: { path: `${MOUNT}/${KEY_FILE}` },
           purpose: 'read its key',
           signal,
         });
-        const file = await onlyFile(reply.body, MAX_BYTES);
+        const file = await readFirstTarFile(reply.body, MAX_BYTES);
         if (file === undefined) throw new Error('The engine gave no file of a sensible size.');
         return file.bytes.toString('utf8');
       },
-      async replace(now, former) {
-        await write(COPY, former);
-        await write(KEY, now);
+      async replace(replacement, previous) {
+        await write(LOCKED_COPY_FILE, previous);
+        await write(KEY_FILE, replacement);
       },
     };
   };
@@ -138,7 +138,7 @@ const SECRETBOX = 1;
 /** Whether a manager's key file is encrypted, which means that autolock is on. */
 export function isLockedKey(text: string): boolean {
   const pem = PEM.exec(text);
-  if (pem === null) throw badFile('it holds no PEM block');
+  if (pem === null) throw badKeyFileError('it holds no PEM block');
   return pem[1] === ENCRYPTED || (pem[2] ?? '').includes('Proc-Type: 4,ENCRYPTED');
 }
 
@@ -149,11 +149,11 @@ export function isLockedKey(text: string): boolean {
  * @param unlockKey `SWMKEY-1-…`
  * @throws `recovery.wrongUnlockKey`, `recovery.badKeyFile`
  */
-export async function openManagerKey(text: string, unlockKey: string): Promise<string> {
+export async function decryptManagerKey(text: string, unlockKey: string): Promise<string> {
   const kek = parseUnlockKey(unlockKey);
   const pem = PEM.exec(text);
-  if (pem === null) throw badFile('it holds no PEM block');
-  if (pem[1] !== ENCRYPTED) throw badFile(`it is a "${pem[1] ?? ''}", not a PKCS#8 key`);
+  if (pem === null) throw badKeyFileError('it holds no PEM block');
+  if (pem[1] !== ENCRYPTED) throw badKeyFileError(`it is a "${pem[1] ?? ''}", not a PKCS#8 key`);
   const lines = (pem[2] ?? '').split(/\r?\n/).filter((line) => line !== '');
   const headers = lines.flatMap((line) => {
     const header = /^([\w-]+): (.*)$/.exec(line);
@@ -178,7 +178,7 @@ export async function openManagerKey(text: string, unlockKey: string): Promise<s
   for (const [name, value] of headers) {
     // A manager stops if the swarm has another key for the same version (swarmkit, manager/deks.go, `compareKEKs`).
     if (name === 'kek-version') opened.push(`${name}: 0`);
-    else opened.push(`${name}: ${RAFT_KEYS.has(name) ? await openHeader(value, kek) : value}`);
+    else opened.push(`${name}: ${RAFT_KEYS.has(name) ? await decryptHeader(value, kek) : value}`);
   }
   const base64 = key.toString('base64').replace(/.{64}(?=.)/g, '$&\n');
   const block = [...opened, ...(opened.length > 0 ? [''] : []), base64].join('\n');
@@ -193,11 +193,13 @@ function parseUnlockKey(text: string): Buffer {
   return Buffer.from(found[1] ?? '', 'base64');
 }
 
-async function openHeader(value: string, kek: Buffer): Promise<string> {
+async function decryptHeader(value: string, kek: Buffer): Promise<string> {
   const record = parseRecord(Buffer.from(value, 'base64'));
   if (record.algorithm === 0) return value;
   if (record.algorithm !== SECRETBOX || record.nonce.length !== 24) {
-    throw badFile(`its Raft key is encrypted by algorithm ${record.algorithm}, which is not known`);
+    throw badKeyFileError(
+      `its Raft key is encrypted by algorithm ${record.algorithm}, which is not known`,
+    );
   }
   const { secretbox } = await import('../engine/tweetnacl');
   const plain = secretbox.open(record.data, record.nonce, kek);
@@ -223,19 +225,19 @@ function parseRecord(bytes: Buffer): EncryptedRecord {
     const tag = bytes[at++] ?? 0;
     // Lengths and numbers here are below 128: one byte each.
     const value = bytes[at++] ?? 0x80;
-    if (value > 0x7f) throw badFile('its Raft key has a form that is not known');
+    if (value > 0x7f) throw badKeyFileError('its Raft key has a form that is not known');
     if (tag === 0x08) record.algorithm = value;
     else if (tag === 0x12 || tag === 0x1a) {
       const content = bytes.subarray(at, at + value);
-      if (content.length !== value) throw badFile('its Raft key is cut short');
+      if (content.length !== value) throw badKeyFileError('its Raft key is cut short');
       if (tag === 0x12) record.data = content;
       else record.nonce = content;
       at += value;
-    } else throw badFile('its Raft key has a form that is not known');
+    } else throw badKeyFileError('its Raft key has a form that is not known');
   }
   return record;
 }
 
-function badFile(why: string): Error {
-  return recoveryErrors.badKeyFile({ message: `The manager’s key file can’t be read: ${why}.` });
+function badKeyFileError(reason: string): Error {
+  return recoveryErrors.badKeyFile({ message: `The manager’s key file can’t be read: ${reason}.` });
 }

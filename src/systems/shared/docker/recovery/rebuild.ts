@@ -5,29 +5,29 @@ import { infoSchema } from '../cluster/wire';
 import type { DockerEngine } from '../engine/engine';
 import { EngineStatusError } from '../engine/errors';
 import { recoveryErrors } from './run';
-import { isLockedKey, openManagerKey, withKeyFile } from './managerKey';
+import { isLockedKey, decryptManagerKey, withKeyFile } from './managerKey';
 import type { RecoveryRun } from './run';
-import { listenAddress, openable } from './steps';
+import { listenAddress, decryptableManagers } from './steps';
 import { hasQuorum, listNodes } from './survey';
 
 /** Matches the errors of an engine whose previous manager still uses its files or its port. */
-const HELD = /already locked|address already in use/;
+const RESOURCES_IN_USE = /already locked|address already in use/;
 /**
  * How long to retry a rebuild after such an error. A manager that failed to start may keep its port until Go's garbage
  * collector runs (swarmkit's serveListener, once its context has ended), which happens at least every two minutes.
  */
-const PATIENCE = 180_000;
+const REBUILD_RETRY_MS = 180_000;
 
 /** Unlocks one manager. The engine responds only once the swarm has a leader, so its state is polled in parallel. */
-export async function unlock(run: RecoveryRun): Promise<void> {
+export async function unlockManager(run: RecoveryRun): Promise<void> {
   const { situation, context } = run;
-  const seen = run.chosen(situation.locked);
-  const engine = run.engine(seen);
+  const node = run.selectedEngine(situation.locked);
+  const engine = run.engine(node);
   const UnlockKey = run.answer('unlockKey');
-  const asking = new AbortController();
-  const signal = AbortSignal.any([run.signal, asking.signal]);
+  const controller = new AbortController();
+  const signal = AbortSignal.any([run.signal, controller.signal]);
   let refused: Error | undefined;
-  context.progress({ phase: `Unlocking ${seen.name}` });
+  context.progress({ phase: `Unlocking ${node.name}` });
   const request = engine
     .json('/swarm/unlock', {
       method: 'POST',
@@ -37,27 +37,27 @@ export async function unlock(run: RecoveryRun): Promise<void> {
       timeout: 60,
     })
     .catch((error: unknown) => {
-      if (!asking.signal.aborted) refused = asError(error);
+      if (!controller.signal.aborted) refused = asError(error);
     });
   try {
-    await run.until('it is unlocked', 60, async () => {
+    await run.waitUntil('it is unlocked', 60, async () => {
       if (refused !== undefined) return true;
       // A locked manager responds immediately. One that is looking for a leader takes 20 seconds.
-      const state = await localState(engine, run.signal, 3).catch((error: unknown) => {
+      const state = await readLocalNodeState(engine, run.signal, 3).catch((error: unknown) => {
         if (hasCode(error, 'docker.timeout')) return 'active';
         throw error;
       });
       return state === 'locked' ? undefined : true;
     });
   } finally {
-    asking.abort();
+    controller.abort();
     await request;
   }
-  if (refused !== undefined && (await localState(engine, run.signal)) === 'locked') {
+  if (refused !== undefined && (await readLocalNodeState(engine, run.signal)) === 'locked') {
     // Versions report a wrong key differently, but all of them respond and stay locked.
     if (!('status' in refused)) throw refused;
     throw recoveryErrors.wrongUnlockKey({
-      message: `${seen.name} does not take this unlock key.`,
+      message: `${node.name} does not take this unlock key.`,
       cause: refused,
     });
   }
@@ -65,24 +65,24 @@ export async function unlock(run: RecoveryRun): Promise<void> {
   if (situation.locked.length > 1) return;
   // The unlocked manager may or may not find a leader.
   await run
-    .until('it has a leader', 15, () => quorumAt(engine, run))
+    .waitUntil('it has a leader', 15, () => checkQuorum(engine, run))
     .catch((error: unknown) => {
       if (run.signal.aborted) throw error;
     });
 }
 
 /** Decrypts a manager's key file with the unlock key. */
-export async function openKey(run: RecoveryRun): Promise<void> {
-  const seen = run.chosen(openable(run.situation));
+export async function decryptKeyFile(run: RecoveryRun): Promise<void> {
+  const node = run.selectedEngine(decryptableManagers(run.situation));
   const unlockKey = run.answer('unlockKey');
-  run.context.progress({ phase: `Opening the key of ${seen.name}` });
-  await withKeyFile(run.engine(seen), rootOf(seen.rootDir), run.signal, async (file) => {
-    const former = await file.read();
-    if (!isLockedKey(former)) {
+  run.context.progress({ phase: `Opening the key of ${node.name}` });
+  await withKeyFile(run.engine(node), dataRootOrDefault(node.rootDir), run.signal, async (file) => {
+    const previous = await file.read();
+    if (!isLockedKey(previous)) {
       run.context.log.info('The key is not locked: autolock is off.');
       return;
     }
-    await file.replace(await openManagerKey(former, unlockKey), former);
+    await file.replace(await decryptManagerKey(previous, unlockKey), previous);
     if (isLockedKey(await file.read())) {
       throw recoveryErrors.badKeyFile({ message: 'The key file could not be replaced.' });
     }
@@ -92,29 +92,32 @@ export async function openKey(run: RecoveryRun): Promise<void> {
 /** Rebuilds the swarm on one manager, after checking that autolock is off. */
 export async function forceNewCluster(run: RecoveryRun): Promise<void> {
   const { context, situation } = run;
-  const seen = run.chosen(situation.leaderless);
-  const engine = run.engine(seen);
+  const node = run.selectedEngine(situation.leaderless);
+  const engine = run.engine(node);
   context.progress({ phase: 'Looking whether autolock is on' });
-  const locked = await withKeyFile(engine, rootOf(seen.rootDir), run.signal, async (file) =>
-    isLockedKey(await file.read()),
+  const locked = await withKeyFile(
+    engine,
+    dataRootOrDefault(node.rootDir),
+    run.signal,
+    async (file) => isLockedKey(await file.read()),
   );
   if (locked) {
     throw recoveryErrors.autolocked({
-      message: `Autolock is on: force-new-cluster would fail and throw ${seen.name} out of its swarm. Nothing was done.`,
+      message: `Autolock is on: force-new-cluster would fail and throw ${node.name} out of its swarm. Nothing was done.`,
     });
   }
-  await refuseWhileBusy(engine, run, seen.name);
-  context.progress({ phase: `Rebuilding the swarm on ${seen.name}` });
-  const at = { listen: listenAddress(seen), address: seen.address ?? '' };
-  await rebuildOn(engine, at, run.signal, {
-    waits: () => {
+  await assertEngineNotBusy(engine, run, node.name);
+  context.progress({ phase: `Rebuilding the swarm on ${node.name}` });
+  const at = { listen: listenAddress(node), address: node.address ?? '' };
+  await rebuildSwarm(engine, at, run.signal, {
+    onRetry: () => {
       context.progress({
-        phase: `Waiting up to 3 minutes for the engine of ${seen.name} to release the ports and files of its previous manager`,
+        phase: `Waiting up to 3 minutes for the engine of ${node.name} to release the ports and files of its previous manager`,
       });
     },
   });
   context.progress({ phase: 'Waiting for a leader' });
-  await run.until('the rebuilt swarm has a leader', 60, () => quorumAt(engine, run));
+  await run.waitUntil('the rebuilt swarm has a leader', 60, () => checkQuorum(engine, run));
 }
 
 /**
@@ -126,43 +129,44 @@ export async function forceNewCluster(run: RecoveryRun): Promise<void> {
  * @param options.pause milliseconds between attempts
  * @param options.timeoutMs the time after which no further attempt is made
  */
-export async function rebuildOn(
+export async function rebuildSwarm(
   engine: Pick<DockerEngine, 'json'>,
   { listen, address }: { listen: string; address: string },
   cancelled: AbortSignal,
-  { waits, pause = 1000, patience = PATIENCE }: RebuildOptions = {},
+  { onRetry, pause = 1000, timeoutMs: patience = REBUILD_RETRY_MS }: RebuildOptions = {},
 ): Promise<void> {
   const end = performance.now() + patience;
   for (let isFirst = true; ; isFirst = false) {
     // Retries are not cancellable: the engine finishes a started rebuild in any case.
-    const late = AbortSignal.timeout(180_000);
+    const timeout = AbortSignal.timeout(180_000);
     try {
       await engine.json('/swarm/init', {
         method: 'POST',
         body: { ForceNewCluster: true, ListenAddr: listen, AdvertiseAddr: address },
         purpose: 'make a new swarm of what it knows',
-        signal: isFirst ? AbortSignal.any([cancelled, late]) : late,
+        signal: isFirst ? AbortSignal.any([cancelled, timeout]) : timeout,
         timeout: 180,
       });
       return;
     } catch (error) {
-      const isHeld = error instanceof EngineStatusError && HELD.test(error.engineMessage);
-      if (!isHeld) throw error;
+      const isInUse =
+        error instanceof EngineStatusError && RESOURCES_IN_USE.test(error.engineMessage);
+      if (!isInUse) throw error;
       if (performance.now() + pause > end) {
         const { code, category, message } = error;
         const next = `The engine looks as if it were in no swarm; its data is whole. Give there: docker swarm init --force-new-cluster --advertise-addr ${address}`;
         throw new ClusterBackupError({ code, category, message, next }, { cause: error });
       }
-      if (isFirst) waits?.();
+      if (isFirst) onRetry?.();
       await sleep(pause);
     }
   }
 }
 
 interface RebuildOptions {
-  waits?: () => void;
+  onRetry?: () => void;
   pause?: number;
-  patience?: number;
+  timeoutMs?: number;
 }
 
 /**
@@ -170,17 +174,17 @@ interface RebuildOptions {
  * would be queued and run when the quorum returns, which must not happen. The test is an unlock request, which changes
  * nothing on an unlocked engine but blocks in the same way.
  */
-async function refuseWhileBusy(
+async function assertEngineNotBusy(
   engine: DockerEngine,
   run: RecoveryRun,
   name: string,
 ): Promise<void> {
   const { signal } = run;
-  const none = `SWMKEY-1-${'A'.repeat(43)}`;
+  const dummyKey = `SWMKEY-1-${'A'.repeat(43)}`;
   try {
     await engine.json('/swarm/unlock', {
       method: 'POST',
-      body: { UnlockKey: none },
+      body: { UnlockKey: dummyKey },
       purpose: 'see whether it is free',
       signal,
       timeout: 10,
@@ -195,12 +199,12 @@ async function refuseWhileBusy(
   }
 }
 
-function rootOf(root: string | undefined): string {
+function dataRootOrDefault(root: string | undefined): string {
   return root ?? '/var/lib/docker';
 }
 
 /** @param timeout in seconds */
-async function localState(
+async function readLocalNodeState(
   engine: DockerEngine,
   signal: AbortSignal,
   timeout = 25,
@@ -213,6 +217,9 @@ async function localState(
   return info.Swarm?.LocalNodeState ?? 'inactive';
 }
 
-async function quorumAt(engine: DockerEngine, { signal }: RecoveryRun): Promise<true | undefined> {
+async function checkQuorum(
+  engine: DockerEngine,
+  { signal }: RecoveryRun,
+): Promise<true | undefined> {
   return hasQuorum({ nodes: await listNodes(engine, signal, 5) }) || undefined;
 }

@@ -2,37 +2,37 @@ import type { RunContext } from '../../../../core/ports';
 import type { Recovery } from '../../../../core/recovery';
 import { swarmStateSchema, type SwarmNode } from '../cluster/wire';
 import type { DockerEngine } from '../engine/engine';
-import { removable } from './lateSteps';
-import { forceNewCluster, openKey, unlock } from './rebuild';
+import { removableManagers } from './lateSteps';
+import { forceNewCluster, decryptKeyFile, unlockManager } from './rebuild';
 import { RecoveryRun, recoveryErrors } from './run';
-import { walkOf } from './steps';
+import { planRecovery } from './steps';
 import {
-  hostOf,
-  isMember,
+  managerHostOf,
+  isVotingManager,
   listNodes,
   nodeName,
-  portOf,
-  readLead,
+  managerPortOf,
+  readSwarmState,
   situationOf,
   surveyEngines,
 } from './survey';
-import type { ListedEngines, SeenEngine } from './survey';
+import type { ListedEngines, SurveyedEngine } from './survey';
 
 /**
  * Returns the current state of the recovery from a lost quorum. Queries all configured engines, and changes nothing.
  */
 export async function readRecovery(swarm: ListedEngines, context: RunContext): Promise<Recovery> {
-  return walkOf((await surveyEngines(swarm, context)).survey);
+  return planRecovery((await surveyEngines(swarm, context)).survey);
 }
 
 const ACTIONS: Readonly<Record<string, (run: RecoveryRun) => Promise<void>>> = {
-  unlock,
-  openKey,
+  unlock: unlockManager,
+  openKey: decryptKeyFile,
   forceNewCluster,
-  removeOld,
-  joinOthers: joinOther,
-  healthy: waitHealthy,
-  rotate,
+  removeOld: removeLostManagers,
+  joinOthers: joinAsManager,
+  healthy: waitUntilHealthy,
+  rotate: rotateTokens,
 };
 
 /**
@@ -42,28 +42,28 @@ const ACTIONS: Readonly<Record<string, (run: RecoveryRun) => Promise<void>>> = {
  * @param answers to the step's questions; secrets are not stored
  * @throws `recovery.*`, `docker.*`
  */
-export async function takeRecoveryStep(
+export async function runRecoveryStep(
   swarm: ListedEngines,
   id: string,
   answers: Readonly<Record<string, string>>,
   context: RunContext,
 ): Promise<Recovery> {
   const { survey, engines } = await surveyEngines(swarm, context);
-  const walk = walkOf(survey);
-  const step = walk.steps.find((s) => s.id === id);
+  const recovery = planRecovery(survey);
+  const step = recovery.steps.find((s) => s.id === id);
   if (step === undefined) {
     throw recoveryErrors.unknownStep({ message: `There is no recovery step "${id}".` });
   }
   // A rebuild while a quorum exists is a mistake, so it is an error. Repeating any other completed step does nothing.
   if (id === 'forceNewCluster' && survey.lead !== undefined) {
     throw recoveryErrors.quorumExists({
-      message: `${survey.lead.name} has a quorum, so the swarm is not rebuilt: ${walk.summary}`,
+      message: `${survey.lead.name} has a quorum, so the swarm is not rebuilt: ${recovery.summary}`,
     });
   }
-  if (step.state === 'done') return walk;
+  if (step.state === 'done') return recovery;
   if (step.state === 'waiting' || step.state === 'blocked') {
     throw recoveryErrors.notNow({
-      message: `"${step.title}" can’t be taken now. ${step.reason ?? walk.summary}`,
+      message: `"${step.title}" can’t be taken now. ${step.reason ?? recovery.summary}`,
     });
   }
   const action = ACTIONS[id];
@@ -99,17 +99,17 @@ async function removeNode(run: RecoveryRun, id: string, entry: string): Promise<
   const lead = run.engine(run.situation.lead);
   const purpose = 'remove the entry of a node';
   const request = { method: 'DELETE', query: { force: true }, purpose, signal } as const;
-  await run.until(`${entry} is gone`, 30, async () => {
+  await run.waitUntil(`${entry} is gone`, 30, async () => {
     await lead.json(`/nodes/${encodeURIComponent(id)}`, request).catch(() => undefined);
     return (await listNodes(lead, signal)).some((n) => n.ID === id) ? undefined : true;
   });
 }
 
 /** Removes lost managers. Those that still count for the quorum are demoted first. */
-async function removeOld(run: RecoveryRun): Promise<void> {
+async function removeLostManagers(run: RecoveryRun): Promise<void> {
   const { situation, signal, context } = run;
   const lead = run.engine(situation.lead);
-  const nodes = removable(situation);
+  const nodes = removableManagers(situation);
   for (const [done, { ID }] of nodes.entries()) {
     context.progress({
       phase: 'Removing old managers',
@@ -119,10 +119,12 @@ async function removeOld(run: RecoveryRun): Promise<void> {
     });
     const node = (await listNodes(lead, signal)).find((n) => n.ID === ID);
     if (node === undefined) continue;
-    if (isMember(node)) {
+    if (isVotingManager(node)) {
       await updateNode(lead, node, { Role: 'worker' }, signal);
-      await run.until(`${nodeName(node)} is no longer a manager`, 60, async () =>
-        (await listNodes(lead, signal)).some((n) => n.ID === ID && isMember(n)) ? undefined : true,
+      await run.waitUntil(`${nodeName(node)} is no longer a manager`, 60, async () =>
+        (await listNodes(lead, signal)).some((n) => n.ID === ID && isVotingManager(n))
+          ? undefined
+          : true,
       );
     }
     await removeNode(run, ID, `the entry of ${nodeName(node)}`);
@@ -132,9 +134,9 @@ async function removeOld(run: RecoveryRun): Promise<void> {
 /**
  * Makes one engine leave its old swarm and join as a manager, with the labels and availability of its old node entry.
  */
-async function joinOther(run: RecoveryRun): Promise<void> {
+async function joinAsManager(run: RecoveryRun): Promise<void> {
   const { situation, signal, context } = run;
-  const seen = run.chosen(situation.outsiders);
+  const seen = run.selectedEngine(situation.outsiders);
   const engine = run.engine(seen);
   const lead = run.engine(situation.lead);
   const state = await lead.json(
@@ -143,12 +145,12 @@ async function joinOther(run: RecoveryRun): Promise<void> {
     swarmStateSchema,
   );
   const JoinToken = state.JoinTokens?.Manager ?? '';
-  const own = situation.lead?.nodes?.find((n) => n.ID === situation.lead?.nodeId);
-  const manager = own?.ManagerStatus?.Addr ?? '';
+  const leadNode = situation.lead?.nodes?.find((n) => n.ID === situation.lead?.nodeId);
+  const manager = leadNode?.ManagerStatus?.Addr ?? '';
   if (JoinToken === '' || manager === '') {
     throw recoveryErrors.notNow({ message: 'The swarm gives no join token now.' });
   }
-  const former = oldEntry(seen, situation.lead?.nodes ?? []);
+  const previousEntry = findOldNodeEntry(seen, situation.lead?.nodes ?? []);
   if (seen.state !== 'inactive') {
     context.progress({ phase: `${seen.name} leaves the old swarm` });
     await engine.json('/swarm/leave', {
@@ -165,16 +167,16 @@ async function joinOther(run: RecoveryRun): Promise<void> {
   await engine.json('/swarm/join', {
     method: 'POST',
     body: {
-      ListenAddr: `0.0.0.0:${portOf(manager)}`,
+      ListenAddr: `0.0.0.0:${managerPortOf(manager)}`,
       AdvertiseAddr: address,
       RemoteAddrs: [manager],
       JoinToken,
     },
-    purpose: `join the swarm of ${hostOf(manager)}`,
+    purpose: `join the swarm of ${managerHostOf(manager)}`,
     signal,
     timeout: 60,
   });
-  const joined = await run.until(`${seen.name} is a manager`, 90, async () =>
+  const joined = await run.waitUntil(`${seen.name} is a manager`, 90, async () =>
     (await listNodes(lead, signal)).find(
       (n) =>
         !before.has(n.ID) &&
@@ -182,33 +184,36 @@ async function joinOther(run: RecoveryRun): Promise<void> {
         n.ManagerStatus?.Reachability === 'reachable',
     ),
   );
-  if (former === undefined) return;
-  const { Labels, Availability } = former.Spec;
-  await run.until(`${seen.name} has its labels`, 20, async () => {
+  if (previousEntry === undefined) return;
+  const { Labels, Availability } = previousEntry.Spec;
+  await run.waitUntil(`${seen.name} has its labels`, 20, async () => {
     const now = (await listNodes(lead, signal)).find((n) => n.ID === joined.ID);
     if (now === undefined) return undefined;
     // Fails if the node has changed in the meantime. The next attempt reads it again.
     await updateNode(lead, now, { Labels: Labels ?? {}, Availability }, signal);
     return true;
   });
-  await removeNode(run, former.ID, `the old entry of ${seen.name}`);
+  await removeNode(run, previousEntry.ID, `the old entry of ${seen.name}`);
 }
 
 /** Finds the engine's old node entry by ID, or by name if the engine has lost its ID. */
-function oldEntry(seen: SeenEngine, nodes: readonly SwarmNode[]): SwarmNode | undefined {
+function findOldNodeEntry(
+  seen: SurveyedEngine,
+  nodes: readonly SwarmNode[],
+): SwarmNode | undefined {
   return (
     nodes.find((n) => n.ID === seen.nodeId) ??
-    nodes.find((n) => nodeName(n) === seen.name && !isMember(n))
+    nodes.find((n) => nodeName(n) === seen.name && !isVotingManager(n))
   );
 }
 
 /** Waits until managers are reachable and services run. */
-async function waitHealthy(run: RecoveryRun): Promise<void> {
+async function waitUntilHealthy(run: RecoveryRun): Promise<void> {
   const { signal, context, situation } = run;
   const lead = run.engine(situation.lead);
   const seen = situation.lead;
   if (seen === undefined) return;
-  await run.until(
+  await run.waitUntil(
     'all managers are reachable and all services run',
     300,
     async () => {
@@ -216,7 +221,7 @@ async function waitHealthy(run: RecoveryRun): Promise<void> {
       const now = situationOf({
         engines: [seen],
         lead: { ...seen, nodes },
-        ...(await readLead(lead, signal)),
+        ...(await readSwarmState(lead, signal)),
       });
       const running = now.services.filter((s) => !s.job);
       const tasks = (key: 'running' | 'desired') =>
@@ -228,14 +233,14 @@ async function waitHealthy(run: RecoveryRun): Promise<void> {
         total: tasks('desired'),
         unit: 'records',
       });
-      return reachable === all && now.short.length === 0 ? true : undefined;
+      return reachable === all && now.degradedServices.length === 0 ? true : undefined;
     },
     1000,
   );
 }
 
 /** Rotates the join tokens, and the unlock key if autolock is on. */
-async function rotate(run: RecoveryRun): Promise<void> {
+async function rotateTokens(run: RecoveryRun): Promise<void> {
   const { signal, situation } = run;
   const lead = run.engine(situation.lead);
   run.context.progress({ phase: 'Rotating the join tokens' });

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { coreErrors, errorTable } from '../../../../core/errors';
 import type { RunContext } from '../../../../core/ports';
 import type { DockerEngine } from '../engine/engine';
-import type { SeenEngine, Situation } from './survey';
+import type { SurveyedEngine, Situation } from './survey';
 
 /** Recovery of a swarm that lost its quorum: docs/swarm-recovery.md. */
 export const recoveryErrors = errorTable('recovery', {
@@ -60,7 +60,7 @@ export const recoveryErrors = errorTable('recovery', {
 export class RecoveryRun {
   constructor(
     readonly situation: Situation,
-    private readonly engines: ReadonlyMap<SeenEngine, DockerEngine>,
+    private readonly engines: ReadonlyMap<SurveyedEngine, DockerEngine>,
     readonly answers: Readonly<Record<string, string>>,
     readonly context: RunContext,
   ) {}
@@ -70,7 +70,7 @@ export class RecoveryRun {
   }
 
   /** Returns the connection to a surveyed engine. */
-  engine(seen: SeenEngine | undefined): DockerEngine {
+  engine(seen: SurveyedEngine | undefined): DockerEngine {
     const engine = seen && this.engines.get(seen);
     if (engine === undefined) {
       throw recoveryErrors.notNow({ message: 'The required engine does not respond.' });
@@ -79,17 +79,17 @@ export class RecoveryRun {
   }
 
   /** Returns the engine that the user selected, or the only one. */
-  chosen(engines: readonly SeenEngine[]): SeenEngine {
-    const wanted = this.answers['engine'];
+  selectedEngine(engines: readonly SurveyedEngine[]): SurveyedEngine {
+    const selected = this.answers['engine'];
     const [only] = engines;
-    if (wanted === undefined && engines.length === 1 && only !== undefined) return only;
-    const found = engines.find((e) => e.where === wanted || e.name === wanted);
+    if (selected === undefined && engines.length === 1 && only !== undefined) return only;
+    const found = engines.find((e) => e.where === selected || e.name === selected);
     if (found === undefined) {
       throw recoveryErrors.badAnswer({
         message:
-          wanted === undefined
+          selected === undefined
             ? `Select an engine: ${engines.map((e) => e.name).join(', ')}.`
-            : `"${wanted}" can't be used for this step.`,
+            : `"${selected}" can't be used for this step.`,
       });
     }
     return found;
@@ -107,24 +107,24 @@ export class RecoveryRun {
    * @param condition for the error: "the swarm has a leader"
    * @param seconds the time after which it throws `recovery.notInTime`
    */
-  async until<T>(
-    what: string,
+  async waitUntil<T>(
+    condition: string,
     seconds: number,
     probe: () => Promise<T | undefined>,
-    every = 500,
+    intervalMs = 500,
   ): Promise<T> {
     const end = performance.now() + seconds * 1000;
     for (;;) {
       if (this.signal.aborted) throw coreErrors.cancelled({ message: 'Cancelled.' });
       // Engines respond with errors while their state changes.
-      const given = await probe().catch(() => undefined);
-      if (given !== undefined) return given;
+      const result = await probe().catch(() => undefined);
+      if (result !== undefined) return result;
       if (performance.now() > end) {
         throw recoveryErrors.notInTime({
-          message: `Waited ${seconds} seconds for this: ${what}. It did not happen.`,
+          message: `Waited ${seconds} seconds for this: ${condition}. It did not happen.`,
         });
       }
-      await sleep(every, undefined, { signal: this.signal }).catch(() => undefined);
+      await sleep(intervalMs, undefined, { signal: this.signal }).catch(() => undefined);
     }
   }
 }

@@ -1,12 +1,12 @@
 import type { RecoveryQuestion } from '../../../../core/recovery';
 import { counted } from '../../../../text/figures';
-import { nodeName, type SeenEngine, type Situation } from './survey';
+import { nodeName, type SurveyedEngine, type Situation } from './survey';
 
 /** Describes the state of an engine in a few words. */
-export function engineWords(engine: SeenEngine, situation: Situation): string {
+export function engineStateText(engine: SurveyedEngine, situation: Situation): string {
   const version = engine.version === undefined ? '' : `, Docker ${engine.version}`;
   const address = engine.address === undefined ? '' : `, ${engine.address}`;
-  const is = () => {
+  const stateText = () => {
     if (engine.state === 'silent') return `does not answer: ${engine.reason ?? 'no reason given'}`;
     if (engine.state === 'locked') return 'locked: waits for the unlock key';
     if (engine.state === 'inactive') return 'in no swarm';
@@ -15,13 +15,13 @@ export function engineWords(engine: SeenEngine, situation: Situation): string {
     if (engine.manager) return situation.lead === undefined ? 'manager, no leader' : 'manager';
     return engine.state === 'active' ? 'worker' : `${engine.state}: ${engine.error ?? ''}`;
   };
-  return `${is()}${address}${version}`;
+  return `${stateText()}${address}${version}`;
 }
 
 /** Returns one row for each engine, then one for each manager that only other nodes report. */
 export function engineFacts(situation: Situation): [string, string][] {
   const { engines, lead } = situation;
-  const facts: [string, string][] = engines.map((e) => [e.name, engineWords(e, situation)]);
+  const facts: [string, string][] = engines.map((e) => [e.name, engineStateText(e, situation)]);
   const known = new Set(engines.map((e) => e.nodeId));
   if (lead !== undefined) {
     for (const node of lead.nodes ?? []) {
@@ -31,10 +31,10 @@ export function engineFacts(situation: Situation): [string, string][] {
     }
     return facts;
   }
-  const heardOf = new Map(
+  const reportedManagers = new Map(
     engines.flatMap((e) => e.remoteManagers).map((m) => [m.id, m.address] as const),
   );
-  for (const [id, address] of heardOf) {
+  for (const [id, address] of reportedManagers) {
     if (known.has(id)) continue;
     facts.push([address, 'manager, reported by another node, not matched to a configured engine']);
   }
@@ -42,8 +42,9 @@ export function engineFacts(situation: Situation): [string, string][] {
 }
 
 /** Summarizes the situation in one sentence. */
-export function summaryOf(situation: Situation): string {
-  const { engines, lead, leaderless, locked, managers, dead, outsiders, short } = situation;
+export function situationSummary(situation: Situation): string {
+  const { engines, lead, leaderless, locked, managers, dead, outsiders, degradedServices } =
+    situation;
   if (lead === undefined) {
     if (engines.every((e) => e.state === 'silent')) return 'No engine of this cluster answers.';
     if (locked.length > 0) {
@@ -54,23 +55,27 @@ export function summaryOf(situation: Situation): string {
     }
     return 'No manager of this swarm is left among the engines of this entry.';
   }
-  const matters = [
+  const problems = [
     managers.reachable < managers.all
       ? `${managers.all - managers.reachable} of ${counted(managers.all, 'manager')} can't be reached`
       : undefined,
     dead.length > 0 ? `${counted(dead.length, 'dead manager')} still listed` : undefined,
     outsiders.length > 0 ? `${counted(outsiders.length, 'engine')} not in the swarm` : undefined,
     locked.length > 0 ? `${counted(locked.length, 'manager')} locked` : undefined,
-    short.length > 0 ? `not at full strength: ${short.join(', ')}` : undefined,
-  ].filter((matter) => matter !== undefined);
-  const has = `The swarm has a quorum: ${managers.reachable} of ${counted(managers.all, 'manager')} reachable`;
-  return matters.length === 0 ? `${has}, all services run.` : `${has}; ${matters.join('; ')}.`;
+    degradedServices.length > 0
+      ? `not at full strength: ${degradedServices.join(', ')}`
+      : undefined,
+  ].filter((problem) => problem !== undefined);
+  const quorumText = `The swarm has a quorum: ${managers.reachable} of ${counted(managers.all, 'manager')} reachable`;
+  return problems.length === 0
+    ? `${quorumText}, all services run.`
+    : `${quorumText}; ${problems.join('; ')}.`;
 }
 
 /** Returns a question to select an engine, or none if there is only one. */
 export function engineQuestion(
   title: string,
-  engines: readonly SeenEngine[],
+  engines: readonly SurveyedEngine[],
   situation: Situation,
 ): RecoveryQuestion[] {
   const [first] = engines;
@@ -78,7 +83,7 @@ export function engineQuestion(
   const options = engines.map((e) => ({
     value: e.where,
     label: e.name,
-    detail: engineWords(e, situation),
+    detail: engineStateText(e, situation),
   }));
   return [{ field: 'engine', title, value: first.where, options }];
 }

@@ -1,47 +1,47 @@
 import type { Recovery, RecoveryStep } from '../../../../core/recovery';
-import type { SeenEngine, Situation, Survey } from './survey';
-import { portOf, situationOf } from './survey';
-import { lateSteps } from './lateSteps';
-import { engineFacts, engineQuestion, summaryOf, unlockKeyQuestion } from './stepTexts';
+import type { SurveyedEngine, Situation, Survey } from './survey';
+import { managerPortOf, situationOf } from './survey';
+import { stepsAfterQuorum } from './lateSteps';
+import { engineFacts, engineQuestion, situationSummary, unlockKeyQuestion } from './stepTexts';
 import { commentText, shellWord } from '../../../../text/escape';
 import { counted } from '../../../../text/figures';
 
 /** Derives the recovery steps from the survey alone, so that a recovery can be interrupted and continued. */
-export function walkOf(survey: Survey): Recovery {
+export function planRecovery(survey: Survey): Recovery {
   const situation = situationOf(survey);
   const steps = [
-    look(situation),
-    ...(noManagerLeft(situation) ? [cold(situation)] : []),
-    copyRaft(situation),
-    unlock(situation),
-    openKey(situation),
-    forceNewCluster(situation),
-    ...lateSteps(situation),
+    checkManagersStep(situation),
+    ...(noManagerLeft(situation) ? [coldStartStep(situation)] : []),
+    copyRaftStep(situation),
+    unlockStep(situation),
+    decryptKeyStep(situation),
+    forceNewClusterStep(situation),
+    ...stepsAfterQuorum(situation),
   ];
   const healthy =
     situation.lead !== undefined && !steps.some((s) => s.state === 'next' && s.id !== 'restore');
   return {
-    summary: summaryOf(situation),
+    summary: situationSummary(situation),
     state: situation.lead === undefined ? 'lost' : healthy ? 'healthy' : 'degraded',
     steps,
   };
 }
 
 function noManagerLeft({ lead, leaderless, locked, engines }: Situation): boolean {
-  const answers = engines.some((e) => e.state !== 'silent');
-  return lead === undefined && leaderless.length === 0 && locked.length === 0 && answers;
+  const anyResponds = engines.some((e) => e.state !== 'silent');
+  return lead === undefined && leaderless.length === 0 && locked.length === 0 && anyResponds;
 }
 
-function look(situation: Situation): RecoveryStep {
-  const answers = situation.engines.some((e) => e.state !== 'silent');
+function checkManagersStep(situation: Situation): RecoveryStep {
+  const anyResponds = situation.engines.some((e) => e.state !== 'silent');
   return {
     id: 'look',
     title: 'Check the managers',
     detail:
       'The state of all configured engines is read. List the engines of all managers under `engines`, ' +
       'because the managers that are not listed may still have a quorum.',
-    state: answers ? 'done' : 'next',
-    ...(!answers && {
+    state: anyResponds ? 'done' : 'next',
+    ...(!anyResponds && {
       reason:
         'No engine responds. Start at least one manager (systemctl start docker) or fix the connection, then refresh.',
     }),
@@ -52,7 +52,7 @@ function look(situation: Situation): RecoveryStep {
   };
 }
 
-function cold({ engines }: Situation): RecoveryStep {
+function coldStartStep({ engines }: Situation): RecoveryStep {
   const idle = engines.filter((e) => e.state === 'inactive').map((e) => e.name);
   const root = shellWord(
     engines.find((e) => e.rootDir !== undefined)?.rootDir ?? '/var/lib/docker',
@@ -85,7 +85,7 @@ function cold({ engines }: Situation): RecoveryStep {
   };
 }
 
-function copyRaft({ lead, leaderless, locked, engines }: Situation): RecoveryStep {
+function copyRaftStep({ lead, leaderless, locked, engines }: Situation): RecoveryStep {
   const manager = leaderless[0] ?? locked[0] ?? lead;
   const root = shellWord(manager?.rootDir ?? '/var/lib/docker');
   const needed = lead === undefined && manager !== undefined;
@@ -111,7 +111,7 @@ function copyRaft({ lead, leaderless, locked, engines }: Situation): RecoverySte
   };
 }
 
-function unlock(situation: Situation): RecoveryStep {
+function unlockStep(situation: Situation): RecoveryStep {
   const { locked } = situation;
   const questions = engineQuestion('Unlock which manager?', locked, situation);
   return {
@@ -132,16 +132,16 @@ function unlock(situation: Situation): RecoveryStep {
 }
 
 /** Returns the managers whose key may have to be decrypted before a rebuild. */
-export function openable({
+export function decryptableManagers({
   leaderless,
   locked,
-}: Pick<Situation, 'leaderless' | 'locked'>): SeenEngine[] {
+}: Pick<Situation, 'leaderless' | 'locked'>): SurveyedEngine[] {
   return [...leaderless, ...locked];
 }
 
-function openKey(situation: Situation): RecoveryStep {
+function decryptKeyStep(situation: Situation): RecoveryStep {
   const { lead } = situation;
-  const managers = openable(situation);
+  const managers = decryptableManagers(situation);
   const root = shellWord(managers[0]?.rootDir ?? '/var/lib/docker');
   const questions = engineQuestion('On which manager?', managers, situation);
   return {
@@ -168,12 +168,12 @@ function openKey(situation: Situation): RecoveryStep {
   };
 }
 
-function forceNewCluster(situation: Situation): RecoveryStep {
+function forceNewClusterStep(situation: Situation): RecoveryStep {
   const { lead, leaderless, locked, managers } = situation;
   const [first] = leaderless;
   const others = [
     ...new Set(leaderless.flatMap((e) => e.remoteManagers.map((m) => m.address))),
-  ].filter((address) => leaderless.length > 1 || address !== ownAddress(first));
+  ].filter((address) => leaderless.length > 1 || address !== managerAddress(first));
   const address = first?.address ?? 'ADDRESS';
   const questions = engineQuestion('Rebuild on which manager?', leaderless, situation);
   return {
@@ -211,11 +211,11 @@ function forceNewCluster(situation: Situation): RecoveryStep {
   };
 }
 
-function ownAddress(engine: SeenEngine | undefined): string | undefined {
+function managerAddress(engine: SurveyedEngine | undefined): string | undefined {
   return engine?.remoteManagers.find((m) => m.id === engine.nodeId)?.address;
 }
 
 /** Returns the listen address of a manager, in the form for `swarm init`. */
-export function listenAddress(engine: SeenEngine): string {
-  return `0.0.0.0:${portOf(ownAddress(engine))}`;
+export function listenAddress(engine: SurveyedEngine): string {
+  return `0.0.0.0:${managerPortOf(managerAddress(engine))}`;
 }

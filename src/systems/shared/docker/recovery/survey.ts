@@ -23,12 +23,12 @@ export interface ListedEngines {
 }
 
 /** Whether a node is a voting manager. A manager entry that does not vote is a leftover. */
-export function isMember({ ManagerStatus }: Pick<SwarmNode, 'ManagerStatus'>): boolean {
+export function isVotingManager({ ManagerStatus }: Pick<SwarmNode, 'ManagerStatus'>): boolean {
   return ManagerStatus !== undefined;
 }
 
 /** The state that an engine reported, or why it did not respond. Contains no secret. */
-export interface SeenEngine {
+export interface SurveyedEngine {
   where: string;
   /** The reported name, or else the configured name, or else the address. */
   name: string;
@@ -49,7 +49,7 @@ export interface SeenEngine {
   nodes?: SwarmNode[];
 }
 
-interface SeenService {
+interface SurveyedService {
   name: string;
   /** Jobs run to completion, so the recovery does not wait for them. */
   job: boolean;
@@ -59,37 +59,37 @@ interface SeenService {
 
 /** The state of a cluster at one moment. The recovery steps depend on nothing else. */
 export interface Survey {
-  engines: SeenEngine[];
+  engines: SurveyedEngine[];
   /** An engine whose swarm has a quorum. */
-  lead?: SeenEngine;
+  lead?: SurveyedEngine;
   autolock?: boolean;
-  services: SeenService[];
+  services: SurveyedService[];
 }
 
 /** A manager that has lost its leader takes 20 seconds to respond. */
-const PATIENCE = 25;
+const REQUEST_TIMEOUT_SECONDS = 25;
 
 /** Queries all engines in parallel. One that does not respond is listed as such, instead of causing an error. */
 export async function surveyEngines(
   swarm: ListedEngines,
   context: Pick<RunContext, 'signal' | 'progress' | 'log'>,
-): Promise<{ survey: Survey; engines: Map<SeenEngine, DockerEngine> }> {
+): Promise<{ survey: Survey; engines: Map<SurveyedEngine, DockerEngine> }> {
   const { signal, progress, log } = context;
   const entries = swarm.listed();
-  const open = new Map<SeenEngine, DockerEngine>();
+  const open = new Map<SurveyedEngine, DockerEngine>();
   let done = 0;
-  const tell = () =>
+  const reportProgress = () =>
     progress({ phase: 'Looking at what is left', done, total: entries.length, unit: 'records' });
-  tell();
+  reportProgress();
   const engines = await Promise.all(
     entries.map(async ({ node, open: connect }, index) => {
       let where = node ?? (index === 0 ? 'the first engine' : `engine ${index + 1}`);
       try {
         const engine = await connect();
         where = engine.where;
-        const seen = await look(engine, signal);
+        const seen = await surveyEngine(engine, signal);
         if (node !== undefined && node !== seen.name) {
-          return silent(where, node, `it is the engine of ${seen.name}, not of ${node}`);
+          return unreachableEngine(where, node, `it is the engine of ${seen.name}, not of ${node}`);
         }
         open.set(seen, engine);
         return seen;
@@ -97,34 +97,36 @@ export async function surveyEngines(
         if (signal.aborted || isCancellation(error)) throw error;
         const { message } = toErrorInfo(error);
         log.warn(`Recovery: ${where} did not answer: ${message}`);
-        return silent(where, node, message);
+        return unreachableEngine(where, node, message);
       } finally {
         done++;
-        tell();
+        reportProgress();
       }
     }),
   );
-  const distinct = engines.filter((one, at) => !engines.slice(0, at).some((o) => isSame(o, one)));
+  const distinct = engines.filter(
+    (one, at) => !engines.slice(0, at).some((o) => isSameNode(o, one)),
+  );
   const survey: Survey = { engines: distinct, services: [] };
   const lead = distinct.find(hasQuorum);
   const engine = lead && open.get(lead);
   if (lead !== undefined && engine !== undefined) {
-    Object.assign(survey, { lead, ...(await readLead(engine, signal)) });
+    Object.assign(survey, { lead, ...(await readSwarmState(engine, signal)) });
   }
   return { survey, engines: open };
 }
 
 /** Reads the autolock setting and the services from an engine with a quorum. */
-export async function readLead(
+export async function readSwarmState(
   engine: DockerEngine,
   signal: AbortSignal,
-): Promise<{ autolock: boolean; services: SeenService[] }> {
-  const ask = { signal, timeout: PATIENCE };
+): Promise<{ autolock: boolean; services: SurveyedService[] }> {
+  const options = { signal, timeout: REQUEST_TIMEOUT_SECONDS };
   const [state, services] = await Promise.all([
-    engine.json('/swarm', { ...ask, purpose: 'describe its swarm' }, swarmStateSchema),
+    engine.json('/swarm', { ...options, purpose: 'describe its swarm' }, swarmStateSchema),
     engine.json(
       '/services',
-      { ...ask, query: { status: true }, purpose: 'list its services' },
+      { ...options, query: { status: true }, purpose: 'list its services' },
       serviceStatesSchema,
     ),
   ]);
@@ -139,10 +141,10 @@ export async function readLead(
   };
 }
 
-async function look(engine: DockerEngine, signal: AbortSignal): Promise<SeenEngine> {
-  const ask = { signal, timeout: PATIENCE };
+async function surveyEngine(engine: DockerEngine, signal: AbortSignal): Promise<SurveyedEngine> {
+  const options = { signal, timeout: REQUEST_TIMEOUT_SECONDS };
   const [info, nodes] = await Promise.all([
-    engine.json('/info', { ...ask, purpose: 'say how it is' }, infoSchema),
+    engine.json('/info', { ...options, purpose: 'say how it is' }, infoSchema),
     listNodes(engine, signal).catch(() => undefined),
   ]);
   signal.throwIfAborted();
@@ -166,7 +168,11 @@ async function look(engine: DockerEngine, signal: AbortSignal): Promise<SeenEngi
   };
 }
 
-function silent(where: string, node: string | undefined, reason: string): SeenEngine {
+function unreachableEngine(
+  where: string,
+  node: string | undefined,
+  reason: string,
+): SurveyedEngine {
   return {
     where,
     name: node ?? where,
@@ -177,7 +183,7 @@ function silent(where: string, node: string | undefined, reason: string): SeenEn
   };
 }
 
-function isSame(one: SeenEngine, other: SeenEngine): boolean {
+function isSameNode(one: SurveyedEngine, other: SurveyedEngine): boolean {
   return one.nodeId !== undefined && one.nodeId === other.nodeId;
 }
 
@@ -185,9 +191,9 @@ function isSame(one: SeenEngine, other: SeenEngine): boolean {
  * Whether a majority of the managers is reachable. A response alone proves nothing: a leader that has just lost the
  * others keeps responding for some seconds.
  */
-export function hasQuorum({ nodes }: Pick<SeenEngine, 'nodes'>): boolean {
+export function hasQuorum({ nodes }: Pick<SurveyedEngine, 'nodes'>): boolean {
   if (nodes === undefined) return false;
-  const managers = nodes.filter(isMember);
+  const managers = nodes.filter(isVotingManager);
   const reachable = managers.filter((n) => n.ManagerStatus?.Reachability === 'reachable');
   return reachable.length * 2 > managers.length;
 }
@@ -195,32 +201,32 @@ export function hasQuorum({ nodes }: Pick<SeenEngine, 'nodes'>): boolean {
 /** A survey with its engines and nodes classified for the recovery. */
 export interface Situation extends Survey {
   /** Managers that respond but have no leader. */
-  leaderless: SeenEngine[];
-  locked: SeenEngine[];
+  leaderless: SurveyedEngine[];
+  locked: SurveyedEngine[];
   /** Engines that are in an old swarm or in none, and have to join the surviving swarm. */
-  outsiders: SeenEngine[];
+  outsiders: SurveyedEngine[];
   /** Entries of managers that can't come back, because the swarm was rebuilt without them. */
   dead: SwarmNode[];
   /** Managers that belong to the swarm but are unreachable. They may come back. */
   absent: SwarmNode[];
   managers: { reachable: number; all: number };
   /** Services that run fewer tasks than they should. */
-  short: string[];
+  degradedServices: string[];
 }
 
 export function situationOf(survey: Survey): Situation {
   const { engines, lead, services } = survey;
   const nodes = lead?.nodes ?? [];
-  const members = nodes.filter(isMember);
+  const members = nodes.filter(isVotingManager);
   const reachable = members.filter((n) => n.ManagerStatus?.Reachability === 'reachable');
   const answering = engines.filter((e) => e.state !== 'silent');
-  const locked = answering.filter((e) => e.state === 'locked' && mayBelong(e, survey));
+  const locked = answering.filter((e) => e.state === 'locked' && mayBelongToSwarm(e, survey));
   const outsiders =
     lead === undefined
       ? []
-      : answering.filter((e) => e !== lead && !locked.includes(e) && !belongs(e, nodes));
+      : answering.filter((e) => e !== lead && !locked.includes(e) && !belongsToSwarm(e, nodes));
   // Keep the old entry of an engine that can still join, so that its labels can be carried over.
-  const lives = (n: SwarmNode) =>
+  const canRejoin = (n: SwarmNode) =>
     outsiders.some((e) => (e.nodeId === undefined ? e.name === nodeName(n) : e.nodeId === n.ID));
   return {
     ...survey,
@@ -229,40 +235,46 @@ export function situationOf(survey: Survey): Situation {
       lead === undefined ? answering.filter((e) => e.manager && e.state !== 'locked') : [],
     outsiders,
     dead: nodes.filter(
-      (n) => n.Spec.Role === 'manager' && !isMember(n) && n.Status?.State !== 'ready' && !lives(n),
+      (n) =>
+        n.Spec.Role === 'manager' &&
+        !isVotingManager(n) &&
+        n.Status?.State !== 'ready' &&
+        !canRejoin(n),
     ),
     absent: members.filter((n) => n.ManagerStatus?.Reachability !== 'reachable'),
     managers: { reachable: reachable.length, all: members.length },
-    short: services.filter((s) => !s.job && (s.running ?? 0) < (s.desired ?? 0)).map((s) => s.name),
+    degradedServices: services
+      .filter((s) => !s.job && (s.running ?? 0) < (s.desired ?? 0))
+      .map((s) => s.name),
   };
 }
 
 /** Matches by address, because a locked engine does not report its node ID. */
-function mayBelong(engine: SeenEngine, { lead }: Survey): boolean {
+function mayBelongToSwarm(engine: SurveyedEngine, { lead }: Survey): boolean {
   if (lead === undefined) return true;
   return (lead.nodes ?? []).some(
     (n) =>
-      isMember(n) &&
+      isVotingManager(n) &&
       engine.address !== undefined &&
-      hostOf(n.ManagerStatus?.Addr ?? '') === engine.address,
+      managerHostOf(n.ManagerStatus?.Addr ?? '') === engine.address,
   );
 }
 
-function belongs(engine: SeenEngine, nodes: readonly SwarmNode[]): boolean {
+function belongsToSwarm(engine: SurveyedEngine, nodes: readonly SwarmNode[]): boolean {
   const node = nodes.find((n) => n.ID === engine.nodeId);
   if (node === undefined || engine.state === 'inactive') return false;
-  if (isMember(node)) return engine.manager;
+  if (isVotingManager(node)) return engine.manager;
   // An old manager that is still running does not belong to a swarm that was rebuilt without it.
   return node.Spec.Role !== 'manager';
 }
 
 /** Returns `10.0.0.1` for `10.0.0.1:2377`. */
-export function hostOf(address: string): string {
+export function managerHostOf(address: string): string {
   return address.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
 }
 
 /** Returns the port of a manager address, by default 2377. */
-export function portOf(address: string | undefined): string {
+export function managerPortOf(address: string | undefined): string {
   return /:(\d+)$/.exec(address ?? '')?.[1] ?? '2377';
 }
 
@@ -272,7 +284,11 @@ export function nodeName(node: SwarmNode): string {
 }
 
 /** The nodes of an engine's swarm. @param timeout seconds */
-export function listNodes(engine: DockerEngine, signal: AbortSignal, timeout = PATIENCE) {
+export function listNodes(
+  engine: DockerEngine,
+  signal: AbortSignal,
+  timeout = REQUEST_TIMEOUT_SECONDS,
+) {
   const request = { purpose: 'list the nodes of its swarm', signal, timeout };
   return engine.json('/nodes', request, nodesSchema);
 }

@@ -1,16 +1,23 @@
 import { Document, isScalar, Scalar, visit } from 'yaml';
-import { copyOf, drop, isObject, pathTo, type Json, type JsonObject } from '../jsonValues';
+import {
+  cloneJson,
+  deleteKey,
+  isObject,
+  appendPathKey,
+  type Json,
+  type JsonObject,
+} from '../jsonValues';
 import { STACK_LABEL } from '../layout';
 
 /** A value in a Compose file. Undefined values are left out. */
-export type Written =
-  string | number | boolean | null | undefined | Written[] | { [key: string]: Written };
-export type WrittenMap = Record<string, Written>;
+export type ComposeValue =
+  string | number | boolean | null | undefined | ComposeValue[] | { [key: string]: ComposeValue };
+export type ComposeMap = Record<string, ComposeValue>;
 
 /** The names that Compose accepts. */
-const KEY = /^[a-zA-Z0-9._-]+$/;
+const COMPOSE_KEY = /^[a-zA-Z0-9._-]+$/;
 
-export const isKey = (text: string): boolean => KEY.test(text);
+export const isComposeKey = (text: string): boolean => COMPOSE_KEY.test(text);
 
 /** Removes the stack's prefix from a name. Returns undefined if there is no such prefix. */
 export function shortName(stack: string, name: string): string | undefined {
@@ -20,13 +27,13 @@ export function shortName(stack: string, name: string): string | undefined {
 }
 
 /** The networks, volumes, secrets or configs of a file. Gives each a key, and a `name` if the key does not imply it. */
-export class Section {
-  readonly entries: Record<string, WrittenMap> = {};
+export class ComposeSection {
+  readonly entries: Record<string, ComposeMap> = {};
 
   constructor(private readonly stack: string) {}
 
   /** Returns the entries sorted by key. */
-  inOrder(): Record<string, WrittenMap> {
+  sorted(): Record<string, ComposeMap> {
     return Object.fromEntries(Object.entries(this.entries).sort(([a], [b]) => (a < b ? -1 : 1)));
   }
 
@@ -36,47 +43,47 @@ export class Section {
    *
    * @param definition the entry without its name
    */
-  key(name: string, definition: WrittenMap): string {
+  key(name: string, definition: ComposeMap): string {
     const short = shortName(this.stack, name);
     const external = definition.external === true;
-    const wanted = (short ?? name).replace(/[^a-zA-Z0-9._-]/g, '-');
+    const baseKey = (short ?? name).replace(/[^a-zA-Z0-9._-]/g, '-');
     for (let attempt = 1; ; attempt++) {
-      const key = attempt === 1 ? wanted : `${wanted}-${attempt}`;
+      const key = attempt === 1 ? baseKey : `${baseKey}-${attempt}`;
       const plain = !external && `${this.stack}_${key}` === name;
       const entry = plain ? definition : { ...definition, name };
-      const there = this.entries[key];
-      if (there === undefined) this.entries[key] = entry;
-      else if (JSON.stringify(there) !== JSON.stringify(entry)) continue;
+      const existing = this.entries[key];
+      if (existing === undefined) this.entries[key] = entry;
+      else if (JSON.stringify(existing) !== JSON.stringify(entry)) continue;
       return key;
     }
   }
 }
 
 /** Removes undefined values. Returns undefined if nothing is left. */
-export function some(map: WrittenMap): WrittenMap | undefined {
+export function compactMap(map: ComposeMap): ComposeMap | undefined {
   const entries = Object.entries(map).filter(([, value]) => value !== undefined);
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }
 
 /** Returns the list, or undefined if it is empty. */
-export function any<T>(list: T[] | undefined): T[] | undefined {
+export function nonEmptyList<T>(list: T[] | undefined): T[] | undefined {
   return list === undefined || list.length === 0 ? undefined : list;
 }
 
 /** Strings that every YAML version used by Docker reads literally. All others are quoted. */
-const SAFE = /^[A-Za-z/][A-Za-z0-9_./-]*$/;
+const PLAIN_SCALAR = /^[A-Za-z/][A-Za-z0-9_./-]*$/;
 /** Some parsers read this key as a merge, even if it is quoted. */
-export const MERGE = '<<';
-const WORDS = /^(?:y|n|yes|no|on|off|true|false|null|nan|inf)$/i;
+export const YAML_MERGE_KEY = '<<';
+const YAML_KEYWORDS = /^(?:y|n|yes|no|on|off|true|false|null|nan|inf)$/i;
 
-const isPlain = (text: string): boolean => SAFE.test(text) && !WORDS.test(text);
+const isPlain = (text: string): boolean => PLAIN_SCALAR.test(text) && !YAML_KEYWORDS.test(text);
 
 /**
  * Serializes a Compose file. Doubles dollar signs, because deploying interpolates variables. File modes are octal.
  *
  * @param comment the lines of the header comment
  */
-export function yamlText(file: WrittenMap, comment: string[]): string {
+export function yamlText(file: ComposeMap, comment: string[]): string {
   const document = new Document(file, { version: '1.1', keepUndefined: false });
   document.commentBefore = comment.map((line) => ` ${line.replace(/[^ -~]/g, '?')}`).join('\n');
   visit(document, {
@@ -104,7 +111,7 @@ export function yamlText(file: WrittenMap, comment: string[]): string {
  * The fields of a definition that have not been converted yet. Reading a field removes it, and every field left over is
  * a loss, so an unknown field is never dropped silently. A field of an unexpected type is not removed.
  */
-export class Remainder {
+export class UnconvertedFields {
   private readonly value: JsonObject;
 
   constructor(
@@ -113,7 +120,7 @@ export class Remainder {
     private readonly owner: string,
     private readonly path = '',
   ) {
-    this.value = copyOf(value) as JsonObject;
+    this.value = cloneJson(value) as JsonObject;
   }
 
   has(key: string): boolean {
@@ -121,14 +128,14 @@ export class Remainder {
   }
 
   /** Records a loss other than a leftover field. */
-  lose(key: string, why: string): void {
-    this.losses.push(`${this.owner}: ${pathTo(this.path, key)} (${why})`);
+  recordLoss(key: string, reason: string): void {
+    this.losses.push(`${this.owner}: ${appendPathKey(this.path, key)} (${reason})`);
   }
 
   private take<T extends Json>(key: string, fits: (value: Json) => value is T): T | undefined {
     const value = this.value[key];
     if (value === undefined || !fits(value)) return undefined;
-    drop(this.value, key);
+    deleteKey(this.value, key);
     return value;
   }
 
@@ -167,30 +174,30 @@ export class Remainder {
       key,
       (value): value is Record<string, string> =>
         isObject(value) &&
-        !(MERGE in value) &&
+        !(YAML_MERGE_KEY in value) &&
         Object.values(value).every((item) => typeof item === 'string'),
     );
   }
 
   /** Converts a nested object. Its leftover fields are losses. */
-  within<T>(key: string, write: (inner: Remainder) => T): T | undefined {
+  nested<T>(key: string, write: (inner: UnconvertedFields) => T): T | undefined {
     const value = this.take(key, isObject);
-    return value && this.inner(value, pathTo(this.path, key), write);
+    return value && this.inner(value, appendPathKey(this.path, key), write);
   }
 
   /** Converts each object of a list, like `nested`. */
-  each<T>(key: string, write: (inner: Remainder) => T): T[] {
+  each<T>(key: string, write: (inner: UnconvertedFields) => T): T[] {
     const list = this.take(
       key,
       (value): value is JsonObject[] => Array.isArray(value) && value.every(isObject),
     );
     return (list ?? []).map((value, index) =>
-      this.inner(value, `${pathTo(this.path, key)}[${index}]`, write),
+      this.inner(value, `${appendPathKey(this.path, key)}[${index}]`, write),
     );
   }
 
-  private inner<T>(value: JsonObject, path: string, write: (inner: Remainder) => T): T {
-    const inner = new Remainder(value, this.losses, this.owner, path);
+  private inner<T>(value: JsonObject, path: string, write: (inner: UnconvertedFields) => T): T {
+    const inner = new UnconvertedFields(value, this.losses, this.owner, path);
     const written = write(inner);
     inner.close();
     return written;
@@ -200,21 +207,21 @@ export class Remainder {
   close(): void {
     const name = (value: Json, path: string): void => {
       if (isObject(value) && Object.keys(value).length > 0) {
-        for (const [key, item] of Object.entries(value)) name(item, pathTo(path, key));
+        for (const [key, item] of Object.entries(value)) name(item, appendPathKey(path, key));
       } else this.losses.push(`${this.owner}: ${path}`);
     };
-    for (const [key, item] of Object.entries(this.value)) name(item, pathTo(this.path, key));
+    for (const [key, item] of Object.entries(this.value)) name(item, appendPathKey(this.path, key));
   }
 }
 
-const SECOND = 1_000_000_000;
+const NANOS_PER_SECOND = 1_000_000_000;
 
 /** Formats nanoseconds as a Go duration. */
-export function duration(nanoseconds: number | undefined): string | undefined {
+export function formatGoDuration(nanoseconds: number | undefined): string | undefined {
   if (nanoseconds === undefined) return undefined;
   if (nanoseconds % 1_000_000 !== 0) return `${nanoseconds}ns`;
-  if (nanoseconds % SECOND !== 0) return `${nanoseconds / 1_000_000}ms`;
-  const seconds = nanoseconds / SECOND;
+  if (nanoseconds % NANOS_PER_SECOND !== 0) return `${nanoseconds / 1_000_000}ms`;
+  const seconds = nanoseconds / NANOS_PER_SECOND;
   const parts = [
     [Math.floor(seconds / 3600), 'h'],
     [Math.floor(seconds / 60) % 60, 'm'],
@@ -225,16 +232,16 @@ export function duration(nanoseconds: number | undefined): string | undefined {
 }
 
 /** Formats billionths of a CPU as a decimal number of CPUs. */
-export function processors(nano: number | undefined): string | undefined {
+export function formatCpus(nano: number | undefined): string | undefined {
   if (nano === undefined) return undefined;
-  const fraction = String(nano % SECOND)
+  const fraction = String(nano % NANOS_PER_SECOND)
     .padStart(9, '0')
     .replace(/0+$/, '');
-  return `${Math.floor(nano / SECOND)}${fraction === '' ? '' : `.${fraction}`}`;
+  return `${Math.floor(nano / NANOS_PER_SECOND)}${fraction === '' ? '' : `.${fraction}`}`;
 }
 
 /** Formats bytes in the largest unit that is exact. */
-export function bytes(count: number | undefined): string | undefined {
+export function formatComposeBytes(count: number | undefined): string | undefined {
   if (count === undefined) return undefined;
   for (const [unit, size] of [
     ['G', 2 ** 30],
@@ -260,8 +267,12 @@ export function firstAddress(subnet: string): string | undefined {
 export const IMAGE_LABEL = 'com.docker.stack.image';
 
 /** Returns an object's labels without those that `docker stack deploy` adds. A missing stack label is a loss. */
-export function ownLabels(from: Remainder, stack: string): Record<string, string> | undefined {
-  const { [STACK_LABEL]: given, [IMAGE_LABEL]: _image, ...own } = from.map('Labels') ?? {};
-  if (given !== stack) from.lose('Labels', `without ${STACK_LABEL}, which deploying adds`);
+export function userLabels(
+  from: UnconvertedFields,
+  stack: string,
+): Record<string, string> | undefined {
+  const { [STACK_LABEL]: stackLabel, [IMAGE_LABEL]: _image, ...own } = from.map('Labels') ?? {};
+  if (stackLabel !== stack)
+    from.recordLoss('Labels', `without ${STACK_LABEL}, which deploying adds`);
   return Object.keys(own).length === 0 ? undefined : own;
 }

@@ -1,189 +1,192 @@
 import { objectAt, textAt } from '../jsonValues';
-import type { Portable } from '../portable';
+import type { PortableDefinition } from '../portable';
 import { constrainedNode } from '../references';
 import { writeContainer, type Sections } from './container';
 import {
-  any,
-  bytes,
-  duration,
-  isKey,
-  ownLabels,
-  processors,
-  Remainder,
+  nonEmptyList,
+  formatComposeBytes,
+  formatGoDuration,
+  isComposeKey,
+  userLabels,
+  formatCpus,
+  UnconvertedFields,
   shortName,
-  some,
-  type Written,
-  type WrittenMap,
+  compactMap,
+  type ComposeValue,
+  type ComposeMap,
 } from './section';
 
-function writeMode(mode: Remainder): WrittenMap | undefined {
+function writeMode(mode: UnconvertedFields): ComposeMap | undefined {
   return (
-    mode.within('Replicated', (of) => ({ replicas: of.count('Replicas') })) ??
-    mode.within('Global', () => ({ mode: 'global' })) ??
-    mode.within('GlobalJob', () => ({ mode: 'global-job' })) ??
-    mode.within('ReplicatedJob', (job) => {
+    mode.nested('Replicated', (fields) => ({ replicas: fields.count('Replicas') })) ??
+    mode.nested('Global', () => ({ mode: 'global' })) ??
+    mode.nested('GlobalJob', () => ({ mode: 'global-job' })) ??
+    mode.nested('ReplicatedJob', (job) => {
       const concurrent = job.count('MaxConcurrent');
       const total = job.count('TotalCompletions');
       if (concurrent !== total) {
-        job.lose('MaxConcurrent', 'Compose has one number for it and TotalCompletions');
+        job.recordLoss('MaxConcurrent', 'Compose has one number for it and TotalCompletions');
       }
       return { mode: 'replicated-job', replicas: total };
     })
   );
 }
 
-const updateConfig = (update: Remainder): WrittenMap => ({
+const writeUpdateConfig = (update: UnconvertedFields): ComposeMap => ({
   parallelism: update.count('Parallelism'),
-  delay: duration(update.count('Delay')),
+  delay: formatGoDuration(update.count('Delay')),
   failure_action: update.text('FailureAction'),
-  monitor: duration(update.count('Monitor')),
+  monitor: formatGoDuration(update.count('Monitor')),
   max_failure_ratio: update.number('MaxFailureRatio'),
   order: update.text('Order'),
 });
 
-const restartPolicy = (restart: Remainder): WrittenMap => ({
+const writeRestartPolicy = (restart: UnconvertedFields): ComposeMap => ({
   condition: restart.text('Condition'),
-  delay: duration(restart.count('Delay')),
+  delay: formatGoDuration(restart.count('Delay')),
   max_attempts: restart.count('MaxAttempts'),
-  window: duration(restart.count('Window')),
+  window: formatGoDuration(restart.count('Window')),
 });
 
-const generic = (resource: Remainder): WrittenMap => ({
-  discrete_resource_spec: resource.within('DiscreteResourceSpec', (spec) => ({
+const writeGenericResource = (resource: UnconvertedFields): ComposeMap => ({
+  discrete_resource_spec: resource.nested('DiscreteResourceSpec', (spec) => ({
     kind: spec.text('Kind'),
     value: spec.count('Value') ?? 0,
   })),
 });
 
-const amounts = (of: Remainder): WrittenMap => ({
-  cpus: processors(of.count('NanoCPUs')),
-  memory: bytes(of.count('MemoryBytes')),
+const writeAmounts = (fields: UnconvertedFields): ComposeMap => ({
+  cpus: formatCpus(fields.count('NanoCPUs')),
+  memory: formatComposeBytes(fields.count('MemoryBytes')),
 });
 
-const resources = (of: Remainder): WrittenMap => ({
-  limits: of.within('Limits', (limits) => ({ ...amounts(limits), pids: limits.count('Pids') })),
-  reservations: of.within('Reservations', (reserved) => ({
-    ...amounts(reserved),
-    generic_resources: any(reserved.each('GenericResources', generic)),
+const writeResources = (fields: UnconvertedFields): ComposeMap => ({
+  limits: fields.nested('Limits', (limits) => ({
+    ...writeAmounts(limits),
+    pids: limits.count('Pids'),
+  })),
+  reservations: fields.nested('Reservations', (reserved) => ({
+    ...writeAmounts(reserved),
+    generic_resources: nonEmptyList(reserved.each('GenericResources', writeGenericResource)),
   })),
 });
 
-function placement(of: Remainder, pinned: boolean): WrittenMap {
-  const constraints = of.texts('Constraints');
+function writePlacement(fields: UnconvertedFields, pinned: boolean): ComposeMap {
+  const constraints = fields.texts('Constraints');
   for (const constraint of constraints ?? []) {
     if (constrainedNode(constraint) !== undefined) {
-      of.lose('Constraints', 'names a node by the id that it has in this cluster');
+      fields.recordLoss('Constraints', 'names a node by the id that it has in this cluster');
     }
   }
   // The docker command gets the platforms from the registry along with the digest, and will do so again.
   if (pinned)
-    of.each('Platforms', (platform) => [platform.text('Architecture'), platform.text('OS')]);
+    fields.each('Platforms', (platform) => [platform.text('Architecture'), platform.text('OS')]);
   return {
     constraints,
-    preferences: any(
-      of.each('Preferences', (preference) => ({
-        spread: preference.within('Spread', (spread) => spread.text('SpreadDescriptor')),
+    preferences: nonEmptyList(
+      fields.each('Preferences', (preference) => ({
+        spread: preference.nested('Spread', (spread) => spread.text('SpreadDescriptor')),
       })),
     ),
-    max_replicas_per_node: of.count('MaxReplicas'),
+    max_replicas_per_node: fields.count('MaxReplicas'),
   };
 }
 
-const port = (of: Remainder): WrittenMap =>
-  some({
-    target: of.count('TargetPort'),
-    published: of.count('PublishedPort'),
-    protocol: of.text('Protocol'),
-    mode: of.text('PublishMode'),
+const writePort = (fields: UnconvertedFields): ComposeMap =>
+  compactMap({
+    target: fields.count('TargetPort'),
+    published: fields.count('PublishedPort'),
+    protocol: fields.text('Protocol'),
+    mode: fields.text('PublishMode'),
   }) ?? {};
 
 /** Converts a service's `deploy` section and its ports, which the engine stores with the endpoint mode. */
 function writeDeploy(
-  spec: Remainder,
-  task: Remainder,
-  labels: Written,
+  spec: UnconvertedFields,
+  task: UnconvertedFields,
+  labels: ComposeValue,
   pinned: boolean,
-): { deploy: WrittenMap | undefined; ports: WrittenMap[] | undefined } {
-  const endpoint = spec.within('EndpointSpec', (of) => ({
-    mode: of.text('Mode'),
-    ports: any(of.each('Ports', port)),
+): { deploy: ComposeMap | undefined; ports: ComposeMap[] | undefined } {
+  const endpoint = spec.nested('EndpointSpec', (fields) => ({
+    mode: fields.text('Mode'),
+    ports: nonEmptyList(fields.each('Ports', writePort)),
   }));
-  const deploy = some({
-    ...spec.within('Mode', writeMode),
+  const deploy = compactMap({
+    ...spec.nested('Mode', writeMode),
     labels,
     endpoint_mode: endpoint?.mode,
-    update_config: spec.within('UpdateConfig', updateConfig),
-    rollback_config: spec.within('RollbackConfig', updateConfig),
-    restart_policy: task.within('RestartPolicy', restartPolicy),
-    resources: task.within('Resources', resources),
-    placement: task.within('Placement', (of) => placement(of, pinned)),
+    update_config: spec.nested('UpdateConfig', writeUpdateConfig),
+    rollback_config: spec.nested('RollbackConfig', writeUpdateConfig),
+    restart_policy: task.nested('RestartPolicy', writeRestartPolicy),
+    resources: task.nested('Resources', writeResources),
+    placement: task.nested('Placement', (fields) => writePlacement(fields, pinned)),
   });
   return { deploy, ports: endpoint?.ports };
 }
 
 /** Returns a network's entry in the Compose file, or undefined if the network is unknown. */
-type NetworkWords = (name: string) => WrittenMap | undefined;
+type NetworkLookup = (name: string) => ComposeMap | undefined;
 
 /** The networks that every node has. Services have no aliases in them. */
-const PREDEFINED = new Set(['bridge', 'host', 'none', 'default', 'nat']);
+const PREDEFINED_NETWORKS = new Set(['bridge', 'host', 'none', 'default', 'nat']);
 
-function attach(
-  task: Remainder,
+function writeNetworks(
+  task: UnconvertedFields,
   service: string,
   sections: Sections,
-  words: NetworkWords,
-): WrittenMap {
-  const attached: WrittenMap = {};
-  if (!task.has('Networks')) task.lose('Networks', 'none, and deploying attaches one');
+  lookUpNetwork: NetworkLookup,
+): ComposeMap {
+  const attached: ComposeMap = {};
+  if (!task.has('Networks')) task.recordLoss('Networks', 'none, and deploying attaches one');
   task.each('Networks', (network) => {
     const name = network.text('Target') ?? '';
-    const definition = words(name);
+    const definition = lookUpNetwork(name);
     if (definition === undefined) {
-      network.lose('Target', 'this network is not among the definitions');
+      network.recordLoss('Target', 'this network is not among the definitions');
       return;
     }
     const key = sections.networks.key(name, definition);
-    if (key in attached) network.lose('Target', 'attached twice');
+    if (key in attached) network.recordLoss('Target', 'attached twice');
     const aliases = network.texts('Aliases') ?? [];
-    if (!PREDEFINED.has(name) && !aliases.includes(service)) {
-      network.lose('Aliases', `without ${service}, which deploying adds`);
+    if (!PREDEFINED_NETWORKS.has(name) && !aliases.includes(service)) {
+      network.recordLoss('Aliases', `without ${service}, which deploying adds`);
     }
     // Deploying adds the service's own name at the end.
-    const more =
+    const extraAliases =
       aliases.at(-1) === service
         ? aliases.slice(0, -1)
         : aliases.filter((alias) => alias !== service);
-    attached[key] = more.length === 0 ? null : { aliases: more };
+    attached[key] = extraAliases.length === 0 ? null : { aliases: extraAliases };
   });
   return attached;
 }
 
 /** Converts a service of the stack, and returns it with its short name. */
 export function writeService(
-  portable: Portable,
+  portable: PortableDefinition,
   stack: string,
   sections: Sections,
-  words: NetworkWords,
+  lookUpNetwork: NetworkLookup,
   losses: string[],
-): [name: string, service: WrittenMap] {
-  const spec = new Remainder(portable.body, losses, `service ${portable.name}`);
+): [name: string, service: ComposeMap] {
+  const spec = new UnconvertedFields(portable.body, losses, `service ${portable.name}`);
   const name = shortName(stack, spec.text('Name') ?? '') ?? '';
-  if (!isKey(name)) spec.lose('Name', `not ${stack}_ and a name that Compose takes`);
+  if (!isComposeKey(name)) spec.recordLoss('Name', `not ${stack}_ and a name that Compose takes`);
   const container = objectAt(portable.body, 'TaskTemplate', 'ContainerSpec');
   const pinned = textAt(container, 'Image')?.includes('@') === true;
-  const serviceLabels = ownLabels(spec, stack);
-  const written = spec.within('TaskTemplate', (task) => {
-    const inside = task.within('ContainerSpec', (of) =>
-      writeContainer(of, stack, ownLabels(of, stack), sections),
+  const serviceLabels = userLabels(spec, stack);
+  const written = spec.nested('TaskTemplate', (task) => {
+    const inside = task.nested('ContainerSpec', (fields) =>
+      writeContainer(fields, stack, userLabels(fields, stack), sections),
     );
-    if (inside === undefined) task.lose('ContainerSpec', 'none');
+    if (inside === undefined) task.recordLoss('ContainerSpec', 'none');
     const { deploy, ports } = writeDeploy(spec, task, serviceLabels, pinned);
-    return some({
+    return compactMap({
       ...inside,
-      networks: attach(task, name, sections, words),
+      networks: writeNetworks(task, name, sections, lookUpNetwork),
       ports,
-      logging: task.within('LogDriver', (log) =>
-        some({ driver: log.text('Name'), options: log.map('Options') }),
+      logging: task.nested('LogDriver', (log) =>
+        compactMap({ driver: log.text('Name'), options: log.map('Options') }),
       ),
       deploy,
     });

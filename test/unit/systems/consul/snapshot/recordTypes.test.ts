@@ -4,7 +4,7 @@ import {
   recordTypeByName,
   recordTypeId,
   recordTypeName,
-  typesUnknownTo,
+  unsupportedRecordTypes,
 } from '../../../../../src/systems/consul/snapshot/recordTypes';
 
 describe('record types', () => {
@@ -26,7 +26,7 @@ describe('record types', () => {
       'Unknown(50)',
       'Unknown(64)',
     ];
-    const unknownTo = (version: string) => typesUnknownTo(version, names);
+    const unknownTo = (version: string) => unsupportedRecordTypes(version, names);
     const unknown = ['Unknown(50)', 'Unknown(64)'];
     assert.deepEqual(unknownTo('1.8.7'), ['SystemMetadata', 'Resource', ...unknown]);
     assert.deepEqual(unknownTo('v1.7.0-dev'), [
@@ -37,10 +37,10 @@ describe('record types', () => {
     ]);
     assert.deepEqual(unknownTo('1.16.0'), unknown);
     assert.deepEqual(unknownTo('1.16.0+ent'), ['Unknown(50)']);
-    assert.deepEqual(typesUnknownTo('2.0.4', ['FeatureGate']), ['FeatureGate']);
-    assert.deepEqual(typesUnknownTo('2.1.0', ['FeatureGate']), []);
-    assert.deepEqual(typesUnknownTo('1.10.12', ['ACL']), []);
-    assert.deepEqual(typesUnknownTo('1.11.0', ['ACL']), ['ACL']);
+    assert.deepEqual(unsupportedRecordTypes('2.0.4', ['FeatureGate']), ['FeatureGate']);
+    assert.deepEqual(unsupportedRecordTypes('2.1.0', ['FeatureGate']), []);
+    assert.deepEqual(unsupportedRecordTypes('1.10.12', ['ACL']), []);
+    assert.deepEqual(unsupportedRecordTypes('1.11.0', ['ACL']), ['ACL']);
   });
 
   it('are marked where they hold secrets, or belong to Enterprise', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Crc64, openRecords } from '../../../../../src/systems/consul/snapshot/stateBin';
+import { Crc64, openRecordChecker } from '../../../../../src/systems/consul/snapshot/stateBin';
 import type { KeysQuery } from '../../../../../src/core/ports';
 import type { KeyListener } from '../../../../../src/systems/consul/snapshot/recordFacts';
 import { toInspectJson } from '../../../../../src/systems/consul/snapshot/inspectOutput';
@@ -33,7 +33,10 @@ describe("a server's own Raft folder", () => {
   }
 
   const opened = (onKey?: KeyListener) =>
-    openRecords({ kind: { id: 'consulState', title: '' }, path: join(folder, 'state.bin') }, onKey);
+    openRecordChecker(
+      { kind: { id: 'consulState', title: '' }, path: join(folder, 'state.bin') },
+      onKey,
+    );
   const read = async (keys?: KeysQuery) =>
     inspect([await readFile(join(folder, 'state.bin'))], keys, opened);
 

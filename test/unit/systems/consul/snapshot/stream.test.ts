@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import { consulFormat } from '../../../../../src/systems/consul/snapshot/checker';
-import { refused } from '../../../../support/refused';
+import { expectError } from '../../../../support/refused';
 import { metaFor, metaJson, snapOf, tarHeader } from '../../../../support/snapshots/archives';
 import { inspect } from '../../../../support/snapshots/inspect';
 import { encodeRecord, kv, stateBin } from '../../../../support/snapshots/records';
@@ -78,7 +78,7 @@ describe('a snapshot on its way', () => {
   });
 
   it('that was packed a second time is to be unpacked once', async () => {
-    const error = await refused(inspect([gzipSync(snap)]), 'snapshot.notGzip');
+    const error = await expectError(inspect([gzipSync(snap)]), 'snapshot.notGzip');
     assert.match(error.next, /Decompress it once/);
   });
 });

@@ -1,11 +1,15 @@
 import assert from 'node:assert/strict';
 import { isClusterBackupError } from '../../../../../src/core/errors';
 import type { SnapshotReport } from '../../../../../src/core/ports';
-import { detect, formatById, formatOfFile } from '../../../../../src/systems/formats';
+import { detectFileKind, formatById, formatOfFile } from '../../../../../src/systems/formats';
 import { MarathonChecker } from '../../../../../src/systems/dcos/marathon/checker';
 import type { MarathonTree } from '../../../../../src/systems/dcos/marathon/layout';
-import { exportText, objectText, treeText } from '../../../../../src/systems/dcos/marathon/tree';
-import { formatByBytes } from '../../../../../src/systems/byBytes';
+import {
+  exportText,
+  objectText,
+  canonicalJson,
+} from '../../../../../src/systems/dcos/marathon/tree';
+import { autoDetectingFormat } from '../../../../../src/systems/byBytes';
 
 const TREE: MarathonTree = {
   id: '/',
@@ -94,11 +98,11 @@ describe('Export of Marathon’s groups: check', () => {
     const other = structuredClone(TREE);
     const [, api] = other.groups?.[0]?.apps ?? [];
     if (api !== undefined) api['constraints'] = [['a'], ['b']];
-    assert.notEqual(treeText(other), treeText(TREE));
+    assert.notEqual(canonicalJson(other), canonicalJson(TREE));
   });
 
   it('gives the text of a group, an app or a pod', () => {
-    assert.equal(objectText(TREE, 'marathonGroup//'), treeText(TREE));
+    assert.equal(objectText(TREE, 'marathonGroup//'), canonicalJson(TREE));
     assert.match(objectText(TREE, 'marathonGroup//shop') ?? '', /"\/shop\/cache"/);
     assert.equal(
       objectText(TREE, 'marathonApp//shop/web'),
@@ -201,10 +205,10 @@ describe('Export of Marathon’s groups: check', () => {
   });
 
   it('is known by its bytes and by its name', async () => {
-    assert.equal(detect(Buffer.from(TEXT)).id, 'marathon');
-    assert.equal(detect(Buffer.from('{"format":"cluster-backup/swarm"}')).id, 'unknown');
+    assert.equal(detectFileKind(Buffer.from(TEXT)).id, 'marathon');
+    assert.equal(detectFileKind(Buffer.from('{"format":"cluster-backup/swarm"}')).id, 'unknown');
     assert.equal(formatOfFile('x.marathon.json.gpg'), 'marathon');
-    const checker = formatByBytes(await formatById('consul')).checker();
+    const checker = autoDetectingFormat(await formatById('consul')).checker();
     await checker.push(Buffer.from(TEXT));
     assert.equal((await checker.finish()).format, 'marathon');
   });

@@ -5,8 +5,8 @@ import { createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { BLOCK } from '../../../../../src/core/lentBlocks';
-import { BlockAnswer } from '../../../../../src/systems/shared/docker/engine/blockAnswer';
+import { POOL_BUFFER_BYTES } from '../../../../../src/core/lentBlocks';
+import { BulkResponse } from '../../../../../src/systems/shared/docker/engine/blockAnswer';
 
 const HEAD = 'HTTP/1.0 200 OK\r\nContent-Type: application/x-tar\r\n\r\n';
 
@@ -16,7 +16,7 @@ describe('an answer read in blocks', () => {
   let close: () => Promise<unknown>;
   let answer: (socket: Socket, request: string) => void;
   const ask = async (signal = new AbortController().signal) => {
-    const got = await BlockAnswer.ask(path, '/archive?path=%2Fv', { Host: 'docker' }, signal);
+    const got = await BulkResponse.open(path, '/archive?path=%2Fv', { Host: 'docker' }, signal);
     assert.ok(got);
     return got;
   };
@@ -38,7 +38,9 @@ describe('an answer read in blocks', () => {
   });
 
   it('has all bytes behind the head, wherever the head was cut', async () => {
-    const body = Buffer.from(Array.from({ length: 3 * BLOCK + 7 }, (_, at) => at % 251));
+    const body = Buffer.from(
+      Array.from({ length: 3 * POOL_BUFFER_BYTES + 7 }, (_, at) => at % 251),
+    );
     for (const cut of [5, HEAD.length - 2, HEAD.length, HEAD.length + 3]) {
       let asked = '';
       answer = (socket, request) => {
@@ -74,7 +76,7 @@ describe('an answer read in blocks', () => {
       'HTTP/1.1 426 Upgrade Required',
     ]) {
       answer = (socket) => socket.end(`${head}\r\n\r\n3\r\none\r\n0\r\n\r\n`);
-      assert.equal(await BlockAnswer.ask(path, '/archive', {}, signal), undefined, head);
+      assert.equal(await BulkResponse.open(path, '/archive', {}, signal), undefined, head);
     }
   });
 

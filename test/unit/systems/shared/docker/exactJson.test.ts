@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import {
   parseExact,
   stringifyExact,
-  engineWords,
+  parseEngineMessage,
 } from '../../../../../src/systems/shared/docker/engine/apiText';
-import { bundleHost } from '../../../../../src/systems/shared/docker/engine/dockerFiles';
+import { parseBundleHost } from '../../../../../src/systems/shared/docker/engine/dockerFiles';
 
 describe('JSON of an engine', () => {
   it('keeps integers that a number can not hold, and gives the others as numbers', () => {
@@ -38,13 +38,15 @@ describe('JSON of an engine', () => {
 
 describe('words of an engine', () => {
   it('are one line, from JSON or not', () => {
-    assert.equal(engineWords('{"message":"No such\\n image."}'), 'No such image');
-    assert.equal(engineWords('<html>\nbad gateway</html>'), '<html> bad gateway</html>');
-    assert.equal(engineWords('x'.repeat(5000)).length, 2000);
+    assert.equal(parseEngineMessage('{"message":"No such\\n image."}'), 'No such image');
+    assert.equal(parseEngineMessage('<html>\nbad gateway</html>'), '<html> bad gateway</html>');
+    assert.equal(parseEngineMessage('x'.repeat(5000)).length, 2000);
   });
 
   it('do not have the password of a share', () => {
-    const words = engineWords('{"message":"mount //n/s, data: password=s3cret,vers=3: no host"}');
+    const words = parseEngineMessage(
+      '{"message":"mount //n/s, data: password=s3cret,vers=3: no host"}',
+    );
     assert.equal(words, 'mount //n/s, data: password=********,vers=3: no host');
   });
 });
@@ -53,9 +55,9 @@ describe('the env.sh of a client bundle', () => {
   it('names the engine in plain text, however it is quoted', () => {
     const real =
       'export DOCKER_TLS_VERIFY=1\nexport DOCKER_CERT_PATH="$(pwd)"\r\nexport DOCKER_HOST=tcp://ucp:443\n#\n# Run this\n';
-    assert.equal(bundleHost(real), 'tcp://ucp:443');
-    assert.equal(bundleHost('export DOCKER_HOST="tcp://a:1"'), 'tcp://a:1');
-    assert.equal(bundleHost("DOCKER_HOST='tcp://a:1' # here"), 'tcp://a:1');
+    assert.equal(parseBundleHost(real), 'tcp://ucp:443');
+    assert.equal(parseBundleHost('export DOCKER_HOST="tcp://a:1"'), 'tcp://a:1');
+    assert.equal(parseBundleHost("DOCKER_HOST='tcp://a:1' # here"), 'tcp://a:1');
   });
 
   it('is never run', () => {
@@ -72,7 +74,7 @@ describe('the env.sh of a client bundle', () => {
         '',
       ],
     ]) {
-      assert.equal(bundleHost(hostile), undefined, hostile);
+      assert.equal(parseBundleHost(hostile), undefined, hostile);
     }
   });
 });

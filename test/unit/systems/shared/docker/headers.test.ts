@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { customHeaders } from '../../../../../src/systems/shared/docker/engine/dockerFiles';
-import { refused } from '../../../../support/refused';
+import { readCustomHeaders } from '../../../../../src/systems/shared/docker/engine/dockerFiles';
+import { expectError } from '../../../../support/refused';
 
 describe('headers of the user for a Docker engine', () => {
-  const of = (variable: string) => customHeaders('/nowhere', variable);
+  const of = (variable: string) => readCustomHeaders('/nowhere', variable);
 
   it('are read as the docker command reads them', async () => {
     assert.deepEqual(await of('X-One=1,"X-Two=a,b"'), { 'X-One': '1', 'X-Two': 'a,b' });
@@ -12,7 +12,7 @@ describe('headers of the user for a Docker engine', () => {
   });
 
   it('are refused without their value where they are no headers', async () => {
-    const error = await refused(of('hush'), 'docker.badConnection');
+    const error = await expectError(of('hush'), 'docker.badConnection');
     assert.ok(!error.message.includes('hush'));
   });
 });

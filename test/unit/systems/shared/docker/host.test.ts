@@ -5,8 +5,14 @@ import {
   parseHost,
   usesTls,
 } from '../../../../../src/systems/shared/docker/engine/host';
-import { sshArguments, sshReason } from '../../../../../src/systems/shared/docker/engine/link';
-import { bindingOf, warningsOf } from '../../../../../src/systems/shared/docker/engine/fields';
+import {
+  sshArguments,
+  formatSshFailure,
+} from '../../../../../src/systems/shared/docker/engine/link';
+import {
+  engineSecretBinding,
+  dockerConnectionWarnings,
+} from '../../../../../src/systems/shared/docker/engine/fields';
 
 const text = (address: string): string => {
   const host = parseHost(address);
@@ -78,26 +84,26 @@ describe("an engine's address", () => {
   });
 
   it('binds secrets to itself, and warns where it is spoken to in clear', () => {
-    assert.equal(bindingOf({ host: 'tcp://a', caFile: '/ca' }), 'tcp://a:2376');
-    assert.equal(bindingOf({ host: '/s' }), 'unix:///s');
-    assert.equal(bindingOf({ context: 'prod' }), 'context:prod');
-    assert.notEqual(bindingOf({}), bindingOf({ clientBundle: '/b' }));
-    assert.match(warningsOf({ host: 'tcp://a:2375' }).join(), /not encrypted/);
+    assert.equal(engineSecretBinding({ host: 'tcp://a', caFile: '/ca' }), 'tcp://a:2376');
+    assert.equal(engineSecretBinding({ host: '/s' }), 'unix:///s');
+    assert.equal(engineSecretBinding({ context: 'prod' }), 'context:prod');
+    assert.notEqual(engineSecretBinding({}), engineSecretBinding({ clientBundle: '/b' }));
+    assert.match(dockerConnectionWarnings({ host: 'tcp://a:2375' }).join(), /not encrypted/);
     assert.match(
-      warningsOf({ host: 'tcp://a:2376', insecureSkipVerify: true }).join(),
+      dockerConnectionWarnings({ host: 'tcp://a:2376', insecureSkipVerify: true }).join(),
       /not verified/,
     );
-    assert.deepEqual(warningsOf({ host: 'tcp://127.0.0.1:2375' }), []);
-    assert.deepEqual(warningsOf({ host: 'ssh://a' }), []);
+    assert.deepEqual(dockerConnectionWarnings({ host: 'tcp://127.0.0.1:2375' }), []);
+    assert.deepEqual(dockerConnectionWarnings({ host: 'ssh://a' }), []);
   });
 
   it('passes on what ssh said, in one line without its ornaments', () => {
     const said =
       '@@@@@@@\r\n@ WARNING: HOST IDENTIFICATION HAS CHANGED! @\n\u001b[1mHost key verification failed.\n';
     assert.match(
-      sshReason(said, 255),
+      formatSshFailure(said, 255),
       /^ssh says: .*CHANGED! @ \[1mHost key verification failed\.$/,
     );
-    assert.match(sshReason(' \n', 255), /ended with 255 and printed nothing/);
+    assert.match(formatSshFailure(' \n', 255), /ended with 255 and printed nothing/);
   });
 });

@@ -6,13 +6,13 @@ import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { parseDockerConnection } from '../../../../../src/systems/shared/docker/engine/fields';
 import {
-  resolveTarget,
-  usualSockets,
+  resolveEngineTarget,
+  defaultSockets,
 } from '../../../../../src/systems/shared/docker/engine/target';
 import { isClusterBackupError } from '../../../../../src/core/errors';
 import { makeEngineCertificates } from '../../../../../src/sandbox/parts/dockerTls';
 import { temporaryFolder } from '../../../../../src/sandbox/parts/folders';
-import { silent } from '../../../../../src/sandbox/parts/log';
+import { noLog } from '../../../../../src/sandbox/parts/log';
 
 describe('which engine is meant', () => {
   let home: string;
@@ -30,7 +30,7 @@ describe('which engine is meant', () => {
       JSON.stringify({ Name: name, Metadata: {}, Endpoints: { docker: { Host } } }),
     );
   const resolve = (entry: object, env: Record<string, string> = {}, sockets = ['/none.sock']) =>
-    resolveTarget(
+    resolveEngineTarget(
       parseDockerConnection(entry),
       { HOME: home, USERPROFILE: home, ...env },
       { sockets },
@@ -48,7 +48,7 @@ describe('which engine is meant', () => {
   before(async () => {
     const folder = await temporaryFolder('docker-home');
     ({ path: home, remove } = folder);
-    certificates = await makeEngineCertificates(home, ['DNS:localhost'], silent);
+    certificates = await makeEngineCertificates(home, ['DNS:localhost'], noLog);
     await putContext('prod', 'tcp://prod:2376');
     await putContext('far', 'ssh://ops@far');
   });
@@ -144,7 +144,7 @@ describe('which engine is meant', () => {
     await once(engine, 'listening');
     assert.equal(await where(), `unix://${rootless}`);
     engine.close();
-    assert.deepEqual(usualSockets({ HOME: '/h', XDG_RUNTIME_DIR: '/run/user/1' }), [
+    assert.deepEqual(defaultSockets({ HOME: '/h', XDG_RUNTIME_DIR: '/run/user/1' }), [
       ...['/var/run/docker.sock', '/run/user/1/docker.sock'],
       ...['/h/.docker/run/docker.sock', '/h/.docker/desktop/docker.sock'],
     ]);

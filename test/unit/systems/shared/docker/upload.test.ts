@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
-import { BLOCK, takeBlock } from '../../../../../src/core/lentBlocks';
-import { upload } from '../../../../../src/systems/shared/docker/engine/upload';
+import { POOL_BUFFER_BYTES, acquireBuffer } from '../../../../../src/core/lentBlocks';
+import { startUpload } from '../../../../../src/systems/shared/docker/engine/upload';
 
 const BLOCKS = 40;
 
@@ -35,47 +35,47 @@ describe('an upload to an engine', () => {
     const source = Readable.from(
       (function* () {
         for (let at = 0; at < BLOCKS; at += 1) {
-          const block = takeBlock().fill(at);
+          const block = acquireBuffer().fill(at);
           memory.add(block.buffer);
           yield block;
         }
       })(),
-      { objectMode: false, highWaterMark: BLOCK },
+      { objectMode: false, highWaterMark: POOL_BUFFER_BYTES },
     );
     return { memory, source };
   }
 
   function send(source: Readable, idle = 10_000) {
     const told: string[] = [];
-    const { answer, end } = upload(
+    const { answer, end } = startUpload(
       { socketPath: join(folder, 'engine.sock'), path: '/archive', method: 'PUT' },
       source,
       {
         idle,
         sent: () => told.push('sent'),
-        silent: (bytes) => told.push(`silent after ${bytes}`),
+        onStall: (bytes) => told.push(`silent after ${bytes}`),
         failed: () => undefined,
       },
     );
     return { answer, end, told };
   }
 
-  async function mustBeNumbered(request: IncomingMessage): Promise<void> {
+  async function assertNumbered(request: IncomingMessage): Promise<void> {
     let at = 0;
     for await (const chunk of request as AsyncIterable<Buffer>) {
       // Simulates a slow engine. Waiting blocks must not be overwritten.
-      if (at % (8 * BLOCK) < chunk.length) await pause(5);
+      if (at % (8 * POOL_BUFFER_BYTES) < chunk.length) await pause(5);
       for (let from = 0; from < chunk.length; from += 1024) {
-        assert.equal(chunk[from], Math.floor((at + from) / BLOCK), `at ${at + from}`);
+        assert.equal(chunk[from], Math.floor((at + from) / POOL_BUFFER_BYTES), `at ${at + from}`);
       }
       at += chunk.length;
     }
-    assert.equal(at, BLOCKS * BLOCK);
+    assert.equal(at, BLOCKS * POOL_BUFFER_BYTES);
   }
 
   it('has every byte as it was, though memory is used again once it was sent', async () => {
     engine = (request, response) => {
-      mustBeNumbered(request).then(
+      assertNumbered(request).then(
         () => response.end(),
         (error: unknown) => response.writeHead(400, String(error)).end(),
       );

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { EntryPicker } from '../../../../../src/systems/shared/tar/entryPicker';
-import { EntryStates, type EntryState } from '../../../../../src/systems/shared/tar/entryStates';
+import {
+  EntryStateReader,
+  type EntryState,
+} from '../../../../../src/systems/shared/tar/entryStates';
 import type { EntryNames } from '../../../../../src/systems/shared/tar/renamedEntry';
 import { tarWith } from '../../../../support/snapshots/swarm';
 
@@ -8,7 +11,7 @@ const long = 'x'.repeat(130);
 
 function statesOf(tar: Buffer): Map<string, EntryState> {
   const found = new Map<string, EntryState>();
-  const states = new EntryStates((path, state) => found.set(path, state), { what: 'It' });
+  const states = new EntryStateReader((path, state) => found.set(path, state), { what: 'It' });
   states.push(tar);
   states.finish();
   return found;

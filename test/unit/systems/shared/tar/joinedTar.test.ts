@@ -8,18 +8,18 @@ import { INCOMPLETE_MARK } from '../../../../../src/systems/shared/tar/entryChec
 import { JoinedTar } from '../../../../../src/systems/shared/tar/joinedTar';
 import { TarReader } from '../../../../../src/systems/shared/tar/tarReader';
 import { tarWith } from '../../../../support/snapshots/swarm';
-import { needs } from '../../../../support/system';
+import { requireUnixFeature } from '../../../../support/system';
 
 const WHAT = 'The tar';
 
 /** Feeds the bytes of one attempt through the tar, and returns the output. */
-function go(tar: JoinedTar, bytes: Buffer, chunk: number, isCut: boolean): Buffer {
+function feedAttempt(tar: JoinedTar, bytes: Buffer, chunk: number, isCut: boolean): Buffer {
   const out: Buffer[] = [];
   for (let at = 0; at < bytes.length; at += chunk) {
     out.push(...tar.push(bytes.subarray(at, at + chunk)));
   }
   if (isCut) assert.throws(() => tar.end(), { code: 'snapshot.truncated' });
-  out.push(...(isCut ? tar.cut() : tar.end()));
+  out.push(...(isCut ? tar.abortAttempt() : tar.end()));
   return Buffer.concat(out);
 }
 
@@ -36,7 +36,7 @@ function unpacked(tar: Buffer): Map<string, string> {
       data: (buffer, start, end) =>
         found.set(name, (found.get(name) ?? '') + buffer.toString('latin1', start, end)),
     },
-    { what: WHAT, filled: true },
+    { what: WHAT, allowTrailingZeros: true },
   );
   reader.push(tar);
   reader.finish();
@@ -58,7 +58,7 @@ describe('a tar that an engine gives in several goes', () => {
   it('is what the engine gave, byte by byte, where nothing was cut', async () => {
     const whole = await tarWith(files('x'));
     for (const chunk of [1, 511, 4096, whole.length]) {
-      assert.ok(go(new JoinedTar(WHAT), whole, chunk, false).equals(whole));
+      assert.ok(feedAttempt(new JoinedTar(WHAT), whole, chunk, false).equals(whole));
     }
   });
 
@@ -73,9 +73,9 @@ describe('a tar that an engine gives in several goes', () => {
           const tar = new JoinedTar(WHAT);
           const joined = unpacked(
             Buffer.concat([
-              go(tar, before.subarray(0, first), chunk, true),
-              go(tar, after.subarray(0, second), chunk, true),
-              go(tar, after, chunk, false),
+              feedAttempt(tar, before.subarray(0, first), chunk, true),
+              feedAttempt(tar, after.subarray(0, second), chunk, true),
+              feedAttempt(tar, after, chunk, false),
             ]),
           );
           const [old, now] = [unpacked(before), unpacked(after)];
@@ -93,9 +93,9 @@ describe('a tar that an engine gives in several goes', () => {
     const whole = await tarWith(files('x'));
     const at = whole.indexOf('./a.b') + 512;
     const tar = new JoinedTar(WHAT);
-    const first = go(tar, whole.subarray(0, at), 100, true);
+    const first = feedAttempt(tar, whole.subarray(0, at), 100, true);
     const rest = await tarWith(files('x').filter(({ name }) => name !== './a.b'));
-    const found = unpacked(Buffer.concat([first, go(tar, rest, 100, false)]));
+    const found = unpacked(Buffer.concat([first, feedAttempt(tar, rest, 100, false)]));
     assert.ok(!found.has('./a.b'));
     assert.equal(found.get('./d'), 'x');
   });
@@ -109,17 +109,17 @@ describe('a tar that an engine gives in several goes', () => {
     ];
     const whole = await tarWith(linked);
     const tar = new JoinedTar(WHAT);
-    go(tar, whole.subarray(0, whole.indexOf('bbb') + 600), 512, true);
+    feedAttempt(tar, whole.subarray(0, whole.indexOf('bbb') + 600), 512, true);
     assert.throws(() => tar.push(whole), /hard links/);
   });
 
   it('says so in itself when it is given up, and tar reads it', async () => {
-    needs('tar');
+    requireUnixFeature('tar');
     const { path, remove } = await temporaryFolder('joined');
     try {
       const whole = await tarWith(files('x'));
       const tar = new JoinedTar(WHAT);
-      const first = go(tar, whole.subarray(0, whole.indexOf('./a.b') + 1500), 4096, true);
+      const first = feedAttempt(tar, whole.subarray(0, whole.indexOf('./a.b') + 1500), 4096, true);
       const file = join(path, 'x.tar');
       writeFileSync(file, Buffer.concat([first, await tar.giveUp()]));
       const list = execFileSync('tar', ['-tf', file], { encoding: 'utf8' }).split('\n');

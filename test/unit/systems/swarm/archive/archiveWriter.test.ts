@@ -24,13 +24,13 @@ import {
   writeArchive,
 } from '../../../../support/snapshots/swarm';
 import type { TestArchive } from '../../../../support/snapshots/swarm';
-import { needs } from '../../../../support/system';
+import { requireUnixFeature } from '../../../../support/system';
 
 const sha256 = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex');
 
 describe('a swarm archive as it is written', () => {
   it('is taken apart by tar and sha256sum alone', async () => {
-    needs('tar and sha256sum');
+    requireUnixFeature('tar and sha256sum');
     const { path, remove } = await temporaryFolder('archive');
     try {
       const cluster = await smallCluster();

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import fc from 'fast-check';
-import { detect, formatById, formatOfFile } from '../../../../../src/systems/formats';
+import { detectFileKind, formatById, formatOfFile } from '../../../../../src/systems/formats';
 import { fixture } from '../../../../support/snapshots/fixtures';
 import { swarmFormat } from '../../../../../src/systems/swarm/archive/checker';
 import { PIECE_BYTES } from '../../../../../src/systems/swarm/archive/layout';
 import { smallCluster, swarmArchive, tarWith } from '../../../../support/snapshots/swarm';
 import {
-  checked,
+  checkSwarmArchive,
   membersOf,
-  packed,
+  packMembers,
   type OuterMember,
 } from '../../../../support/snapshots/swarmDamage';
-import { formatByBytes } from '../../../../../src/systems/byBytes';
+import { autoDetectingFormat } from '../../../../../src/systems/byBytes';
 
 describe('the check of a swarm archive', () => {
   let archive: Buffer;
@@ -27,14 +27,14 @@ describe('the check of a swarm archive', () => {
     return found;
   };
   const changed = (name: string, change: (text: string) => string) =>
-    packed(
+    packMembers(
       members.map((m) =>
         m.name === name ? { ...m, content: Buffer.from(change(m.content.toString())) } : m,
       ),
     );
 
   it('tells what is in a whole one', async () => {
-    const { report, code, message } = await checked(archive);
+    const { report, code, message } = await checkSwarmArchive(archive);
     assert.equal(code, undefined, message);
     const head = createHash('sha256');
     for (const { name, content } of members) {
@@ -77,7 +77,7 @@ describe('the check of a swarm archive', () => {
     const known = swarmFormat.unchangedChecker?.();
     assert.ok(known);
     await known.push(archive);
-    assert.deepEqual(await known.finish(), (await checked(archive)).report);
+    assert.deepEqual(await known.finish(), (await checkSwarmArchive(archive)).report);
   });
 
   it('is the format of its ending and id', async () => {
@@ -87,28 +87,31 @@ describe('the check of a swarm archive', () => {
   });
 
   it('is told by its bytes, where nothing else is known', async () => {
-    assert.deepEqual(detect(archive), { id: 'swarm', title: 'Swarm backup' });
-    assert.equal(detect(archive.subarray(0, 600)).id, 'swarm');
-    assert.equal(detect(await tarWith([{ name: 'manifest.json', content: '{}' }])).id, 'tar');
+    assert.deepEqual(detectFileKind(archive), { id: 'swarm', title: 'Swarm backup' });
+    assert.equal(detectFileKind(archive.subarray(0, 600)).id, 'swarm');
+    assert.equal(
+      detectFileKind(await tarWith([{ name: 'manifest.json', content: '{}' }])).id,
+      'tar',
+    );
     for (const chunk of [1, 1000, archive.length]) {
-      const checker = formatByBytes(await formatById('consul')).checker();
+      const checker = autoDetectingFormat(await formatById('consul')).checker();
       for (let at = 0; at < archive.length; at += chunk) {
         await checker.push(archive.subarray(at, at + chunk));
       }
       assert.equal((await checker.finish()).format, 'swarm');
     }
-    const snap = formatByBytes(await formatById('swarm')).checker();
+    const snap = autoDetectingFormat(await formatById('swarm')).checker();
     await snap.push(fixture('consul-1.10-mixed.snap'));
     assert.equal((await snap.finish()).format, 'consul');
-    const nothing = formatByBytes(await formatById('swarm')).checker();
+    const nothing = autoDetectingFormat(await formatById('swarm')).checker();
     await assert.rejects(nothing.finish(), { code: 'snapshot.truncated' });
   });
 
   it('does not depend on how the bytes are cut', async () => {
-    const whole = await checked(archive);
+    const whole = await checkSwarmArchive(archive);
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: 1, max: 3000 }), async (size) => {
-        assert.deepEqual(await checked(archive, size), whole);
+        assert.deepEqual(await checkSwarmArchive(archive, size), whole);
       }),
       { numRuns: 30 },
     );
@@ -123,14 +126,14 @@ describe('the check of a swarm archive', () => {
     ]);
     cuts.push(archive.length - 1, archive.length - 512, archive.length - 1024);
     for (const cut of cuts) {
-      const { code } = await checked(archive.subarray(0, cut));
+      const { code } = await checkSwarmArchive(archive.subarray(0, cut));
       assert.equal(code, 'snapshot.truncated', `cut at ${cut}`);
     }
     assert.equal(
-      (await checked(Buffer.concat([archive, Buffer.alloc(1)]))).code,
+      (await checkSwarmArchive(Buffer.concat([archive, Buffer.alloc(1)]))).code,
       'snapshot.trailingData',
     );
-    assert.equal((await checked(Buffer.alloc(0))).code, 'snapshot.truncated');
+    assert.equal((await checkSwarmArchive(Buffer.alloc(0))).code, 'snapshot.truncated');
   });
 
   it('notices every flipped bit', async () => {
@@ -141,33 +144,36 @@ describe('the check of a swarm archive', () => {
     for (const at of meaningful) {
       const bad = Buffer.from(archive);
       bad[at] = (bad[at] as number) ^ 1;
-      const { code } = await checked(bad);
+      const { code } = await checkSwarmArchive(bad);
       assert.ok(code?.startsWith('snapshot.'), `bit at ${at}`);
     }
   });
 
   it('names what was changed where the sums were made to fit', async () => {
     const cases: [Buffer, string][] = [
-      [await packed(members, false), ''],
-      [await packed(members.slice(1)), 'missingMember'],
-      [await packed(members.filter(({ name }) => name !== 'summary.json')), 'missingMember'],
-      [await packed(members.filter(({ name }) => name !== 'SHA256SUMS')), 'missingMember'],
+      [await packMembers(members, false), ''],
+      [await packMembers(members.slice(1)), 'missingMember'],
+      [await packMembers(members.filter(({ name }) => name !== 'summary.json')), 'missingMember'],
+      [await packMembers(members.filter(({ name }) => name !== 'SHA256SUMS')), 'missingMember'],
       [
-        await packed(members.filter(({ name }) => !name.startsWith('volumes/node1/data'))),
+        await packMembers(members.filter(({ name }) => !name.startsWith('volumes/node1/data'))),
         'missingMember',
       ],
       [
-        await packed(members.filter(({ name }) => !name.startsWith('volumes/node1/empty'))),
+        await packMembers(members.filter(({ name }) => !name.startsWith('volumes/node1/empty'))),
         'missingMember',
       ],
-      [await packed(members.filter(({ name }) => !name.includes('services/'))), 'countMismatch'],
-      [await packed([...members.slice(0, 3), ...members.slice(2)]), 'duplicateMember'],
       [
-        await packed([members[0], members.at(-4), ...members.slice(1)] as OuterMember[]),
+        await packMembers(members.filter(({ name }) => !name.includes('services/'))),
+        'countMismatch',
+      ],
+      [await packMembers([...members.slice(0, 3), ...members.slice(2)]), 'duplicateMember'],
+      [
+        await packMembers([members[0], members.at(-4), ...members.slice(1)] as OuterMember[]),
         'countMismatch',
       ],
       [
-        await packed([members[1], members[0], ...members.slice(2)] as OuterMember[]),
+        await packMembers([members[1], members[0], ...members.slice(2)] as OuterMember[]),
         'missingMember',
       ],
       [
@@ -205,12 +211,15 @@ describe('the check of a swarm archive', () => {
           'definitions/networks/shop%5fnet.json',
           'notes.txt',
         ].map(async (name): Promise<[Buffer, string]> => [
-          await packed([members[0] as OuterMember, { name, at: 0, content: Buffer.from('x') }]),
+          await packMembers([
+            members[0] as OuterMember,
+            { name, at: 0, content: Buffer.from('x') },
+          ]),
           /\.\.|^\//.test(name) ? 'unsafeMember' : 'unexpectedMember',
         ]),
       )),
       [
-        await packed([
+        await packMembers([
           {
             ...(members[0] as OuterMember),
             content: Buffer.alloc(0),
@@ -221,7 +230,7 @@ describe('the check of a swarm archive', () => {
       ],
     ];
     for (const [bytes, reason] of cases) {
-      const { code, message } = await checked(bytes);
+      const { code, message } = await checkSwarmArchive(bytes);
       assert.equal(code, reason === '' ? undefined : `snapshot.${reason}`, message);
     }
   });
@@ -237,7 +246,10 @@ describe('the check of a swarm archive', () => {
       const bad = members.map((m) =>
         m.name === 'SHA256SUMS' ? { ...m, content: Buffer.from(text) } : m,
       );
-      assert.equal((await checked(await packed(bad, false))).code, `snapshot.${reason}`);
+      assert.equal(
+        (await checkSwarmArchive(await packMembers(bad, false))).code,
+        `snapshot.${reason}`,
+      );
     }
   });
 
@@ -251,7 +263,7 @@ describe('the check of a swarm archive', () => {
         },
       ],
     });
-    assert.equal((await checked(big)).code, undefined);
+    assert.equal((await checkSwarmArchive(big)).code, undefined);
     const all = membersOf(big);
     const [manifest, one, two, three, ...rest] = all as [
       OuterMember,
@@ -271,7 +283,10 @@ describe('the check of a swarm archive', () => {
       ],
       [[manifest, one, two, ...rest], 'truncated'],
     ] as const) {
-      assert.equal((await checked(await packed([...list]))).code, `snapshot.${reason}`);
+      assert.equal(
+        (await checkSwarmArchive(await packMembers([...list]))).code,
+        `snapshot.${reason}`,
+      );
     }
   });
 
@@ -280,7 +295,7 @@ describe('the check of a swarm archive', () => {
       { name: './null', type: 'character-device', devmajor: 1, devminor: 3 },
       { name: './dev', type: 'block-device', devmajor: 8 },
     ]);
-    const { report, code } = await checked(
+    const { report, code } = await checkSwarmArchive(
       await swarmArchive({ volumes: [{ node: 'n', name: 'v', tar }] }),
     );
     assert.equal(code, undefined);
@@ -291,7 +306,7 @@ describe('the check of a swarm archive', () => {
 
   it('tells what could be read of a damaged one', async () => {
     const cut = find('volumes/node1/data/tar.000001').at + 700;
-    const { report } = await checked(archive.subarray(0, cut));
+    const { report } = await checkSwarmArchive(archive.subarray(0, cut));
     assert.equal(report.counts['Service'], 1);
     assert.equal(report.identity.id, 'swarm1');
     assert.equal(report.stats.find(({ name }) => name === 'Volume')?.count, 1);

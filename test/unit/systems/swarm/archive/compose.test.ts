@@ -5,9 +5,9 @@ import fc from 'fast-check';
 import { parse } from 'yaml';
 import { composeOf } from '../../../../../src/systems/swarm/archive/compose/composeOf';
 import {
-  bytes,
-  duration,
-  processors,
+  formatComposeBytes,
+  formatGoDuration,
+  formatCpus,
   yamlText,
 } from '../../../../../src/systems/swarm/archive/compose/section';
 import type { Definition } from '../../../../../src/systems/swarm/archive/layout';
@@ -186,7 +186,7 @@ describe('a stack as a Compose file', () => {
   });
 
   it('writes times, processors and sizes exactly', () => {
-    assert.deepEqual([0, 1, 1_500_000, 90e9, 3600e9, 7384e9].map(duration), [
+    assert.deepEqual([0, 1, 1_500_000, 90e9, 3600e9, 7384e9].map(formatGoDuration), [
       '0s',
       '1ns',
       '1500000ns',
@@ -194,13 +194,18 @@ describe('a stack as a Compose file', () => {
       '1h',
       '2h3m4s',
     ]);
-    assert.deepEqual([1, 5e8, 2e9, 1_234_567_890].map(processors), [
+    assert.deepEqual([1, 5e8, 2e9, 1_234_567_890].map(formatCpus), [
       '0.000000001',
       '0.5',
       '2',
       '1.23456789',
     ]);
-    assert.deepEqual([1, 1024, 3 * 2 ** 20, 2 ** 33].map(bytes), ['1b', '1K', '3M', '8G']);
+    assert.deepEqual([1, 1024, 3 * 2 ** 20, 2 ** 33].map(formatComposeBytes), [
+      '1b',
+      '1K',
+      '3M',
+      '8G',
+    ]);
   });
 
   it('reads back as the same texts under YAML 1.1 and 1.2, dollar signs doubled', () => {

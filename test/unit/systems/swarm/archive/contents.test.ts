@@ -7,7 +7,7 @@ import {
   readSwarmHead,
   type ContentSink,
 } from '../../../../../src/systems/swarm/archive/walkArchive';
-import { DEFAULT_LIMITS } from '../../../../../src/systems/shared/tar/entryChecker';
+import { DEFAULT_ENTRY_LIMITS } from '../../../../../src/systems/shared/tar/entryChecker';
 import {
   smallCluster,
   swarmArchive,
@@ -35,7 +35,7 @@ interface Walked {
 async function walk(
   archive: Buffer,
   chunkBytes?: number,
-  limits = DEFAULT_LIMITS,
+  limits = DEFAULT_ENTRY_LIMITS,
 ): Promise<Walked> {
   const got = new Map<string, Buffer>();
   const ended: string[] = [];
@@ -247,13 +247,13 @@ describe('the contents of a swarm archive', () => {
   it('are refused where they have too many entries or links', async () => {
     const entries = Array.from({ length: 500 }, (_, i) => ({ name: `f${i}`, content: '' }));
     const archive = await swarmArchive(one(await tarWith(entries)));
-    const limits = { ...DEFAULT_LIMITS, entries: 499 };
+    const limits = { ...DEFAULT_ENTRY_LIMITS, entries: 499 };
     assert.equal((await walk(archive, 4096, limits)).code, 'snapshot.bomb');
     assert.equal((await walk(archive, 4096, { ...limits, entries: 500 })).code, undefined);
     const links = entries.map(({ name }) => ({ name, type: 'symlink' as const, linkname: 'x' }));
     const linked = await swarmArchive(one(await tarWith(links)));
     assert.equal(
-      (await walk(linked, 4096, { ...DEFAULT_LIMITS, links: 499 })).code,
+      (await walk(linked, 4096, { ...DEFAULT_ENTRY_LIMITS, links: 499 })).code,
       'snapshot.bomb',
     );
   });

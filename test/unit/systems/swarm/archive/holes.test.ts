@@ -5,11 +5,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { temporaryFolder } from '../../../../../src/sandbox/parts/folders';
 import { walkSwarmArchive } from '../../../../../src/systems/swarm/archive/walkArchive';
-import { FULL_EMPTY_PIECES, PIECE_BYTES } from '../../../../../src/systems/swarm/archive/layout';
+import { MAX_FULL_ZERO_PIECES, PIECE_BYTES } from '../../../../../src/systems/swarm/archive/layout';
 import { swarmArchive, tarWith } from '../../../../support/snapshots/swarm';
-import { checked } from '../../../../support/snapshots/swarmDamage';
+import { checkSwarmArchive } from '../../../../support/snapshots/swarmDamage';
 import { Readable } from 'node:stream';
-import { needs } from '../../../../support/system';
+import { requireUnixFeature } from '../../../../support/system';
 
 const sha256 = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex');
 
@@ -18,7 +18,7 @@ describe('a swarm archive of a volume that is mostly holes', function () {
   let tar: Buffer;
   let archive: Buffer;
   before(async () => {
-    const content = Buffer.alloc((FULL_EMPTY_PIECES + 40) * PIECE_BYTES);
+    const content = Buffer.alloc((MAX_FULL_ZERO_PIECES + 40) * PIECE_BYTES);
     content.write('begin', 0);
     content.write('end', content.length - 3);
     tar = await tarWith([
@@ -29,14 +29,14 @@ describe('a swarm archive of a volume that is mostly holes', function () {
   });
 
   it('takes little more than what every version reads, and is sound', async () => {
-    assert.ok(archive.length < (FULL_EMPTY_PIECES + 4) * PIECE_BYTES, String(archive.length));
-    const { code, message, report } = await checked(archive);
+    assert.ok(archive.length < (MAX_FULL_ZERO_PIECES + 4) * PIECE_BYTES, String(archive.length));
+    const { code, message, report } = await checkSwarmArchive(archive);
     assert.equal(code, undefined, message);
     assert.deepEqual(report.facts['contents'], [`${sha256(tar)} ${tar.length} volumes/node1/data`]);
   });
 
   it('gives the volume back, to a restore and to tar alone', async () => {
-    needs('tar and sha256sum');
+    requireUnixFeature('tar and sha256sum');
     const { path, remove } = await temporaryFolder('holes');
     try {
       writeFileSync(join(path, 'x.tar'), archive);
@@ -62,6 +62,6 @@ describe('a swarm archive of a volume that is mostly holes', function () {
     const map = bad.lastIndexOf(`1\n${PIECE_BYTES}\n0\n`);
     assert.ok(map > 0);
     bad.write('2', map);
-    assert.equal((await checked(bad)).code, 'snapshot.badTar');
+    assert.equal((await checkSwarmArchive(bad)).code, 'snapshot.badTar');
   });
 });

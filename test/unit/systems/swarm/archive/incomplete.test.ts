@@ -3,7 +3,7 @@ import { buffer } from 'node:stream/consumers';
 import { createSwarmArchive } from '../../../../../src/systems/swarm/archive/archiveWriter';
 import { JoinedTar } from '../../../../../src/systems/shared/tar/joinedTar';
 import { manifestOf, tarWith } from '../../../../support/snapshots/swarm';
-import { checked } from '../../../../support/snapshots/swarmDamage';
+import { checkSwarmArchive } from '../../../../support/snapshots/swarmDamage';
 
 describe('a swarm archive in which a volume broke off', () => {
   it('is sound, says so, and has the others', async () => {
@@ -17,7 +17,8 @@ describe('a swarm archive in which a volume broke off', () => {
     await writer.manifest(manifestOf({ volumes }));
     const bad = writer.content('volumes/node1/bad');
     const tar = new JoinedTar('The tar');
-    for (const part of [...tar.push(whole.subarray(0, 2000)), ...tar.cut()]) await bad.write(part);
+    for (const part of [...tar.push(whole.subarray(0, 2000)), ...tar.abortAttempt()])
+      await bad.write(part);
     await bad.write(await tar.giveUp());
     await bad.end('Its server went away.');
     const good = writer.content('volumes/node1/good');
@@ -25,7 +26,7 @@ describe('a swarm archive in which a volume broke off', () => {
     await good.end();
     await writer.finish(new Date(0));
 
-    const { report, code, message } = await checked(await all);
+    const { report, code, message } = await checkSwarmArchive(await all);
     assert.equal(code, undefined, message);
     assert.equal(report.counts['Volume'], 1);
     assert.deepEqual(report.facts['left'], ['volume bad (node1): Its server went away.']);

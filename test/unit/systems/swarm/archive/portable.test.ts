@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import type { JsonObject } from '../../../../../src/systems/swarm/archive/jsonValues';
 import type { Definition } from '../../../../../src/systems/swarm/archive/layout';
 import {
-  differences,
+  differingPaths,
   nameMapOf,
   portable,
   portableText,
@@ -29,7 +29,7 @@ function changed(id: string, change: (value: JsonObject) => void): Definition {
 }
 function differs(id: string, change: (spec: Spec) => void): string[] {
   const other = changed(id, (value) => change(value.Spec));
-  return differences(of(id), portable(other, names));
+  return differingPaths(of(id), portable(other, names));
 }
 
 /* eslint-disable @typescript-eslint/no-explicit-any -- specs are changed in all kinds of places */
@@ -195,10 +195,10 @@ describe('a portable definition', () => {
         names,
       );
     assert.ok(portableText(big(18446744073709551615n)).includes('18446744073709551615'));
-    assert.deepEqual(differences(big(18446744073709551615n), big(18446744073709551614n)), [
+    assert.deepEqual(differingPaths(big(18446744073709551615n), big(18446744073709551614n)), [
       'TaskTemplate.RestartPolicy.MaxAttempts',
     ]);
-    assert.deepEqual(differences(big(4n), big(4)), []);
+    assert.deepEqual(differingPaths(big(4n), big(4)), []);
   });
 
   it('is the same whatever the order of keys, and its own portable form', () => {

@@ -3,7 +3,7 @@ import { buffer } from 'node:stream/consumers';
 import { createSwarmArchive } from '../../../../../src/systems/swarm/archive/archiveWriter';
 import { openInspector } from '../../../../../src/systems/swarm/sheet';
 import { manifestOf, tarWith } from '../../../../support/snapshots/swarm';
-import { listed } from '../../../../../src/core/sheet';
+import { applicableEntries } from '../../../../../src/core/sheet';
 
 describe('a consistent swarm archive with a volume that was read live', () => {
   it('is complete, and its page names the volume and the reason', async () => {
@@ -22,8 +22,8 @@ describe('a consistent swarm archive with a volume that was read live', () => {
     await reader.finish();
     const { sheet } = reader.describe({ now: new Date() });
     assert.equal(sheet.verdict?.tone, 'good');
-    const told = listed(sheet.notices)
-      .flatMap(({ groups }) => listed(groups))
+    const told = applicableEntries(sheet.notices)
+      .flatMap(({ groups }) => applicableEntries(groups))
       .flatMap(({ lines }) => lines);
     assert.ok(told.includes('volume data on node1: Container web started meanwhile.'), told.join());
   });

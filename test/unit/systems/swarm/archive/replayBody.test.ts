@@ -6,8 +6,8 @@ import { projectFolder } from '../../../../support/snapshots/fixtures';
 import { definition, definitionsOf } from '../../../../support/swarm/definitions';
 import type { EngineLists } from '../../../../support/swarm/definitions';
 import {
-  replayBody,
-  type ReplayOptions,
+  buildCreateRequest,
+  type CreateOptions,
   type TargetIds,
 } from '../../../../../src/systems/swarm/archive/replayBody';
 
@@ -37,13 +37,13 @@ const nothing: TargetIds = {
 function replayed(
   id: string,
   target = everything,
-  options: ReplayOptions = {},
+  options: CreateOptions = {},
   change: (value: any) => void = () => undefined,
 ): { body: any; unresolved: unknown } {
   const one = definition(definitions, id);
   const value = structuredClone(one.value);
   change(value);
-  return replayBody({ ...one, value }, names, target, options);
+  return buildCreateRequest({ ...one, value }, names, target, options);
 }
 
 describe('the body that creates a definition again', () => {
@@ -119,13 +119,13 @@ describe('the body that creates a definition again', () => {
   });
 
   it('pins ports that the engine gave and frees an image of its digest, when asked', () => {
-    const published = (options: ReplayOptions) =>
+    const published = (options: CreateOptions) =>
       replayed('service/shop_web', everything, options).body.EndpointSpec.Ports.map(
         ({ PublishedPort }: any) => PublishedPort,
       );
     assert.deepEqual(published({}), [undefined, 5353, 8080]);
     assert.deepEqual(published({ pinPorts: true }), [30000, 5353, 8080]);
-    const image = (options: ReplayOptions) =>
+    const image = (options: CreateOptions) =>
       replayed('service/shop_web', everything, options, ({ Spec }) => {
         Spec.TaskTemplate.ContainerSpec.Image = 'host:5000/a/b:1@sha256:00';
       }).body.TaskTemplate.ContainerSpec.Image;
@@ -169,7 +169,7 @@ describe('the body that creates a definition again', () => {
   it('leaves the definition as it was', () => {
     const before = JSON.stringify(definitions);
     for (const one of definitions) {
-      replayBody(one, names, everything, { pinPorts: true, stripDigest: true, name: 'x' });
+      buildCreateRequest(one, names, everything, { pinPorts: true, stripDigest: true, name: 'x' });
     }
     assert.equal(JSON.stringify(definitions), before);
   });

@@ -4,7 +4,7 @@ import { createSwarmArchive } from '../../../../../src/systems/swarm/archive/arc
 import { openInspector } from '../../../../../src/systems/swarm/sheet';
 import { manifestOf } from '../../../../support/snapshots/swarm';
 import { file } from '../../../../support/swarm/containers';
-import { listed } from '../../../../../src/core/sheet';
+import { applicableEntries } from '../../../../../src/core/sheet';
 
 describe('The page of a swarm backup', () => {
   it('names dumps, and files that may contain passwords', async () => {
@@ -29,13 +29,13 @@ describe('The page of a swarm backup', () => {
     await reader.finish();
     const { exposes, sheet } = reader.describe({ now: new Date() });
     assert.match(exposes ?? '', /\/srv\/shop\/app\.ini on node1\. They may contain passwords\.$/);
-    const [first] = listed(sheet.tables).filter(({ id }) => id === 'volumes');
+    const [first] = applicableEntries(sheet.tables).filter(({ id }) => id === 'volumes');
     const titles = first?.rows.map(({ cells: [cell] }) =>
       typeof cell === 'object' ? cell.text : cell,
     );
     assert.deepEqual(titles, ['dump/db/orders', 'dump/db/users']);
-    const told = listed(sheet.notices)
-      .flatMap(({ groups }) => listed(groups))
+    const told = applicableEntries(sheet.notices)
+      .flatMap(({ groups }) => applicableEntries(groups))
       .flatMap(({ lines }) => lines);
     assert.deepEqual(told, ['dump db/users: The dump command of db failed.']);
   });

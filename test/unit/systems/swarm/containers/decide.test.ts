@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { isPlain } from '../../../../../src/systems/swarm/containers/read';
-import { replayContainer } from '../../../../../src/systems/swarm/containers/replay';
+import { isStandaloneContainer } from '../../../../../src/systems/swarm/containers/read';
+import { buildContainerRequest } from '../../../../../src/systems/swarm/containers/replay';
 import type { JsonObject } from '../../../../../src/systems/swarm/archive/jsonValues';
-import { choose } from '../../../../../src/systems/swarm/scope';
+import { resolveBackupScope } from '../../../../../src/systems/swarm/scope';
 import { bridge, container, engineBackup, engineWith } from '../../../../support/swarm/containers';
 import { planOf } from '../../../../support/swarm/restoring';
 
@@ -93,29 +93,29 @@ describe('what a backup takes of an engine', () => {
   const passing = container('passing', { host: { AutoRemove: true } });
 
   it('leaves out containers that go when they stop, and networks that nobody else uses', () => {
-    const all = choose([app, passing], undefined);
+    const all = resolveBackupScope([app, passing], undefined);
     assert.deepEqual(all.definitions, []);
     assert.match(all.notes.join(), /--rm.*passing/);
-    assert.deepEqual(choose([app, db, passing], undefined).definitions, [app, db]);
+    assert.deepEqual(resolveBackupScope([app, db, passing], undefined).definitions, [app, db]);
   });
 
   it('takes with a container what it needs, and a project by its name', () => {
     const all = [app, bridge('other', '172.31.0.0/24'), web, db];
-    const one = choose(all, { only: [{ kind: 'container', name: 'web' }] });
+    const one = resolveBackupScope(all, { only: [{ kind: 'container', name: 'web' }] });
     assert.deepEqual(one.definitions, [app, web, db]);
-    const stack = choose(all, { only: [{ kind: 'stack', name: 'shop' }] });
+    const stack = resolveBackupScope(all, { only: [{ kind: 'stack', name: 'shop' }] });
     assert.deepEqual(stack.definitions, [app, web, db]);
   });
 
   it('tells a person’s own containers from tasks, parts of products and helpers', () => {
-    assert.equal(isPlain({ a: 'b' }), true);
-    assert.equal(isPlain(undefined), true);
+    assert.equal(isStandaloneContainer({ a: 'b' }), true);
+    assert.equal(isStandaloneContainer(undefined), true);
     for (const key of [
       'com.docker.swarm.task.id',
       'com.docker.ucp.InstanceID',
       'cluster-backup.run',
     ]) {
-      assert.equal(isPlain({ [key]: 'x' }), false, key);
+      assert.equal(isStandaloneContainer({ [key]: 'x' }), false, key);
     }
   });
 });
@@ -127,11 +127,11 @@ describe('a container that is created again', () => {
   it('mounts its nameless volumes by their names, and joins its other networks afterwards', () => {
     const mounts = [{ Type: 'volume', Name: 'abc', Destination: '/data', RW: true }];
     const { value } = container('web', { mounts, networks: ['app', 'back'] });
-    const { body, further } = replayContainer(value as JsonObject, new Map(), naming);
+    const { body, extraNetworks } = buildContainerRequest(value as JsonObject, new Map(), naming);
     assert.deepEqual((body['HostConfig'] as JsonObject)['Mounts'], [
       { Type: 'volume', Source: 'abc', Target: '/data' },
     ]);
-    assert.deepEqual([...further.keys()], ['back']);
+    assert.deepEqual([...extraNetworks.keys()], ['back']);
     assert.equal('Hostname' in body, false);
   });
 
@@ -139,7 +139,7 @@ describe('a container that is created again', () => {
     const host = { NetworkMode: `container:${db.value['Id'] as string}`, Links: ['/a:/web/b'] };
     const { value } = container('web', { host });
     const names = new Map([[db.value['Id'] as string, 'zdb']]);
-    const { body } = replayContainer(value as JsonObject, names, naming);
+    const { body } = buildContainerRequest(value as JsonObject, names, naming);
     const made = body['HostConfig'] as JsonObject;
     assert.deepEqual([made['NetworkMode'], made['Links']], ['container:zdb', ['a:b']]);
   });

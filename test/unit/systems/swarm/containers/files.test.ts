@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { secretFiles } from '../../../../../src/systems/swarm/containers/mountedFiles';
-import { otherMounts } from '../../../../../src/systems/swarm/containers/facts';
-import { memberOf } from '../../../../../src/systems/swarm/archive/members';
+import { unsavedBindMounts } from '../../../../../src/systems/swarm/containers/facts';
+import { parseMemberName } from '../../../../../src/systems/swarm/archive/members';
 import { definitionMember } from '../../../../../src/systems/swarm/archive/layout';
-import { choose } from '../../../../../src/systems/swarm/scope';
+import { resolveBackupScope } from '../../../../../src/systems/swarm/scope';
 import { container, engineBackup, engineWith, file } from '../../../../support/swarm/containers';
 import { planOf } from '../../../../support/swarm/restoring';
 
@@ -83,10 +83,10 @@ describe('files that Compose projects mount', () => {
       },
     ]);
     assert.deepEqual(
-      otherMounts(backup.definitions).map(({ source }) => source),
+      unsavedBindMounts(backup.definitions).map(({ source }) => source),
       ['/srv/data'],
     );
-    const { definitions, notes } = choose(backup.definitions, {
+    const { definitions, notes } = resolveBackupScope(backup.definitions, {
       only: [{ kind: 'container', name: 'web' }],
     });
     assert.equal(definitions.length, 3);
@@ -94,7 +94,7 @@ describe('files that Compose projects mount', () => {
   });
 
   it('has a place in the archive that leads back to it', () => {
-    const member = memberOf(definitionMember(config));
+    const member = parseMemberName(definitionMember(config));
     assert.deepEqual(member, {
       kind: 'definition',
       of: 'config',

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import type { Source } from '../../../../../src/systems/swarm/restore/model';
-import { dumpsInstead } from '../../../../../src/systems/swarm/dumps/dumpsInstead';
+import type { RestoreSource } from '../../../../../src/systems/swarm/restore/model';
+import { suggestDumps } from '../../../../../src/systems/swarm/dumps/dumpsInstead';
 import {
   planOf,
   service,
@@ -16,7 +16,7 @@ const shop = {
 const dump = { id: 'dump/db/dump', service: 'db', name: 'dump', folder: 'dumps/db/dump' };
 
 /** A backup with a dump that lacks the content of some volumes. */
-function backup(lacking: readonly string[], more: Partial<Source> = {}): Source {
+function backup(lacking: readonly string[], more: Partial<RestoreSource> = {}): RestoreSource {
   const source = sourceWith(shop);
   return {
     ...source,
@@ -27,8 +27,8 @@ function backup(lacking: readonly string[], more: Partial<Source> = {}): Source 
   };
 }
 
-function offered(source: Source, choices = {}) {
-  return dumpsInstead(source, Object.values(planOf(source, targetWith({}), choices)));
+function offered(source: RestoreSource, choices = {}) {
+  return suggestDumps(source, Object.values(planOf(source, targetWith({}), choices)));
 }
 
 describe('A restore of a backup with dumps', () => {
@@ -63,7 +63,7 @@ describe('A restore of a backup with dumps', () => {
     const contents = new Map([...whole.contents, [id, cut]]);
     assert.equal(offered(backup([], { contents })).length, 1);
     const away = targetWith({}, { nodes: [] });
-    assert.equal(dumpsInstead(whole, Object.values(planOf(whole, away))).length, 1);
+    assert.equal(suggestDumps(whole, Object.values(planOf(whole, away))).length, 1);
   });
 
   it('offers no dump that is not complete, and none of a service that was not chosen', () => {

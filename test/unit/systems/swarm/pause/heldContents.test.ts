@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
-import type { Scratch } from '../../../../../src/core/ports';
+import type { EncryptedTempFile } from '../../../../../src/core/ports';
 import type { ContentSummary } from '../../../../../src/systems/swarm/archive/layout';
-import { HeldContents } from '../../../../../src/systems/swarm/pause/heldContents';
+import { ContentSpool } from '../../../../../src/systems/swarm/pause/heldContents';
 
 describe('volumes that are read during a pause', () => {
   /** What was written to the archive, in order. */
@@ -33,7 +33,7 @@ describe('volumes that are read during a pause', () => {
   };
 
   /** A disk with room for so many bytes. */
-  function disk(room = Infinity): Scratch {
+  function disk(room = Infinity): EncryptedTempFile {
     let all = Buffer.alloc(0);
     const write = (more: Buffer): void => {
       if (all.length + more.length > room) throw new Error('no room');
@@ -54,7 +54,7 @@ describe('volumes that are read during a pause', () => {
 
   for (const room of [Infinity, 400_000, 0]) {
     it(`come into the archive whole and in order, with room for ${room} bytes`, async () => {
-      const held = new HeldContents(archive, disk(room)).during(() => isPaused);
+      const held = new ContentSpool(archive, disk(room)).whilePaused(() => isPaused);
       assert.ok(held);
       const ends: Promise<unknown>[] = [];
       for (const folder of ['data', 'log']) {
@@ -62,10 +62,10 @@ describe('volumes that are read during a pause', () => {
         for (const piece of pieces) await content.write(piece);
         if (room === Infinity) assert.deepEqual(story, [], 'nothing waits for the archive');
         const end = content.end();
-        if (held.isHolding) ends.push(end);
+        if (held.isSpooling) ends.push(end);
         else await end;
       }
-      await held.release();
+      await held.flush();
       await Promise.all(ends);
       assert.deepEqual(story, ['begin data', 'end data', 'begin log', 'end log']);
       assert.ok(Buffer.concat(bytes).equals(Buffer.concat([...pieces, ...pieces])));
@@ -73,7 +73,7 @@ describe('volumes that are read during a pause', () => {
   }
 
   it('are not kept any more once the pause is over', async () => {
-    const held = new HeldContents(archive, disk()).during(() => isPaused);
+    const held = new ContentSpool(archive, disk()).whilePaused(() => isPaused);
     const content = held?.content('data');
     await content?.write(Buffer.from('one'));
     assert.equal(bytes.length, 0);
@@ -81,7 +81,7 @@ describe('volumes that are read during a pause', () => {
     await content?.write(Buffer.from('two'));
     assert.equal(Buffer.concat(bytes).toString(), 'onetwo');
     assert.equal(
-      new HeldContents(archive, disk()).during(() => isPaused),
+      new ContentSpool(archive, disk()).whilePaused(() => isPaused),
       undefined,
     );
   });

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import type { RunningContainer } from '../../../../../src/systems/swarm/pause/containers';
-import { whyNeverPaused, mountPort } from '../../../../../src/systems/swarm/pause/neverPaused';
-import { ownContainerIds } from '../../../../../src/systems/swarm/pause/ownContainer';
+import {
+  findPauseExclusion,
+  findMountPort,
+} from '../../../../../src/systems/swarm/pause/neverPaused';
+import { findOwnContainerIds } from '../../../../../src/systems/swarm/pause/ownContainer';
 
 const OWN = 'ab'.repeat(32);
 const container = (more: Partial<RunningContainer> = {}): RunningContainer => ({
@@ -9,7 +12,7 @@ const container = (more: Partial<RunningContainer> = {}): RunningContainer => ({
   ...{ writes: new Set<string>(), folders: [], ports: [], ...more },
 });
 const rules = {
-  own: [OWN],
+  ownContainerIds: [OWN],
   sockets: ['/var/run/docker.sock'],
   ports: new Map([[2376, 'an engine']]),
   published: new Map([['proxy', [2376]]]),
@@ -17,7 +20,7 @@ const rules = {
 };
 
 describe('Containers that a backup never pauses', () => {
-  const why = (more: Partial<RunningContainer>) => whyNeverPaused(container(more), rules) ?? '';
+  const why = (more: Partial<RunningContainer>) => findPauseExclusion(container(more), rules) ?? '';
 
   it('are its own, those on its way to an engine, and those that the configuration names', () => {
     assert.equal(why({}), '');
@@ -35,7 +38,7 @@ describe('Containers that a backup never pauses', () => {
 
   it('include the container that this program runs in, however that shows', async () => {
     const ids = (files: Record<string, string>, machine = 'laptop') =>
-      ownContainerIds((path) => Promise.resolve(files[path] ?? ''), machine);
+      findOwnContainerIds((path) => Promise.resolve(files[path] ?? ''), machine);
     const [mounts, groups] = ['/proc/self/mountinfo', '/proc/self/cgroup'] as const;
     const mounted = (at: string) =>
       `913 900 254:1 /docker/containers/${OWN}/hostname ${at} rw,relatime - ext4 /dev/vda1 rw`;
@@ -54,7 +57,7 @@ describe('Containers that a backup never pauses', () => {
       '//nas/b /mnt/b cifs rw,port=1445 0 0',
       'me@nas: /mnt/b/c fuse.sshfs rw 0 0',
     ].join('\n');
-    const port = (folder: string) => mountPort(folder, Promise.resolve(mounts));
+    const port = (folder: string) => findMountPort(folder, Promise.resolve(mounts));
     assert.equal(await port('/mnt/my vault/prod'), 2049);
     assert.equal(await port('/mnt/b'), 1445);
     assert.equal(await port('/mnt/b/c/d'), 22);

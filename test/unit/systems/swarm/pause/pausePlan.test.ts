@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { tmpdir } from 'node:os';
-import { announces } from '../../../../../src/core/backupQuestions';
+import { needsBackupPlan } from '../../../../../src/core/backupQuestions';
 import type { PlanLine } from '../../../../../src/core/plan';
 import { SwarmConnections } from '../../../../../src/systems/swarm/connections';
 import { swarm } from '../../../../../src/systems/swarm/definition';
-import { planLines } from '../../../../../src/systems/swarm/planLines';
-import { standInEngine } from '../../../../support/swarm/standInEngine';
+import { planBackupNotices } from '../../../../../src/systems/swarm/planLines';
+import { startMockEngine } from '../../../../support/swarm/standInEngine';
 
 describe('Docker Swarm: what is known before a consistent backup', () => {
   const nothing = () => undefined;
@@ -19,8 +19,8 @@ describe('Docker Swarm: what is known before a consistent backup', () => {
     connection: Record<string, unknown>,
     { mode = 'consistent', sized = true } = {},
   ): Promise<PlanLine[]> {
-    const engine = await standInEngine(2);
-    if (sized) engine.tellSizes();
+    const engine = await startMockEngine(2);
+    if (sized) engine.releaseSizes();
     const cluster = {
       name: 'prod',
       system: 'swarm',
@@ -29,7 +29,7 @@ describe('Docker Swarm: what is known before a consistent backup', () => {
     };
     const connections = new SwarmConnections(cluster, {}, tmpdir());
     try {
-      return (await planLines(connections, { mode }, context, 0.3)).items;
+      return (await planBackupNotices(connections, { mode }, context, 0.3)).items;
     } finally {
       await connections.close();
       await engine.close();
@@ -39,7 +39,9 @@ describe('Docker Swarm: what is known before a consistent backup', () => {
   it('is nothing where containers can be paused, and in mode live', async () => {
     assert.deepEqual(await linesOf({}), []);
     assert.deepEqual(await linesOf({ neverPause: ['*'] }, { mode: 'live' }), []);
-    const asked = swarm.capabilities.modes.filter(({ id }) => announces(swarm.capabilities, id));
+    const asked = swarm.capabilities.modes.filter(({ id }) =>
+      needsBackupPlan(swarm.capabilities, id),
+    );
     assert.deepEqual(
       asked.map(({ id }) => id),
       ['consistent'],

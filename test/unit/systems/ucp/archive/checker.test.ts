@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import { gzipSync } from 'node:zlib';
 import fc from 'fast-check';
-import { detect, formatById, formatOfFile } from '../../../../../src/systems/formats';
+import { detectFileKind, formatById, formatOfFile } from '../../../../../src/systems/formats';
 import { UcpChecker } from '../../../../../src/systems/ucp/archive/checker';
 import { SERVER_KEY } from '../../../../../src/systems/ucp/archive/layout';
 import { fixture } from '../../../../support/snapshots/fixtures';
 import { smallCluster, swarmArchive, tarWith } from '../../../../support/snapshots/swarm';
 import {
   certificate,
-  checkedUcp,
+  checkUcpArchive,
   KEY,
   listedMembers,
   ucpArchive,
   ucpMembers,
   type Member,
 } from '../../../../support/snapshots/ucp';
-import { formatByBytes } from '../../../../../src/systems/byBytes';
+import { autoDetectingFormat } from '../../../../../src/systems/byBytes';
 
 const isFile = ({ type }: Member) => type === undefined || type === 'file';
 const without = (...names: string[]) =>
@@ -29,7 +29,7 @@ describe('the check of a UCP or MKE backup', () => {
   });
 
   it('tells what is in a whole one', async () => {
-    const { checker, report, code, message } = await checkedUcp(archive);
+    const { checker, report, code, message } = await checkUcpArchive(archive);
     assert.equal(code, undefined, message);
     const files = ucpMembers().filter(isFile);
     const bytes = files.reduce((sum, { content = '' }) => sum + content.length, 0);
@@ -67,7 +67,7 @@ describe('the check of a UCP or MKE backup', () => {
   });
 
   it('reads the certificates, soonest to expire first', async () => {
-    const { checker } = await checkedUcp(archive);
+    const { checker } = await checkUcpArchive(archive);
     const all = checker.certificates.sorted();
     assert.equal(all.length, 14);
     assert.deepEqual(all[0], {
@@ -87,7 +87,7 @@ describe('the check of a UCP or MKE backup', () => {
   it('takes chains, and counts what is no certificate', async () => {
     const chain = certificate('server') + KEY + certificate('ca');
     const broken = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n';
-    const { checker, report, code } = await checkedUcp(
+    const { checker, report, code } = await checkUcpArchive(
       await plus(
         { name: './ucp-kv-certs/chain.pem', content: chain },
         { name: './ucp-kv-certs/broken.crt', content: broken },
@@ -110,7 +110,7 @@ describe('the check of a UCP or MKE backup', () => {
       name: `./ucp-kv-certs/${i}.pem`,
       content: many,
     }));
-    const { checker, code } = await checkedUcp(await plus(...members));
+    const { checker, code } = await checkUcpArchive(await plus(...members));
     assert.equal(code, undefined);
     assert.equal(checker.certificates.found.length, 2000);
   });
@@ -118,7 +118,7 @@ describe('the check of a UCP or MKE backup', () => {
   it('takes one as a user has listed it, with files beside the volumes', async () => {
     const members = listedMembers();
     assert.equal(members.length, 27);
-    const { checker, report, code, message } = await checkedUcp(await tarWith(members));
+    const { checker, report, code, message } = await checkUcpArchive(await tarWith(members));
     assert.equal(code, undefined, message);
     assert.deepEqual(report.counts, { Volume: 4, File: 23, Certificate: 4 });
     assert.deepEqual(checker.rule, {
@@ -126,11 +126,11 @@ describe('the check of a UCP or MKE backup', () => {
       ...{ missing: [], holds: true },
     });
     assert.equal(report.facts['doubt'], undefined);
-    assert.equal(detect(await tarWith(members)).id, 'ucp');
+    assert.equal(detectFileKind(await tarWith(members)).id, 'ucp');
   });
 
   it('asks for the key of the controller, and for nothing else', async () => {
-    const noKey = await checkedUcp(await without(SERVER_KEY));
+    const noKey = await checkUcpArchive(await without(SERVER_KEY));
     assert.equal(noKey.code, 'snapshot.ucpUnsound');
     assert.match(noKey.message ?? '', /ucp-controller-server-certs\/key\.pem is missing or empty/);
     assert.deepEqual(noKey.checker.rule.missing, [SERVER_KEY]);
@@ -138,22 +138,22 @@ describe('the check of a UCP or MKE backup', () => {
     const empty = ucpMembers().map((member) =>
       member.name === `./${SERVER_KEY}` ? { ...member, content: '' } : member,
     );
-    assert.equal((await checkedUcp(await tarWith(empty))).code, 'snapshot.ucpUnsound');
+    assert.equal((await checkUcpArchive(await tarWith(empty))).code, 'snapshot.ucpUnsound');
     const some = listedMembers().slice(1);
-    const few = await checkedUcp(await tarWith(some));
+    const few = await checkUcpArchive(await tarWith(some));
     assert.equal(few.code, undefined);
     assert.equal(few.report.facts['sound'], true);
     assert.match(String(few.report.facts['doubt']), /It has 26 .* expects at least 27/);
   });
 
   it('tells one of an older version by its volumes', async () => {
-    const whole = await checkedUcp(await ucpArchive('older'));
+    const whole = await checkUcpArchive(await ucpArchive('older'));
     assert.equal(whole.code, undefined, whole.message);
     assert.deepEqual([whole.report.facts['rule'], whole.report.facts['sound']], ['older', true]);
     assert.equal(whole.checker.rule.needed, 101);
     const few = ucpMembers('older').filter(({ name }) => !/data\/(1|2)/.test(name));
     assert.match(
-      String((await checkedUcp(await tarWith(few))).report.facts['doubt']),
+      String((await checkUcpArchive(await tarWith(few))).report.facts['doubt']),
       /expects at least 101/,
     );
   });
@@ -163,24 +163,24 @@ describe('the check of a UCP or MKE backup', () => {
       const one = ucpMembers('older')
         .filter(({ name }) => name.startsWith(`./${volume}/`))
         .slice(0, 4);
-      const { code, report } = await checkedUcp(await plus(...one));
+      const { code, report } = await checkUcpArchive(await plus(...one));
       assert.equal(code, undefined, volume);
       assert.equal(report.facts['rule'], 'current');
     }
   });
 
   it('does not depend on how the bytes are cut', async () => {
-    const { report } = await checkedUcp(archive);
+    const { report } = await checkUcpArchive(archive);
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: 1, max: 5000 }), async (size) => {
-        assert.deepEqual((await checkedUcp(archive, size)).report, report);
+        assert.deepEqual((await checkUcpArchive(archive, size)).report, report);
       }),
       { numRuns: 40 },
     );
   });
 
   it('has another identity where anything of its structure is another', async () => {
-    const id = async (bytes: Buffer) => (await checkedUcp(bytes)).report.identity.id;
+    const id = async (bytes: Buffer) => (await checkUcpArchive(bytes)).report.identity.id;
     const first = await id(archive);
     assert.equal(await id(await ucpArchive()), first);
     const other = await plus({ name: './ucp-kv/more', content: 'x' });
@@ -195,7 +195,7 @@ describe('the check of a UCP or MKE backup', () => {
     const end = archive.length - 1024;
     const cuts = Array.from({ length: 200 }, (_, i) => Math.floor((end * i) / 200));
     for (const cut of [...cuts, 1, 511, 512, 513, end, end + 1, end + 512, archive.length - 1]) {
-      const { code, checker, report } = await checkedUcp(archive.subarray(0, cut));
+      const { code, checker, report } = await checkUcpArchive(archive.subarray(0, cut));
       assert.equal(report.facts['sound'], false);
       assert.equal(code, 'snapshot.truncated', `cut at ${cut}`);
       const open = checker.volumes.filter(({ whole }) => !whole);
@@ -205,13 +205,13 @@ describe('the check of a UCP or MKE backup', () => {
 
   it('takes zeros behind the end, and nothing else', async () => {
     const filled = Buffer.concat([archive, Buffer.alloc(20 * 512)]);
-    assert.equal((await checkedUcp(filled)).code, undefined);
-    assert.equal((await checkedUcp(filled, 700)).code, undefined);
+    assert.equal((await checkUcpArchive(filled)).code, undefined);
+    assert.equal((await checkUcpArchive(filled, 700)).code, undefined);
     const more = Buffer.concat([archive, Buffer.alloc(512), Buffer.alloc(512, 7)]);
-    assert.equal((await checkedUcp(more)).code, 'snapshot.trailingData');
+    assert.equal((await checkUcpArchive(more)).code, 'snapshot.trailingData');
     // As a terminal or a container's log would leave it.
     const twice = Buffer.concat([archive, archive]);
-    assert.equal((await checkedUcp(twice)).code, 'snapshot.trailingData');
+    assert.equal((await checkUcpArchive(twice)).code, 'snapshot.trailingData');
   });
 
   it('notices a damaged header', async () => {
@@ -223,7 +223,7 @@ describe('the check of a UCP or MKE backup', () => {
           at += 512 + Math.ceil(content.length / 512) * 512;
         }
         bad[at + byte] = (bad[at + byte] as number) ^ 1;
-        assert.match((await checkedUcp(bad)).code ?? '', /^snapshot\.(badTar|notUcp)$/);
+        assert.match((await checkUcpArchive(bad)).code ?? '', /^snapshot\.(badTar|notUcp)$/);
       }),
       { numRuns: 100 },
     );
@@ -259,13 +259,13 @@ describe('the check of a UCP or MKE backup', () => {
     ];
     for (const [name, bytes, message] of cases) {
       for (const size of [1, 4096, 1 << 20]) {
-        const checked = await checkedUcp(bytes, size);
+        const checked = await checkUcpArchive(bytes, size);
         assert.equal(checked.code, 'snapshot.notUcp', `${name}: ${checked.code}`);
         assert.match(checked.message ?? '', message, name);
         assert.equal(checked.report.identity.id, undefined);
       }
     }
-    assert.equal((await checkedUcp(Buffer.alloc(0))).code, 'snapshot.truncated');
+    assert.equal((await checkUcpArchive(Buffer.alloc(0))).code, 'snapshot.truncated');
   });
 
   it('refuses what must not be put back', async () => {
@@ -299,13 +299,13 @@ describe('the check of a UCP or MKE backup', () => {
       ],
     ];
     for (const [name, members, code] of cases) {
-      const checked = await checkedUcp(await plus(...members), 1000);
+      const checked = await checkUcpArchive(await plus(...members), 1000);
       assert.equal(checked.code, `snapshot.${code}`, `${name}: ${checked.code} ${checked.message}`);
     }
   });
 
   it('takes links and pipes as real volumes have them', async () => {
-    const { code, message } = await checkedUcp(
+    const { code, message } = await checkUcpArchive(
       await plus(
         { name: './ucp-kv/current', type: 'symlink', linkname: '/var/lib/x' },
         { name: './ucp-kv/second', type: 'link', linkname: './ucp-kv/data/0' },
@@ -336,19 +336,22 @@ describe('what tells a UCP or MKE backup', () => {
   it('is how it begins', async () => {
     const archive = await ucpArchive();
     const ucp = { id: 'ucp', title: 'UCP or MKE backup' };
-    assert.deepEqual(detect(archive), ucp);
+    assert.deepEqual(detectFileKind(archive), ucp);
     // UCP's tar may or may not have `./` before the first volume, and extended headers.
     const bare = ucpMembers().filter(isFile);
-    assert.deepEqual(detect(await tarWith(bare)), ucp);
+    assert.deepEqual(detectFileKind(await tarWith(bare)), ucp);
     assert.deepEqual(
-      detect(await tarWith(bare.map((m) => ({ ...m, name: m.name.slice(2) })))),
+      detectFileKind(await tarWith(bare.map((m) => ({ ...m, name: m.name.slice(2) })))),
       ucp,
     );
     const pax = ucpMembers().map((m) => ({ ...m, pax: { comment: 'x'.repeat(700) } }));
-    assert.deepEqual(detect(await tarWith(pax)), ucp);
-    assert.equal(detect(await tarWith([{ name: 'other/ucp-kv/x', content: 'x' }])).id, 'tar');
-    assert.equal(detect(await tarWith([{ name: './', type: 'directory' }])).id, 'tar');
-    assert.equal(detect(archive.subarray(0, 512)).id, 'tar');
+    assert.deepEqual(detectFileKind(await tarWith(pax)), ucp);
+    assert.equal(
+      detectFileKind(await tarWith([{ name: 'other/ucp-kv/x', content: 'x' }])).id,
+      'tar',
+    );
+    assert.equal(detectFileKind(await tarWith([{ name: './', type: 'directory' }])).id, 'tar');
+    assert.equal(detectFileKind(archive.subarray(0, 512)).id, 'tar');
   });
 
   it('is found out while bytes come, whatever was assumed', async () => {
@@ -357,7 +360,7 @@ describe('what tells a UCP or MKE backup', () => {
       ucpMembers().map((m) => ({ ...m, pax: { comment: 'x'.repeat(700) } })),
     );
     const formatOf = async (bytes: Buffer, assumed: string, size: number) => {
-      const checker = formatByBytes(await formatById(assumed)).checker();
+      const checker = autoDetectingFormat(await formatById(assumed)).checker();
       for (let at = 0; at < bytes.length; at += size) {
         await checker.push(bytes.subarray(at, at + size));
       }
