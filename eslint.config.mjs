@@ -6,9 +6,10 @@ const impatient = [
   {
     regex: '^node:fs/promises$',
     importNames: ['open', 'rename', 'rm', 'unlink'],
-    message: 'Another program may have the file open for a moment: src/vault/patient.ts waits.',
+    message:
+      'Another program may have the file open for a moment: src/vault/fs/retryingFs.ts waits.',
   },
-  { regex: '^write-file-atomic$', message: 'src/vault/patient.ts has it, and waits.' },
+  { regex: '^write-file-atomic$', message: 'src/vault/fs/retryingFs.ts has it, and waits.' },
 ];
 const restrict = (patterns) => ({
   'no-restricted-imports': 'off',
@@ -24,7 +25,7 @@ const network = {
   message: 'The core reaches no network; an adapter does.',
 };
 const outward = {
-  regex: String.raw`\.\./(systems|openpgp|vault|app|vscode|cli|sandbox)/`,
+  regex: String.raw`\.\./(systems|openpgp|vault|app|vscode|cli)/`,
   message: 'The core imports nobody: say what is needed as a port.',
 };
 const heavy = {
@@ -38,7 +39,7 @@ const otherSystems = {
   message: 'A system imports no other one: what several use lies in src/systems/shared.',
 };
 const callers = {
-  regex: '(^|/)(vscode|cli|sandbox|webview)(/|$)',
+  regex: '(^|/)(vscode|cli|webview)(/|$)',
   message: 'Nothing below the callers imports them.',
 };
 
@@ -89,8 +90,8 @@ export default tseslint.config(
   // Exceptions: the file that wraps file calls with retries, and the lazily loaded files that re-export heavy packages.
   {
     files: [
-      'src/vault/patient.ts',
-      'src/systems/shared/undici.ts',
+      'src/vault/fs/retryingFs.ts',
+      'src/systems/shared/http/undici.ts',
       'src/systems/shared/docker/engine/dockerode.ts',
     ],
     rules: { '@typescript-eslint/no-restricted-imports': 'off' },
@@ -116,14 +117,14 @@ export default tseslint.config(
       heavy,
       network,
       {
-        regex: '(^|/)(cli|sandbox)(/|$)',
+        regex: '(^|/)cli(/|$)',
         message: 'The editor does not import the other callers.',
       },
     ]),
   },
   {
     files: ['src/vscode/**/*.ts', 'src/extension.ts'],
-    ignores: ['src/vscode/{ui,progress,tooltip}.ts'],
+    ignores: ['src/vscode/ui/{ui,progress,tooltip}.ts'],
     rules: {
       'no-restricted-syntax': [
         'error',
@@ -131,17 +132,17 @@ export default tseslint.config(
           selector:
             'MemberExpression[property.name=/^(show(Error|Warning|Information)Message|(show|create)QuickPick|(show|create)InputBox|withProgress|setStatusBarMessage)$/]',
           message:
-            'Text could become a link or an icon: use services.ui or src/vscode/progress.ts.',
+            'Text could become a link or an icon: use services.ui or src/vscode/ui/progress.ts.',
         },
         {
           selector:
             'NewExpression[callee.property.name="MarkdownString"], MemberExpression[property.name="appendMarkdown"]',
-          message: 'Text could become Markdown: use src/vscode/tooltip.ts.',
+          message: 'Text could become Markdown: use src/vscode/ui/tooltip.ts.',
         },
       ],
     },
   },
-  { files: ['src/sandbox/**', 'test/**'], rules: { 'no-console': 'off' } },
+  { files: ['test/**'], rules: { 'no-console': 'off' } },
   {
     files: ['test/**/*.ts'],
     rules: {

@@ -1,33 +1,33 @@
 import { dirname } from 'node:path';
 import * as vscode from 'vscode';
 import { contextKeys, views } from './ids';
-import { paletteCapabilitiesOf } from './vscode/abilities';
+import { paletteCapabilitiesOf } from './vscode/commands/paletteCapabilities';
 import { activityOwner } from './app/state/activityOwner';
-import { lazyActivityLog } from './app/state/lateActivities';
-import { registerActivityLogs } from './vscode/activityLogs';
+import { lazyActivityLog } from './app/state/lazyActivityLog';
+import { registerActivityLogs } from './vscode/editors/activityLogDocuments';
 import { registerCommands } from './vscode/commands/registerCommands';
-import { registerDefinitionDocuments } from './vscode/definitionDocuments';
+import { registerDefinitionDocuments } from './vscode/editors/definitionDocuments';
 import { registerEditors } from './vscode/editors/registerEditors';
-import { startHealthChecks } from './vscode/healthChecks';
-import { resumeInterruptedRuns } from './vscode/interrupted';
-import { ProblemNotifier } from './vscode/notices';
-import { Schedules } from './vscode/schedules';
-import { SecretStore } from './vscode/secretStorage';
+import { startHealthChecks } from './vscode/tree/healthChecks';
+import { resumeInterruptedRuns } from './vscode/resumeInterrupted';
+import { ProblemNotifier } from './vscode/ui/problemNotifier';
+import { Schedules } from './vscode/schedules/schedules';
+import { SecretStore } from './vscode/secrets/secretStore';
 import type { Services } from './vscode/services';
-import { StatusBar } from './vscode/statusBar';
+import { StatusBar } from './vscode/ui/statusBar';
 import { ChangesStore } from './vscode/store/changesStore';
 import { ClusterStore } from './vscode/store/clusterStore';
 import type { ClusterEntry } from './vscode/store/clusterStore';
-import { OnDemandStore } from './vscode/store/askedStore';
+import { OnDemandStore } from './vscode/store/onDemandStore';
 import { HostedPolicyBackups } from './vscode/store/hostedPolicyBackups';
-import { ScheduledRuns } from './vscode/store/scheduledRuns';
-import { PolicyStatusStore } from './vscode/store/standingStore';
-import { createDropController } from './vscode/tree/dropFiles';
+import { ScheduledRuns } from './vscode/schedules/scheduledRuns';
+import { PolicyStatusStore } from './vscode/store/policyStatusStore';
+import { createDropController } from './vscode/tree/dropController';
 import { FocusedRows } from './vscode/tree/focusedRows';
 import { ActivityTree } from './vscode/tree/activityTree';
 import { ClusterTree } from './vscode/tree/clusterTree';
-import { editorUi } from './vscode/ui';
-import { userFolders } from './app/userFolders';
+import { editorUi } from './vscode/ui/ui';
+import { userFolders } from './app/environment/userFolders';
 import { OperationsClient } from './app/workers/operationsClient';
 
 /** Creates and connects the extension's services, without waiting for the network or the disk. */
@@ -63,7 +63,7 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
   const runs = new ScheduledRuns(activityLog);
   const policyStatus = new PolicyStatusStore(store, runs, hostedPolicyBackups);
   const changes = new ChangesStore(client, context.globalState, log, async (entry) =>
-    (await import('./vscode/decryption')).configuredDecryption(services, entry),
+    (await import('./vscode/secrets/decryption')).configuredDecryption(services, entry),
   );
   const tree = new ClusterTree(store, contents, hosted, policyStatus, changes);
   const view = vscode.window.createTreeView(views.clusters, {

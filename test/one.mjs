@@ -2,7 +2,7 @@
 import { readdir } from 'node:fs/promises';
 import { join, relative, sep } from 'node:path';
 import process from 'node:process';
-import { build, ensureInstalled, npm, root, runHere } from '../src/sandbox/install.mjs';
+import { build, ensureInstalled, npm, root, runHere } from './install.mjs';
 
 const [wanted = '', ...more] = process.argv.slice(2);
 const all = (await readdir(join(root, 'test'), { recursive: true }))

@@ -6,7 +6,7 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
 import { clearTimeout, setTimeout } from 'node:timers';
-import { ensureInstalled, root } from '../src/sandbox/install.mjs';
+import { ensureInstalled, root } from './install.mjs';
 import { all, quick, rest } from './steps.mjs';
 
 const STEP_MINUTES = 30;

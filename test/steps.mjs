@@ -1,8 +1,8 @@
 // What `npm test` and `npm run test:all` run. Data only; run.mjs runs it.
 import { existsSync, readdirSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { join } from 'node:path';
 import process from 'node:process';
-import { npm, root } from '../src/sandbox/install.mjs';
+import { npm, root } from './install.mjs';
 
 const npmRun = (script) => npm('run', '--silent', script);
 const node = (...args) => ({ program: process.execPath, args });
@@ -33,7 +33,7 @@ function onWindows({ args, env, again }) {
 
 /** Tests in the extension host: all, or those of one file. */
 function inHost([file] = []) {
-  const suite = file === undefined ? [] : [basename(dirname(file))];
+  const suite = file === undefined ? [] : [/host[\\/](\w+)/.exec(file)[1]];
   return {
     ...node(join('out', 'test', 'host', 'launch.js'), ...suite),
     env: file === undefined ? {} : { CLUSTER_BACKUP_TEST_FILE: file },
@@ -47,13 +47,13 @@ const ofFilesAlone = ['crash', 'fullDisk', 'processes', 'together'].map(
 
 /** Unit tests that depend on files, paths, processes or clocks. The others behave the same on every system. */
 const ofTheSystem = [
-  ...['agent', 'cli', 'app', 'vault', 'vscode'],
-  ...['core/agent', 'core/config', 'core/configMistakes', 'core/paths'],
+  ...['cli', 'app', 'vault', 'vscode'],
+  ...['core/agent', 'core/config', 'core/util/paths'],
 ].map((name) => `unit/${name}`);
 
 /** Tests with many small files or threads. They are slow under Wine, and show nothing there that others don't. */
 const slowUnderWine = [
-  ...['vault/manyBackups', 'core/agent/walks', 'app/workers/threadedFormat'],
+  ...['vault/manyBackups', 'core/agent/clockChanges', 'app/workers/threadedFormat'],
   'sheets/prune',
 ].map((name) => `unit/${name}`);
 
@@ -63,8 +63,8 @@ const firstJourneys = ['e2e/consulJourney'];
 
 /** Tests that mostly wait, for minutes: for the agent's next run, or for engines to notice a lost leader. */
 const waiting = [
-  ...['agent/deadMachine', 'agent/keptFromWork', 'agent/realAgent', 'agent/silentVault'],
-  ...['agent/threadPool', 'agent/twoAgents', 'consul/comesBack'],
+  ...['agent/deadMachine', 'agent/blockedWork', 'agent/realAgent', 'agent/unresponsiveVault'],
+  ...['agent/threadPool', 'agent/twoAgents', 'consul/restoredState'],
   ...['swarm/recovery', 'ucp/recovery'],
 ].map((name) => `integration/${name}`);
 
@@ -73,7 +73,8 @@ const waiting = [
  * newest engine, which starts fewer helper programs. These also run on the installed one.
  */
 const ofEveryEngine = [
-  ...['compose', 'everyField', 'kept', 'networks', 'predefined', 'restoreFiles', 'volumeIdentity'],
+  ...['compose', 'everyField', 'networks', 'predefinedNetworks'].map((name) => `objects/${name}`),
+  ...['fileAttributes', 'files', 'volumeIdentity'].map((name) => `restore/${name}`),
 ].map((name) => `integration/swarm/${name}`);
 
 /** Integration tests of these folders run on the newest engine; the editor's tests use the other one. */
@@ -96,7 +97,7 @@ export const quick = [
   {
     name: 'parts',
     title: 'Fetch the editor and the browser',
-    commands: [node('out/src/sandbox/fetch.js')],
+    commands: [node('out/test/programs/editor/download.js')],
     after: ['build'],
   },
   {
@@ -121,7 +122,7 @@ export const quick = [
 
 /** The longest steps start first, so that none ends up running alone. */
 const longest = [
-  ...['patience', 'ucp', 'swarm', 'cli', 'agent', 'e2e'],
+  ...['waiting', 'ucp', 'swarm', 'cli', 'agent', 'e2e'],
   ...['windowsUnit', 'host', 'dcos', 'older'],
 ];
 
@@ -147,7 +148,7 @@ export const rest = [
         ),
       })),
     {
-      name: 'patience',
+      name: 'waiting',
       title: 'Tests that mostly wait',
       waits: true,
       ...tests(mocha(waiting)),

@@ -1,4 +1,4 @@
-import type { SourceRef } from './parts';
+import type { SourceRef } from './createClusterParts';
 import type { ClusterConfig } from '../core/config/parse';
 import type { ErrorInfo } from '../core/errors';
 import type { Backup, ClusterStatus } from '../core/model';

@@ -1,9 +1,9 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import * as z from 'zod';
-import { parseCopyAddress } from '../core/copyAddress';
-import type { CopyAddress } from '../core/copyAddress';
-import type { Remotes } from '../core/recoveryFetch';
+import { parseCopyAddress } from '../core/copies/copyAddress';
+import type { CopyAddress } from '../core/copies/copyAddress';
+import type { Remotes } from '../core/recovery/downloadSteps';
 
 /** Describes how this machine reaches its copies, without secrets: rclone remotes, and the endpoints of buckets. */
 export async function describeCopyRemotes(

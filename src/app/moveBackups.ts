@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import type { Backup } from '../core/model';
 import type { Log } from '../core/ports';
 import { errnoOf } from '../vault/errors';
-import { FOLDER_MODE } from '../vault/files';
+import { FOLDER_MODE } from '../vault/fs/files';
 import { openFolderVault } from '../vault/folderVault';
 import type { FolderVault } from '../vault/folderVault';
 import { PARTIAL_SUFFIX } from '../vault/names';
-import { rename } from '../vault/patient';
+import { rename } from '../vault/fs/retryingFs';
 
 /**
  * Moves backups with their manifests to another vault. Each backup is complete in at least one vault at all times, and

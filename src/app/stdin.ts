@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import type { StoredSource } from '../core/operations/source';
+import type { StoredSource } from '../core/operations/storedSource';
 import type { EncryptedTempFile } from '../core/ports';
-import { openEncryptedTempFile } from './state/scratch';
-import { userFolders } from './userFolders';
+import { openEncryptedTempFile } from './state/encryptedTempFile';
+import { userFolders } from './environment/userFolders';
 import { enforceMinimumRate } from '../vault/reader';
 
 /** The file name that means standard input, on the command line and in a `SourceRef`. */

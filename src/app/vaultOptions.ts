@@ -4,7 +4,7 @@ import type { Log, SystemDefinition } from '../core/ports';
 import { detectFile } from '../systems/formats';
 import { openKnownVaults } from './state/knownVaults';
 import type { FolderVaultOptions } from '../vault/folderVault';
-import { userFolders } from './userFolders';
+import { userFolders } from './environment/userFolders';
 
 /** The suffixes of plain and encrypted files. */
 const ENCRYPTION_SUFFIXES = ['', '.gpg', '.pgp'];

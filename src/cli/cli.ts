@@ -1,12 +1,12 @@
 import type { Operations } from '../app/operations';
 import type { RunContext } from '../core/ports';
-import { untilCancelled } from '../core/untilCancelled';
+import { untilCancelled } from '../core/util/untilCancelled';
 import { configurationFile, loadConfiguration } from './configuration';
 import type { Configuration } from './configuration';
 import { EXIT } from './cliErrors';
-import { Output } from './output';
+import { Output } from './terminal/output';
 import type { Services } from './services';
-import type { Terminal } from './terminal';
+import type { Terminal } from './terminal/terminal';
 
 export interface GlobalOptions {
   config?: string;

@@ -2,14 +2,14 @@ import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { configErrors } from '../core/config/configErrors';
 import type { ClusterConfig, ConfigProblem } from '../core/config/parse';
-import { CONFIG_FILE } from '../app/userFolders';
+import { CONFIG_FILE } from '../app/environment/userFolders';
 import { coreErrors } from '../core/errors';
 import type { ClusterBackupError } from '../core/errors';
 import type { Log } from '../core/ports';
 import { cliErrors } from './cliErrors';
-import type { Output } from './output';
+import type { Output } from './terminal/output';
 import type { Services } from './services';
-import type { Terminal } from './terminal';
+import type { Terminal } from './terminal/terminal';
 
 /** The configuration of this invocation. */
 export interface Configuration {

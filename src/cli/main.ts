@@ -2,11 +2,11 @@ import { isatty } from 'node:tty';
 import { setFlagsFromString } from 'node:v8';
 import { toErrorInfo } from '../core/errors';
 import { EXIT } from './cliErrors';
-import { exitProcess, forceExit, HANDLED_SIGNALS } from './leave';
-import { runCli } from './run';
+import { exitProcess, forceExit, HANDLED_SIGNALS } from './exit';
+import { runCli } from './runCli';
 import { createServices } from './services';
 import type { HangUpHandler } from './services';
-import { flushStream, processTerminal } from './terminal';
+import { flushStream, processTerminal } from './terminal/terminal';
 
 // V8 counts streamed buffers against the small heap. By default it would run a full collection every 30 MB, which takes
 // a quarter of a backup's time.

@@ -2,13 +2,13 @@ import { configErrors } from '../core/config/configErrors';
 import type { ClusterConfig } from '../core/config/parse';
 import { secretVariable, readSecret, secretProblem } from '../core/config/secrets';
 import type { SecretLookup, SecretNeed } from '../core/config/secrets';
-import type { ResolvedCluster } from '../app/resolvedCluster';
+import type { ResolvedCluster } from '../app/config/resolvedCluster';
 import { coreErrors, throwIfCancelled, toErrorInfo } from '../core/errors';
 import type { Cli } from './cli';
 import { cliErrors } from './cliErrors';
-import { readEnvironmentSecret, readPreviousSecrets } from '../app/environmentSecret';
-import type { PassphraseTestResult } from '../app/passphraseOperations';
-import { promptLine } from './prompt';
+import { readEnvironmentSecret, readPreviousSecrets } from '../app/config/environmentSecret';
+import type { PassphraseTestResult } from '../app/operations/passphraseOperations';
+import { promptLine } from './terminal/prompt';
 
 /**
  * Resolves all secrets of a cluster, so that it can be connected to.
@@ -29,7 +29,7 @@ export async function resolveClusterSecrets(
 }
 
 async function resolveWithLookup(cli: Cli, cluster: ClusterConfig, lookup: SecretLookup) {
-  const { resolveCluster } = await import('../app/resolvedCluster');
+  const { resolveCluster } = await import('../app/config/resolvedCluster');
   return resolveCluster(cluster, await requireSystem(cli, cluster), lookup);
 }
 

@@ -1,11 +1,11 @@
 import { dirname } from 'node:path';
-import { open } from '../vault/patient';
+import { open } from '../vault/fs/retryingFs';
 import type { Operations } from '../app/operations';
 import type { ActivityStore } from '../core/operations/activity';
 import type { Clock, Log, SystemDefinition, Vault } from '../core/ports';
-import type { UserFolders } from '../app/userFolders';
+import type { UserFolders } from '../app/environment/userFolders';
 import type { ParsedConfig } from '../core/config/parse';
-import type { Terminal } from './terminal';
+import type { Terminal } from './terminal/terminal';
 
 /** What runs an operation, for the activity log. */
 export type Runner = 'command line' | 'agent';
@@ -49,7 +49,8 @@ export interface HangUpHandler {
 
 export function createServices(terminal: Terminal, hangUp: HangUpHandler): Services {
   const clock = { now: () => new Date() };
-  const folders = async () => (await import('../app/userFolders')).userFolders(terminal.env);
+  const folders = async () =>
+    (await import('../app/environment/userFolders')).userFolders(terminal.env);
   const owner = async (runner: Runner = 'command line') =>
     (await import('../app/state/activityOwner')).activityOwner(runner);
   const systems = async () => (await import('../systems/registry')).systems;
@@ -59,8 +60,8 @@ export function createServices(terminal: Terminal, hangUp: HangUpHandler): Servi
     systems,
     owner,
     async readConfig(file, log) {
-      const { readConfigFile } = await import('../app/configFiles');
-      await (await import('../app/leaveSnap')).migrateFromSnap(terminal.env, log);
+      const { readConfigFile } = await import('../app/config/configFiles');
+      await (await import('../app/environment/snapMigration')).migrateFromSnap(terminal.env, log);
       return readConfigFile(file, await systems(), (await folders()).vault);
     },
     async operations(runner, file) {
@@ -69,7 +70,7 @@ export function createServices(terminal: Terminal, hangUp: HangUpHandler): Servi
       const [by, from] = [await owner(runner), dirname(file)];
       return createOperations({ activities, state, by, from, env: terminal.env });
     },
-    openVault: async (folder, log) => (await import('../app/anyVault')).openVault(folder, log),
+    openVault: async (folder, log) => (await import('../app/openVault')).openVault(folder, log),
     async activities() {
       const { openActivityFolder } = await import('../app/state/activityFolder');
       return openActivityFolder({ folder: (await folders()).activities, clock });
@@ -79,7 +80,7 @@ export function createServices(terminal: Terminal, hangUp: HangUpHandler): Servi
       return () => (hangUp.listener = undefined);
     },
     async detectEncryption(path) {
-      const { loadEncryptor } = await import('../app/parts');
+      const { loadEncryptor } = await import('../app/createClusterParts');
       const file = await open(path, 'r');
       try {
         const { buffer, bytesRead } = await file.read(Buffer.alloc(HEAD_BYTES), 0, HEAD_BYTES, 0);

@@ -1,4 +1,4 @@
-import { defined } from './defined';
+import { defined } from './util/defined';
 import type { BackupChoices } from './model';
 import type { PlanLine, PlanQuestion } from './plan';
 import type { BackupModeInfo, BackupPlan, Capabilities } from './ports';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { maskSharePasswords } from './redact';
+import { maskSharePasswords } from './util/redact';
 
 const isoTime = z.iso.datetime({ offset: true });
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/);

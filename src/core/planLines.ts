@@ -1,4 +1,4 @@
-import { defined } from './defined';
+import { defined } from './util/defined';
 import { isClusterBackupError } from './errors';
 import type { PlanLine, PlanSeverity } from './plan';
 

@@ -18,7 +18,12 @@ import {
   type SessionKey,
 } from './protectedData';
 import { keyWarnings, encryptSessionKeyForRecipients } from './recipients';
-import { startsEncryptedMessage, emptyHead, readMessageHead, type MessageHead } from './session';
+import {
+  startsEncryptedMessage,
+  emptyHead,
+  readMessageHead,
+  type MessageHead,
+} from './messageHead';
 
 export { readPublicKeys, type PublicKeyInfo } from './recipients';
 

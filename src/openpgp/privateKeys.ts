@@ -9,7 +9,7 @@ import type { DecryptionSecrets, KeySource } from '../core/ports';
 import { openpgpErrors } from './errors';
 import { hexKeyId, readKeys } from './keyFiles';
 import type { SessionKey } from './protectedData';
-import type { MessageHead } from './session';
+import type { MessageHead } from './messageHead';
 
 type SecretPacket = SecretKeyPacket | SecretSubkeyPacket;
 

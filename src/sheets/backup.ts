@@ -1,5 +1,5 @@
-import { locationText } from '../core/copyAddress';
-import { copyStateText } from '../core/copyText';
+import { locationText } from '../core/copies/copyAddress';
+import { copyStateText } from '../core/copies/copyText';
 import { missingObjectsText, readLiveText } from '../core/model';
 import type { Backup, Differences, Manifest } from '../core/model';
 import type { InspectedFile, SystemDefinition } from '../core/ports';

@@ -1,7 +1,7 @@
-import { defined } from '../core/defined';
+import { defined } from '../core/util/defined';
 import type { ErrorInfo } from '../core/errors';
 import type { Activity } from '../core/operations/activity';
-import type { PolicyStatus, PolicyStatusLine } from '../core/policy/standing';
+import type { PolicyStatus, PolicyStatusLine } from '../core/policy/policyStatus';
 import { applicableEntries } from '../core/sheet';
 import { localTimeText, shortTimeText } from '../text/localTime';
 import { vaultErrorLabel } from './vault';

@@ -1,7 +1,7 @@
 import type { FileSetting, ShownPolicy } from '../app/messages/policyMessages';
 import type { ClusterConfig } from '../core/config/parse';
 import type { Hook } from '../core/config/policy';
-import type { WrittenPolicy } from '../core/config/policyText';
+import type { WrittenPolicy } from '../core/config/editPolicy';
 import { errorNotice } from '../core/sheet';
 import type { Notice, Sheet, Table } from '../core/sheet';
 import { pageText } from '../text/escape';

@@ -1,4 +1,4 @@
-import type { PruneItem, PrunePlan, PruneResult } from '../core/operations/prune';
+import type { PruneItem, PrunePlan, PruneResult } from '../core/operations/prune/prune';
 import { applicableEntries } from '../core/sheet';
 import type { Table } from '../core/sheet';
 import { bytesText, counted } from '../text/figures';

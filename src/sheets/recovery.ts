@@ -1,4 +1,4 @@
-import type { Recovery, RecoveryQuestion, RecoveryStep } from '../core/recovery';
+import type { Recovery, RecoveryQuestion, RecoveryStep } from '../core/recovery/quorumRecovery';
 import { errorNotice } from '../core/sheet';
 import type { Notice, Question, Sheet } from '../core/sheet';
 

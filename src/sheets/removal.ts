@@ -1,4 +1,4 @@
-import { isInVault } from '../core/operations/remove';
+import { isInVault } from '../core/operations/prune/deleteBackup';
 import type { RemovePlan } from '../core/plan';
 import { applicableEntries } from '../core/sheet';
 import type { Notice, Sheet } from '../core/sheet';

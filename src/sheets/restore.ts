@@ -1,5 +1,5 @@
 import type { ChangeResult, HostedBackup, RestoreChoices } from '../core/model';
-import type { RestoreResult } from '../core/operations/itemisedRestore';
+import type { RestoreResult } from '../core/operations/restore/itemisedRestore';
 import { isHostedPlan } from '../core/plan';
 import type { AnyPlan, PlanLine, RestoreComparison, RestorePlan } from '../core/plan';
 import type { RestoreCheck } from '../core/ports';
@@ -9,7 +9,7 @@ import type { Fact, List, Notice, Sheet, Table, Tone } from '../core/sheet';
 import { shellWord } from '../text/escape';
 import { ageText, bytesText, counted, countText, firstNames, pluralOf } from '../text/figures';
 import { contentsSummaryText } from '../text/terminal';
-import { changeSections, statusCountsText, resultsSection } from './changes';
+import { changeSections, statusCountsText, resultsSection } from './restoreChanges';
 import { hostedFacts } from './hosted';
 import { planNotice, planNotices } from './planLines';
 

@@ -1,7 +1,7 @@
 // The result of a command. A terminal shows it as a line, the editor as a notification.
 import { missingObjectsText, readLiveText } from '../core/model';
 import type { Backup, HostedBackup, Verification } from '../core/model';
-import type { VerifyResult } from '../core/operations/verifySource';
+import type { VerifyResult } from '../core/operations/verify/verifySource';
 import type { Capabilities } from '../core/ports';
 import { applicableEntries } from '../core/sheet';
 import type { Fact, Notice, Sheet } from '../core/sheet';

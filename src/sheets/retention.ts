@@ -1,4 +1,4 @@
-import type { ForecastBackup } from '../core/retention/course';
+import type { ForecastBackup } from '../core/retention/lifetimes';
 import { keepReasonsAt, presentAt } from '../core/retention/forecast';
 import { formatIntervalText } from '../core/retention/interval';
 import type { RetentionPolicy, RetentionSettings } from '../core/retention/settings';

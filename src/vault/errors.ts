@@ -4,7 +4,7 @@ import {
   messageOf,
   type ClusterBackupError,
 } from '../core/errors';
-import { FileLimitError } from './smallFile';
+import { FileLimitError } from './fs/smallFile';
 
 /** Errors of the vault folder. See docs/vault.md. */
 export const vaultErrors = errorTable('vault', {

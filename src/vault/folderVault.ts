@@ -5,8 +5,8 @@ import { manifestSchema } from '../core/manifest';
 import type { Backup, Manifest } from '../core/model';
 import type { Clock, Log, Vault } from '../core/ports';
 import { vaultError, vaultErrors } from './errors';
-import { FOLDER_MODE, assertFolderWritable, type StepHook } from './files';
-import { lockCluster } from './lock';
+import { FOLDER_MODE, assertFolderWritable, type StepHook } from './fs/files';
+import { lockCluster } from './locks/clusterLock';
 import {
   keepUnknownFields,
   replaceManifest,
@@ -14,19 +14,19 @@ import {
   type VaultProblem,
 } from './manifestFile';
 import { ManifestReader } from './manifestReader';
-import { VaultIdentity, type KnownVaults } from './mark';
-import { STALE_MS } from './heartbeat';
-import { withManifestLock, ownerFileState } from './marker';
-import { writeLastScheduled, readLastScheduled } from './served';
+import { VaultIdentity, type KnownVaults } from './vaultIdentity';
+import { STALE_MS } from './locks/heartbeat';
+import { withManifestLock, ownerFileState } from './locks/ownerFile';
+import { writeLastScheduled, readLastScheduled } from './lastSchedule';
 import { backupPath, assertValidClusterName, DELETING_SUFFIX, MANIFEST_SUFFIX } from './names';
 import { readBackupFile } from './reader';
-import { cleanUpVault } from './recover';
+import { cleanUpVault } from './crashCleanup';
 import { deleteFile, removeBackup } from './remove';
 import { listClusterFolders, findAtLastLocation, scanVault, type FoundBackup } from './scan';
-import { importUnmanagedFile, findUnmanagedFiles } from './strays';
+import { importUnmanagedFile, findUnmanagedFiles } from './unmanagedFiles';
 import { FolderWatch } from './watch';
 import { FolderWriter } from './writer';
-import { withFileTimeout } from './smallFile';
+import { withFileTimeout } from './fs/smallFile';
 
 export type { VaultProblem } from './manifestFile';
 

@@ -1,13 +1,13 @@
 import { dirname } from 'node:path';
-import { rename, rm } from './patient';
+import { rename, rm } from './fs/retryingFs';
 import { toErrorInfo } from '../core/errors';
 import { manifestSchema } from '../core/manifest';
 import type { Manifest } from '../core/model';
 import type { VaultProblem } from '../core/ports';
 import { vaultErrors } from './errors';
-import { syncFolder, writeNewFile, type StepHook } from './files';
+import { syncFolder, writeNewFile, type StepHook } from './fs/files';
 import { isPlainName, MANIFEST_SUFFIX, TEMP_SUFFIX } from './names';
-import { newOwner } from './process';
+import { newOwner } from './locks/processOwner';
 
 export type { VaultProblem } from '../core/ports';
 

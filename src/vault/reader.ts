@@ -1,11 +1,11 @@
 import { readSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { Readable } from 'node:stream';
-import { acquireBuffer } from '../core/lentBlocks';
+import { acquireBuffer } from '../core/util/bufferPool';
 import { errnoOf, vaultError, vaultErrors } from './errors';
-import { openNoFollow } from './files';
-import { runSync, isOnLocalDisk } from './ownDisk';
-import { FileLimitError, withFileTimeout } from './smallFile';
+import { openNoFollow } from './fs/files';
+import { runSync, isOnLocalDisk } from './fs/localDisk';
+import { FileLimitError, withFileTimeout } from './fs/smallFile';
 
 /**
  * Opens a backup's file to read it from its start.

@@ -1,16 +1,16 @@
 import { dirname } from 'node:path';
-import { asError } from '../core/failures';
-import { rename, rm } from './patient';
+import { asError } from '../core/util/failures';
+import { rename, rm } from './fs/retryingFs';
 import { coreErrors } from '../core/errors';
 import { errnoOf, vaultError, vaultErrors } from './errors';
-import { syncFolder, type StepHook } from './files';
+import { syncFolder, type StepHook } from './fs/files';
 import {
   withManifestLock,
   removeDeadOwnerFile,
   createOwnerFile,
   ownerFileState,
   type OwnerFile,
-} from './marker';
+} from './locks/ownerFile';
 import { DELETING_SUFFIX, MANIFEST_SUFFIX, PARTIAL_SUFFIX } from './names';
 import { lstatIfExists } from './scan';
 

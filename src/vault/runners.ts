@@ -1,11 +1,11 @@
 import { constants } from 'node:fs';
-import { open } from './patient';
+import { open } from './fs/retryingFs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { errnoOf } from './errors';
 import { LAST_SCHEDULED_FILE } from './names';
-import { newOwner, ownerHasEnded, ownerSchema } from './process';
-import { readSmallText } from './smallFile';
+import { newOwner, ownerHasEnded, ownerSchema } from './locks/processOwner';
+import { readSmallText } from './fs/smallFile';
 
 const KINDS = ['agent', 'editor', 'once'] as const;
 /** What runs the schedules of a cluster; `once` is `agent --once`. */

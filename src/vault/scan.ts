@@ -2,16 +2,16 @@ import type { Dirent, Stats } from 'node:fs';
 import { lstat, opendir, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { CLUSTER_NAME_PATTERN, type Backup, type Manifest } from '../core/model';
-import { storedSizeError } from '../core/operations/verifySource';
+import { storedSizeError } from '../core/operations/verify/verifySource';
 import { VERSION } from '../core/version';
 import { errnoOf, unlessMissing, vaultError } from './errors';
-import { mapLimited } from './files';
-import { ownerFileState } from './marker';
+import { mapLimited } from './fs/files';
+import { ownerFileState } from './locks/ownerFile';
 import { vaultProblem, type VaultProblem } from './manifestFile';
-import type { FileStamp } from './folderThread';
+import type { FileStamp } from './scanThread';
 import { backupFileOf, type CachedManifest, type ManifestReader } from './manifestReader';
 import { DELETING_SUFFIX, isGeneratedName, MANIFEST_SUFFIX } from './names';
-import { FileLimitError } from './smallFile';
+import { FileLimitError } from './fs/smallFile';
 
 const PARALLEL_READS = 32;
 /** From this many backups on, a thread reads them. Fewer are read before a thread has started. */

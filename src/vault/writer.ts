@@ -2,17 +2,17 @@ import { createHash } from 'node:crypto';
 import { writeSync } from 'node:fs';
 import { lstat, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { succeeds } from '../core/failures';
-import { rename, rm } from './patient';
+import { succeeds } from '../core/util/failures';
+import { rename, rm } from './fs/retryingFs';
 import { manifestSchema } from '../core/manifest';
 import type { Backup } from '../core/model';
 import { AS_STORED } from '../core/ports';
 import type { VaultWriter } from '../core/ports';
 import { errnoOf, vaultError, vaultErrors } from './errors';
-import { makeFolder, openNewFile, syncFolder, type StepHook } from './files';
+import { makeFolder, openNewFile, syncFolder, type StepHook } from './fs/files';
 import { prepareManifest, type PreparedManifest } from './manifestFile';
-import { withManifestLock } from './marker';
-import { runSync, isOnLocalDisk } from './ownDisk';
+import { withManifestLock } from './locks/ownerFile';
+import { runSync, isOnLocalDisk } from './fs/localDisk';
 import {
   backupFileName,
   MANIFEST_SUFFIX,

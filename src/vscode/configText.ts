@@ -1,12 +1,12 @@
 import * as vscode from 'vscode';
 import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { writeFileAtomic } from '../vault/patient';
-import { readConfigText as readStoredText } from '../app/configFiles';
+import { writeFileAtomic } from '../vault/fs/retryingFs';
+import { readConfigText as readStoredText } from '../app/config/configFiles';
 import { configErrors } from '../core/config/configErrors';
 import { encodeText } from '../core/config/textFile';
 import type { DecodedText } from '../core/config/textFile';
-import { samePath } from '../core/paths';
+import { samePath } from '../core/util/paths';
 
 /**
  * Returns the text of a configuration file, including unsaved edits. Empty if the file does not exist.

@@ -2,16 +2,16 @@ import type * as vscode from 'vscode';
 import type { ActivityStore } from '../core/operations/activity';
 import type { OperationsClient } from '../app/workers/operationsClient';
 import type { ClusterEntry, ClusterStore } from './store/clusterStore';
-import type { ContentsStore, HostedStore } from './store/askedStore';
-import type { ScheduledRuns } from './store/scheduledRuns';
+import type { ContentsStore, HostedStore } from './store/onDemandStore';
+import type { ScheduledRuns } from './schedules/scheduledRuns';
 import type { ChangesStore } from './store/changesStore';
-import type { PolicyStatusStore } from './store/standingStore';
+import type { PolicyStatusStore } from './store/policyStatusStore';
 import type { ClusterTreeNode } from './tree/nodes';
 import type { ActivityTree } from './tree/activityTree';
-import type { SecretStore } from './secretStorage';
+import type { SecretStore } from './secrets/secretStore';
 import type { AgentState } from '../core/agent/ports';
-import type { StatusBar } from './statusBar';
-import type { Ui } from './ui';
+import type { StatusBar } from './ui/statusBar';
+import type { Ui } from './ui/ui';
 
 /** The shared dependencies of commands, trees, editors and panels. Created once, in `activate`. */
 export interface Services {

@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { openEncryptedTempFile } from '../../src/app/state/scratch';
+import { openEncryptedTempFile } from '../../src/app/state/encryptedTempFile';
 import { compareContents } from '../../src/core/contents/compare';
 import { searchContents } from '../../src/core/contents/search';
 import type { Contents } from '../../src/core/ports';

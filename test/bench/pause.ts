@@ -1,8 +1,8 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { startEngine } from '../../src/sandbox/parts/dockerEngine';
-import { CliWorkspace } from '../integration/cli/support';
+import { startEngine } from '../programs/docker/engine';
+import { CliWorkspace } from '../integration/cli/support/cliWorkspace';
 import { createService } from '../support/swarm/services';
 import { pausesOf } from '../support/swarm/pauses';
 import { sideBySide } from './measure';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { ulid } from 'ulid';
-import { prune } from '../../src/core/operations/prune';
+import { prune } from '../../src/core/operations/prune/prune';
 import type { PolicyBackup } from '../../src/core/policy/policyBackup';
 import { decideRetention } from '../../src/core/retention/decide';
 import type { VaultRetention } from '../../src/core/config/policy';

@@ -1,6 +1,6 @@
 import { tmpdir } from 'node:os';
-import { planBackup } from '../../src/systems/swarm/backupPlan';
-import { startMockEngine } from '../support/swarm/standInEngine';
+import { planBackup } from '../../src/systems/swarm/backup/backupPlan';
+import { startMockEngine } from '../mocks/dockerEngine';
 import type { BenchRow } from './measure';
 import { SwarmConnections } from '../../src/systems/swarm/connections';
 

@@ -1,11 +1,11 @@
 import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { startEngine } from '../../src/sandbox/parts/dockerEngine';
-import { repositoryRoot } from '../../src/sandbox/parts/folders';
-import { ensureGpg } from '../../src/sandbox/parts/gpg';
-import { run } from '../../src/sandbox/parts/processes';
-import { installUcp, SOCKET_MOUNT } from '../standins/ucp/image';
+import { startEngine } from '../programs/docker/engine';
+import { repositoryRoot } from '../programs/folders';
+import { ensureGpg } from '../programs/tools/gpg';
+import { run } from '../programs/processes';
+import { installUcp, SOCKET_MOUNT } from '../mocks/ucp/image';
 import { measureCommand, sideBySide } from './measure';
 import type { BenchRow } from './measure';
 

@@ -1,9 +1,9 @@
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { startEngine } from '../../src/sandbox/parts/dockerEngine';
-import type { RunningEngine } from '../../src/sandbox/parts/dockerEngine';
-import { repositoryRoot } from '../../src/sandbox/parts/folders';
+import { startEngine } from '../programs/docker/engine';
+import type { RunningEngine } from '../programs/docker/engine';
+import { repositoryRoot } from '../programs/folders';
 import { measureCommand, sideBySide } from './measure';
 import type { BenchRow, Measured } from './measure';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { PALETTE_CAPABILITIES } from '../../src/vscode/abilities';
+import { PALETTE_CAPABILITIES } from '../../src/vscode/commands/paletteCapabilities';
 import { aliases, commands, contextKeys, settings, views } from '../../src/ids';
 import { editors } from '../../src/systems/formats';
 

@@ -56,7 +56,9 @@ describe('the layers', () => {
     for (const folder of ['core', 'systems', 'openpgp', 'vault', 'app', 'vscode', 'cli']) {
       assert.ok(under(folder).length > 0, folder);
     }
-    assert.ok(importsOf('core/operations/writeContent.ts').includes('core/operations/streams'));
+    assert.ok(
+      importsOf('core/operations/backup/writeContent.ts').includes('core/operations/streams'),
+    );
   });
 
   it('let the core import nobody: no editor, no network, no adapter, format or vault', () => {
@@ -85,16 +87,16 @@ describe('the layers', () => {
     const unlimited = /^import \{[^}]*\breadFile(?:Sync)?\b[^}]*\} from 'node:fs(?:\/promises)?'/m;
     const found = [...all].filter((file) => {
       const text = readFileSync(join(source, file), 'utf8');
-      return !file.startsWith('sandbox/') && unlimited.test(text);
+      return unlimited.test(text);
     });
     assert.deepEqual(found.sort(), [
       // These read /proc, our own state, or a configuration that was read before.
-      'app/container.ts',
-      'systems/swarm/pause/neverPaused.ts',
+      'app/environment/container.ts',
+      'systems/swarm/pause/pauseRules.ts',
       'systems/swarm/pause/ownContainer.ts',
-      'systems/swarm/raftState.ts',
-      'vault/process.ts',
-      'vscode/commands/createBackup.ts',
+      'systems/swarm/backup/raftState.ts',
+      'vault/locks/processOwner.ts',
+      'vscode/commands/backup/createBackup.ts',
     ]);
   });
 
@@ -118,7 +120,7 @@ describe('the layers', () => {
     const named = new RegExp(`(?<!\\.command\\()'(${ids.join('|')})'`);
     const folder = new RegExp(`^systems/(${systems.map(({ id }) => id).join('|')})/`);
     for (const file of all) {
-      if (/^(systems|sandbox)\//.test(file)) continue;
+      if (file.startsWith('systems/')) continue;
       const code = readFileSync(join(source, file), 'utf8').replace(/^ *(\/\/|\/?\*).*$/gm, '');
       assert.doesNotMatch(code, named, file);
       const own = specifiersOf(file).filter((name) => folder.test(name));
@@ -152,9 +154,9 @@ describe('the layers', () => {
     }
   });
 
-  it('keep test code and the sandbox out of what is shipped', () => {
+  it('keep test code out of what is shipped', () => {
     for (const entry of ['extension.ts', 'cli/main.ts', 'app/workers/operations.worker.ts']) {
-      const shipped = [...transitiveImports(entry).files].filter((f) => /^(sandbox|\.\.)/.test(f));
+      const shipped = [...transitiveImports(entry).files].filter((f) => f.startsWith('..'));
       assert.deepEqual(shipped, []);
     }
   });

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../../src/sandbox/parts/consulServer';
-import type { RunningConsul } from '../../src/sandbox/parts/consulServer';
-import { type Workbench, openWorkbench } from '../support/workbench';
+import { startConsul } from '../programs/consul/server';
+import type { RunningConsul } from '../programs/consul/server';
+import { type Workbench, openWorkbench } from '../support/editor/workbench';
 
 const VIEW = 'Clusters';
 

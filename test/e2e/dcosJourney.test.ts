@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { DcosMock } from '../standins/dcos/contract';
-import { startDcosWithBackups } from '../support/dcos/dcosWindow';
-import { type Workbench, openWorkbench } from '../support/workbench';
+import type { DcosMock } from '../mocks/dcos/contract';
+import { startDcosWithBackups } from '../support/editor/dcosWindow';
+import { type Workbench, openWorkbench } from '../support/editor/workbench';
 
 const VIEW = 'Clusters';
 

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ensureGpg } from '../../src/sandbox/parts/gpg';
-import { run } from '../../src/sandbox/parts/processes';
-import { waitFor } from '../../src/sandbox/parts/wait';
+import { ensureGpg } from '../programs/tools/gpg';
+import { run } from '../programs/processes';
+import { waitFor } from '../programs/wait';
 import { fixture } from '../support/snapshots/fixtures';
 import { tarWith } from '../support/snapshots/swarm';
 import { KEY, certificate, ucpArchive, ucpMembers } from '../support/snapshots/ucp';
-import { type Theme, type Workbench, openWorkbench } from '../support/workbench';
+import { type Theme, type Workbench, openWorkbench } from '../support/editor/workbench';
 
 const EXPLORER = 'Files Explorer';
 const UCP_EDITOR = 'UCP or MKE Backup';

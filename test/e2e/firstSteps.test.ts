@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../../src/sandbox/parts/consulServer';
-import type { RunningConsul } from '../../src/sandbox/parts/consulServer';
-import { waitFor } from '../../src/sandbox/parts/wait';
+import { startConsul } from '../programs/consul/server';
+import type { RunningConsul } from '../programs/consul/server';
+import { waitFor } from '../programs/wait';
 import { startFaultProxy } from '../support/faultProxy';
-import { type Workbench, openWorkbench } from '../support/workbench';
+import { type Workbench, openWorkbench } from '../support/editor/workbench';
 
 const VIEW = 'Clusters';
 

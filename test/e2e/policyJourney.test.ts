@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { readFile, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { applyEdits, modify } from 'jsonc-parser';
-import { startConsul } from '../../src/sandbox/parts/consulServer';
-import type { RunningConsul } from '../../src/sandbox/parts/consulServer';
-import { plainEnvironment, startProcess } from '../../src/sandbox/parts/processes';
-import { waitFor } from '../../src/sandbox/parts/wait';
-import { isolatedEnvironment } from '../support/isolation';
-import { type Workbench, openWorkbench } from '../support/workbench';
+import { startConsul } from '../programs/consul/server';
+import type { RunningConsul } from '../programs/consul/server';
+import { plainEnvironment, startProcess } from '../programs/processes';
+import { waitFor } from '../programs/wait';
+import { isolatedEnvironment } from '../support/machines/isolation';
+import { type Workbench, openWorkbench } from '../support/editor/workbench';
 
 const VIEW = 'Clusters';
 const CONFIG = 'cluster-backup.jsonc';

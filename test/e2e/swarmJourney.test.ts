@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { readFile, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { applyEdits, modify } from 'jsonc-parser';
-import { startEngine } from '../../src/sandbox/parts/dockerEngine';
-import type { RunningEngine } from '../../src/sandbox/parts/dockerEngine';
+import { startEngine } from '../programs/docker/engine';
+import type { RunningEngine } from '../programs/docker/engine';
 import { startShop } from '../support/swarm/shopWindow';
-import { type Workbench, openWorkbench } from '../support/workbench';
+import { type Workbench, openWorkbench } from '../support/editor/workbench';
 
 const VIEW = 'Clusters';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startEngine } from '../../src/sandbox/parts/dockerEngine';
-import type { RunningEngine } from '../../src/sandbox/parts/dockerEngine';
-import { installUcp } from '../standins/ucp/image';
-import { type Workbench, openWorkbench } from '../support/workbench';
+import { startEngine } from '../programs/docker/engine';
+import type { RunningEngine } from '../programs/docker/engine';
+import { installUcp } from '../mocks/ucp/image';
+import { type Workbench, openWorkbench } from '../support/editor/workbench';
 
 const VIEW = 'Clusters';
 

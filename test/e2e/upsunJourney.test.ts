@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startUpsunWindow } from '../support/upsun/upsunWindow';
-import type { UpsunWindow } from '../support/upsun/upsunWindow';
-import type { Workbench } from '../support/workbench';
+import { startUpsunWindow } from '../support/editor/upsunWindow';
+import type { UpsunWindow } from '../support/editor/upsunWindow';
+import type { Workbench } from '../support/editor/workbench';
 
 const VIEW = 'Clusters';
 const PLAN = { name: 'Restore plan: shop' };

@@ -1,9 +1,9 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runTests } from '@vscode/test-electron';
-import { bareSettings } from '../../src/sandbox/parts/codeServer';
-import { repositoryRoot, temporaryFolder } from '../../src/sandbox/parts/folders';
-import { windowEnvironment } from '../support/isolation';
+import { bareSettings } from '../programs/editor/codeServer';
+import { repositoryRoot, temporaryFolder } from '../programs/folders';
+import { windowEnvironment } from '../support/machines/isolation';
 import type { TestCounts } from '../support/reporter';
 import { type Suite, runSuites } from './suites';
 

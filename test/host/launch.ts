@@ -1,10 +1,10 @@
 import { cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { serveVSCode } from '../../src/sandbox/parts/codeServer';
-import { exists, repositoryRoot, temporaryFolder } from '../../src/sandbox/parts/folders';
-import { closeBrowser, sharedBrowser } from '../support/browser';
-import { windowEnvironment } from '../support/isolation';
+import { serveVSCode } from '../programs/editor/codeServer';
+import { exists, repositoryRoot, temporaryFolder } from '../programs/folders';
+import { closeBrowser, sharedBrowser } from '../support/pages/browser';
+import { windowEnvironment } from '../support/machines/isolation';
 import { type TestCounts, recordFailure, emptyCounts } from '../support/reporter';
 import { type Suite, runSuites } from './suites';
 

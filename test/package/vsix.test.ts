@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { access, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { repositoryRoot, temporaryFolder } from '../../src/sandbox/parts/folders';
-import { run } from '../../src/sandbox/parts/processes';
-import { packagedExtension } from '../support/workbench';
+import { repositoryRoot, temporaryFolder } from '../programs/folders';
+import { run } from '../programs/processes';
+import { packagedExtension } from '../support/editor/workbench';
 import { namesInZip } from '../support/zip';
 
 const mostBytes = 2 * 1024 * 1024;

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { removeOnExit } from '../../src/sandbox/parts/cleanup';
-import { asWindowsPath, ensureWindowsNode } from '../../src/sandbox/parts/windowsNode';
+import { removeOnExit } from '../programs/cleanup';
+import { asWindowsPath, ensureWindowsNode } from '../programs/tools/windowsNode';
 
 export interface Outcome {
   code: number;

@@ -2,19 +2,19 @@ import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createOperations } from '../../src/app/operations';
 import type { Manifest } from '../../src/core/model';
-import { startConsul } from '../../src/sandbox/parts/consulServer';
-import { startEngine } from '../../src/sandbox/parts/dockerEngine';
-import { repositoryRoot } from '../../src/sandbox/parts/folders';
-import { seed } from '../../src/sandbox/seed';
-import { startDcosMockCluster, startUpsunMockCluster } from '../../src/sandbox/standIns';
+import { startConsul } from '../programs/consul/server';
+import { startEngine } from '../programs/docker/engine';
+import { repositoryRoot } from '../programs/folders';
+import { seed } from '../sandbox/seed';
+import { startDcosMockCluster, startUpsunMockCluster } from '../sandbox/mockClusters';
 import { openFolderVault } from '../../src/vault/folderVault';
 import { clusterAt, createTestFolders, silentLog } from '../integration/operations/support';
 import type { TestFolders } from '../integration/operations/support';
-import { installUcp } from '../standins/ucp/image';
-import { closeBrowser } from './browser';
+import { installUcp } from '../mocks/ucp/image';
+import { closeBrowser } from './pages/browser';
 import { startShop } from './swarm/shopWindow';
-import { type Workbench, openWorkbench } from './workbench';
-import { expectStored } from './made';
+import { type Workbench, openWorkbench } from './editor/workbench';
+import { expectStored } from './expectResult';
 
 // Takes the pictures of the documentation from the packaged extension: `node out/test/support/pictures.js [consul …]`.
 

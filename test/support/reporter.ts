@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import Mocha from 'mocha';
-import { MissingPart } from '../../src/sandbox/parts/missing';
+import { MissingPart } from '../programs/missingPart';
 
 /** The result of a test run, in the same format for every kind of run. */
 export interface TestCounts {

@@ -11,10 +11,10 @@ import { referencedVariables } from '../../core/config/secrets';
 import { secretNeeds, webhookNeeds } from '../../core/config/secretNeeds';
 import type { SecretLookup, SecretNeed } from '../../core/config/secrets';
 import { toErrorInfo } from '../../core/errors';
-import { policyKey } from '../../core/policy/effective';
+import { policyKey } from '../../core/policy/effectivePolicy';
 import type { Log, SystemDefinition } from '../../core/ports';
 import { systemById, systems } from '../../systems/registry';
-import { readConfigFile, readConfigText } from '../configFiles';
+import { readConfigFile, readConfigText } from '../config/configFiles';
 
 export interface AgentConfigurationOptions {
   /** Returns the absolute paths of the current configuration files. */

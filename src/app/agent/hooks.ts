@@ -7,12 +7,12 @@ import type { Hook } from '../../core/config/policy';
 import { webhookNeed } from '../../core/config/secretNeeds';
 import type { SecretLookup } from '../../core/config/secrets';
 import { isCancellation, toErrorInfo } from '../../core/errors';
-import { withLinkedSignal } from '../../core/ownSignal';
+import { withLinkedSignal } from '../../core/util/linkedSignal';
 import type { Log } from '../../core/ports';
 import { addInterval, parseInterval } from '../../core/retention/interval';
 import { messageText } from '../../text/escape';
 import type { AgentConfiguration } from './agentConfiguration';
-import { runHookCommand } from './command';
+import { runHookCommand } from './hookCommand';
 import { NotificationQueues, callWebhook } from './webhook';
 
 export interface HooksOptions {

@@ -1,11 +1,11 @@
 import { Readable } from 'node:stream';
-import { defined } from '../../core/defined';
+import { defined } from '../../core/util/defined';
 import type { AgentEvent } from '../../core/agent/ports';
-import { agentErrors } from '../../core/agent/problem';
+import { agentErrors } from '../../core/agent/clusterProblem';
 import { isClusterBackupError, throwIfCancelled } from '../../core/errors';
 import { VERSION } from '../../core/version';
 import { messageText } from '../../text/escape';
-import { HttpClient, HttpStatusError } from '../../systems/shared/http';
+import { HttpClient, HttpStatusError } from '../../systems/shared/http/client';
 
 /** Returns the body of a webhook request. It is a documented interface (docs/agent.md). */
 export function webhookBody(event: AgentEvent): string {

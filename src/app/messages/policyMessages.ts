@@ -1,11 +1,11 @@
 import * as z from 'zod';
 import { policySchema } from '../../core/config/policy';
 import type { CopyTarget } from '../../core/config/policy';
-import type { EditedPolicy, SetIn } from '../../core/config/policyText';
+import type { EditedPolicy, SetIn } from '../../core/config/editPolicy';
 import type { PlanLine } from '../../core/plan';
 import type { PolicyBackup } from '../../core/policy/policyBackup';
 import type { RetentionSettings } from '../../core/retention/settings';
-import type { ShownProblem } from './problemShown';
+import type { ShownProblem } from './shownProblem';
 
 export interface NamedBackup extends PolicyBackup {
   label?: string;

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { defined } from '../../core/defined';
+import { defined } from '../../core/util/defined';
 import { errorTable } from '../../core/errors';
 import type { Activity } from '../../core/operations/activity';
 import type { ProgressUpdate } from '../../core/ports';

@@ -2,9 +2,9 @@ import { createHash } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { writeFileAtomic } from '../../vault/patient';
-import { readSmallText } from '../../vault/smallFile';
-import type { KnownVaults } from '../../vault/mark';
+import { writeFileAtomic } from '../../vault/fs/retryingFs';
+import { readSmallText } from '../../vault/fs/smallFile';
+import type { KnownVaults } from '../../vault/vaultIdentity';
 
 const schema = z.object({ version: z.literal(1), folder: z.string(), vaults: z.array(z.string()) });
 /** Several disks may be mounted at the same folder in turn. This many are remembered. */

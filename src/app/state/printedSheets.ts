@@ -2,9 +2,9 @@ import { createHash } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { stableSheetText, type RecoverySheetCluster } from '../../core/recoverySheet';
-import { writeFileAtomic } from '../../vault/patient';
-import { readSmallText } from '../../vault/smallFile';
+import { stableSheetText, type RecoverySheetCluster } from '../../core/recovery/recoverySheet';
+import { writeFileAtomic } from '../../vault/fs/retryingFs';
+import { readSmallText } from '../../vault/fs/smallFile';
 
 const schema = z.object({
   version: z.literal(1),

@@ -2,7 +2,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { toErrorInfo } from '../../core/errors';
 import type { CheckerData, CheckerReply, CheckerRequest } from '../messages/workerMessages';
 import { formatById } from '../../systems/formats';
-import { autoDetectingFormat } from '../../systems/byBytes';
+import { autoDetectingFormat } from '../../systems/formatDetection';
 
 // Verifies one backup while another thread hashes, encrypts and writes the same bytes.
 

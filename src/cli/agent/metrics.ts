@@ -1,5 +1,5 @@
 import type { AgentClusterState } from '../../core/agent/ports';
-import { locationText } from '../../core/copyAddress';
+import { locationText } from '../../core/copies/copyAddress';
 import { VERSION } from '../../core/version';
 import { SEVERITY, worstState, type ReportedState } from './readiness';
 

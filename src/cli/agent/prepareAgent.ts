@@ -4,14 +4,14 @@ import { createAgentWork } from '../../app/agent/agentWork';
 import { createHooks } from '../../app/agent/hooks';
 import type { AgentCluster, AgentParts } from '../../core/agent/ports';
 import { configErrors } from '../../core/config/configErrors';
-import { untilCancelled } from '../../core/untilCancelled';
-import { FileLimitError, withFileTimeout } from '../../vault/smallFile';
+import { untilCancelled } from '../../core/util/untilCancelled';
+import { FileLimitError, withFileTimeout } from '../../vault/fs/smallFile';
 import type { Cli } from '../cli';
 import { createSecretLookup } from '../secrets';
 import { systemClock } from '../../app/agent/systemClock';
 import type { RunnerKind } from '../../vault/runners';
 import type { Clock, Log } from '../../core/ports';
-import type { Output } from '../output';
+import type { Output } from '../terminal/output';
 
 export interface PreparedAgent {
   /** @param runner recorded in the vault, for `doctor` */

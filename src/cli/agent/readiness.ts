@@ -1,6 +1,6 @@
 import type { AgentState } from '../../core/agent/ports';
 import type { ClusterConfig } from '../../core/config/parse';
-import type { Check } from '../check';
+import type { Check } from '../doctor/check';
 
 const CHECK_INTERVAL_MS = 5 * 60_000;
 /** An older result is ignored, e.g. because the next check hangs on a disconnected share. */

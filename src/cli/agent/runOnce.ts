@@ -1,5 +1,5 @@
 import { createAgent } from '../../core/agent/agent';
-import { agentErrors } from '../../core/agent/problem';
+import { agentErrors } from '../../core/agent/clusterProblem';
 import type { AgentEvent, AgentState } from '../../core/agent/ports';
 import { throwIfCancelled } from '../../core/errors';
 import type { Cli } from '../cli';

@@ -1,13 +1,13 @@
 import { createServer } from 'node:http';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { agentErrors } from '../../core/agent/problem';
+import { agentErrors } from '../../core/agent/clusterProblem';
 import type { ReportedState, Readiness } from './readiness';
 import type { Clock, Log } from '../../core/ports';
-import { listenAddressText, isHostAllowed } from './listen';
-import type { ListenAddress } from './listen';
+import { listenAddressText, isHostAllowed } from './listenAddress';
+import type { ListenAddress } from './listenAddress';
 import type { AgentState } from '../../core/agent/ports';
-import { locationText } from '../../core/copyAddress';
+import { locationText } from '../../core/copies/copyAddress';
 
 export interface ServerOptions {
   listen: ListenAddress;

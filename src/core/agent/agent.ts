@@ -1,14 +1,14 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
-import { defined } from '../defined';
+import { defined } from '../util/defined';
 import { toErrorInfo } from '../errors';
 import { BackgroundQueue } from './backgroundQueue';
-import { VerificationQueue } from './checkLane';
-import { ClusterRunner } from './clusterRun';
-import type { StopSignals } from './clusterRun';
+import { VerificationQueue } from './verificationQueue';
+import { ClusterRunner } from './clusterRunner';
+import type { StopSignals } from './clusterRunner';
 import { CopyQueues } from './copyQueues';
-import type { Failure } from './noticeBook';
-import { RunSlots } from './places';
+import type { Failure } from './clusterNotifier';
+import { RunSlots } from './runSlots';
 import type { Agent, AgentCluster, AgentEvent, AgentParts, AgentState } from './ports';
 import { failureOf } from './runs';
 

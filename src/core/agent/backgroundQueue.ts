@@ -1,9 +1,9 @@
 import { RetryTimer, firstRetryDelay, retryDelay } from './backOff';
-import type { ClusterRunner } from './clusterRun';
-import type { Failure } from './noticeBook';
+import type { ClusterRunner } from './clusterRunner';
+import type { Failure } from './clusterNotifier';
 import type { AgentCluster, AgentParts } from './ports';
 import { failureOf } from './runs';
-import { StallGuard } from './silence';
+import { StallGuard } from './stallGuard';
 
 /** Work that runs in parallel with the backups and never delays them. */
 export interface BackgroundJob {

@@ -1,7 +1,7 @@
-import { defined } from '../defined';
-import { locationText } from '../copyAddress';
+import { defined } from '../util/defined';
+import { locationText } from '../copies/copyAddress';
 import { BackgroundQueue } from './backgroundQueue';
-import type { ClusterRunner } from './clusterRun';
+import type { ClusterRunner } from './clusterRunner';
 import type { AgentCluster, AgentClusterState, AgentParts } from './ports';
 
 /** One queue for each copy location, so that an unreachable location delays no other. */

@@ -1,7 +1,7 @@
 import type { ErrorCategory } from '../errors';
 import type { PolicyBackup } from '../policy/policyBackup';
-import { backupDueOf } from '../schedule/planned';
-import type { BackupDue } from '../schedule/planned';
+import { backupDueOf } from '../schedule/backupDue';
+import type { BackupDue } from '../schedule/backupDue';
 import { BackupAttempts } from './backOff';
 import type { AgentCluster } from './ports';
 

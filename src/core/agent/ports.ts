@@ -1,10 +1,10 @@
 import type { PolicyConfig } from '../config/policy';
 import type { ErrorInfo } from '../errors';
 import type { Verification } from '../model';
-import type { PruneResult } from '../operations/prune';
+import type { PruneResult } from '../operations/prune/prune';
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { RetentionStop } from '../retention/guards';
-import type { PolicyStatus } from '../policy/standing';
+import type { PolicyStatus } from '../policy/policyStatus';
 import type { Clock, Log } from '../ports';
 
 /** A cluster that the agent manages. */

@@ -1,14 +1,14 @@
 import type { PolicyConfig } from '../config/policy';
 import { toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
-import { withLinkedSignal } from '../ownSignal';
+import { withLinkedSignal } from '../util/linkedSignal';
 import type { RetentionStop } from '../retention/guards';
-import type { BackupDue } from '../schedule/planned';
+import type { BackupDue } from '../schedule/backupDue';
 import { RetryTimer, firstRetryDelay, retryDelay } from './backOff';
-import type { Failure, ClusterNotice, ClusterNotifier } from './noticeBook';
-import type { RunSlot } from './places';
+import type { Failure, ClusterNotice, ClusterNotifier } from './clusterNotifier';
+import type { RunSlot } from './runSlots';
 import type { AgentCluster, AgentClusterState, AgentEvent, AgentParts } from './ports';
-import type { RunProgress, StallGuard } from './silence';
+import type { RunProgress, StallGuard } from './stallGuard';
 
 /** The result of one scheduled run. */
 export interface BackupRunResult {

@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import { defined } from '../defined';
+import { defined } from '../util/defined';
 import type { SystemDefinition } from '../ports';
 import { intervalProblem } from '../retention/interval';
 import { policyProblems } from '../retention/settings';
-import { isTimeZone } from '../retention/zone';
+import { isTimeZone } from '../retention/timeZone';
 import { secretReferenceSchema } from './secrets';
 
 /** `30s`, `5m`, `2h`, `1d`, `1w`, `1M`, `1y`. */

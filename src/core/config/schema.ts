@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { defined } from '../defined';
-import { parseCopyAddress } from '../copyAddress';
+import { defined } from '../util/defined';
+import { parseCopyAddress } from '../copies/copyAddress';
 import { CLUSTER_NAME_PATTERN } from '../model';
 import type { SystemDefinition } from '../ports';
 import { folderProblem } from './folderProblem';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { defined } from '../defined';
+import { defined } from '../util/defined';
 import { decodeText } from './textFile';
 
 /** A secret that a cluster needs, and where it comes from. */

@@ -1,5 +1,5 @@
 import { setImmediate as turn } from 'node:timers/promises';
-import { defined } from '../defined';
+import { defined } from '../util/defined';
 import type {
   Contents,
   ContentsEntry,

@@ -1,5 +1,5 @@
 import { coreErrors } from '../errors';
-import type { ClusterParts } from '../operations/context';
+import type { ClusterParts } from '../operations/clusterParts';
 import type { Contents, RunContext, EncryptedTempFile } from '../ports';
 import { openContentsReader } from './openReader';
 

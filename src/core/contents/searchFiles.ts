@@ -1,4 +1,4 @@
-import { defined } from '../defined';
+import { defined } from '../util/defined';
 import { throwIfCancelled } from '../errors';
 import type {
   Contents,
@@ -8,7 +8,7 @@ import type {
   ReadRange,
   ContentsObject,
 } from '../ports';
-import { PRIVATE_KEY_MARK, MAX_FILE_BYTES } from './notes';
+import { PRIVATE_KEY_MARK, MAX_FILE_BYTES } from './objectRecords';
 import type { SearchMatch, SearchQuery } from './search';
 
 export const FILE_BLOCK_BYTES = 256 * 1024;

@@ -1,6 +1,6 @@
 import { throwIfCancelled } from '../errors';
 import type { Contents, ContentsQuery } from '../ports';
-import { formatValue } from './layOut';
+import { formatValue } from './formatValue';
 
 /** An object for sharing, with its text or its bytes. It has neither if it is too large. */
 export interface SharedObject {

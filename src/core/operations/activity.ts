@@ -1,6 +1,6 @@
 import { ulid } from 'ulid';
-import { defined } from '../defined';
-import { redact } from '../redact';
+import { defined } from '../util/defined';
+import { redact } from '../util/redact';
 import { toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
 import type { Log, ProgressUpdate, RunContext } from '../ports';

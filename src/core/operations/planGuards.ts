@@ -1,4 +1,4 @@
-import { defined } from '../defined';
+import { defined } from '../util/defined';
 import { coreErrors } from '../errors';
 import type { AnyPlan, PlanLine } from '../plan';
 

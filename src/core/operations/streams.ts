@@ -2,7 +2,7 @@ import { PassThrough, Readable, pipeline } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { throwIfCancelled } from '../errors';
 import type { VaultWriter } from '../ports';
-import type { StoredSource } from './source';
+import type { StoredSource } from './storedSource';
 
 /**
  * Writes a stream to a vault with back-pressure. A cancellation ends it between two chunks.

@@ -1,4 +1,4 @@
-import { defined } from '../defined';
+import { defined } from '../util/defined';
 import type { CopyTarget } from '../config/policy';
 import type { PolicyBackup } from './policyBackup';
 

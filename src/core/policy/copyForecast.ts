@@ -1,7 +1,7 @@
 import type { CopyTarget, VaultRetention } from '../config/policy';
 import { forecastVault, presentInVault, storageOver } from '../retention/forecastVault';
 import { isUsable } from '../retention/guards';
-import type { ScheduleSettings } from '../schedule/moments';
+import type { ScheduleSettings } from '../schedule/scheduledTimes';
 import type { PolicyBackup } from './policyBackup';
 
 /** The current and future copies at a location, according to the vault's records. */

@@ -1,4 +1,4 @@
-import { defined } from '../defined';
+import { defined } from '../util/defined';
 import type { Backup } from '../model';
 
 /** The facts about a backup that a policy needs. Plain data. */

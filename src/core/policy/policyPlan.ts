@@ -1,11 +1,11 @@
 import { policyErrors } from '../config/policy';
 import { configErrors } from '../config/configErrors';
-import { editPolicy, parsePolicy, readPolicy } from '../config/policyText';
-import type { EditedPolicy } from '../config/policyText';
+import { editPolicy, parsePolicy, readPolicy } from '../config/editPolicy';
+import type { EditedPolicy } from '../config/editPolicy';
 import type { PlanLine } from '../plan';
 import type { SystemDefinition } from '../ports';
 import { policyProblems, retentionPolicyOf } from '../retention/settings';
-import { effectivePolicy, prunableNow } from './effective';
+import { effectivePolicy, prunableNow } from './effectivePolicy';
 import type { PolicyBackup } from './policyBackup';
 
 /** A change of a cluster's policy, before it is written. */

@@ -9,7 +9,7 @@ import type {
   ChangeResult,
 } from '../model';
 import type { CachedReads, PlannedChange, RestorePlanItem } from '../plan';
-import type { Recovery } from '../recovery';
+import type { Recovery } from '../recovery/quorumRecovery';
 import type { BackupPlan, BackupRequest, BackupSource } from './backup';
 import type { HostedBackups, HostedRetention } from './hosted';
 import type { RunContext } from './run';

@@ -1,9 +1,9 @@
 import type { VaultRetention } from '../config/policy';
 import type { PolicyBackup } from '../policy/policyBackup';
-import { createDateFormatter } from './decideWords';
+import { createDateFormatter } from './dateText';
 import { pruneStopOf } from './guards';
-import { applyPolicy } from './judge';
-import type { KeepReasons } from './judge';
+import { applyPolicy } from './applyPolicy';
+import type { KeepReasons } from './applyPolicy';
 import { sortedByAge } from './order';
 import type { RetentionStop } from './guards';
 

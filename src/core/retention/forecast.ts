@@ -1,7 +1,7 @@
-import { computeLifetimes } from './course';
-import type { ForecastEntry, ForecastBackup } from './course';
+import { computeLifetimes } from './lifetimes';
+import type { ForecastEntry, ForecastBackup } from './lifetimes';
 import { addInterval, compareIntervals } from './interval';
-import { validSchedules } from './rule';
+import { validSchedules } from './scheduleRule';
 import type { RetainedBackup, RetentionPolicy, ExistingBackup } from './settings';
 
 /**

@@ -1,9 +1,9 @@
 import type { PolicyBackup } from '../policy/policyBackup';
-import type { ScheduleSettings } from '../schedule/moments';
-import { scheduledTimesFor } from '../schedule/moments';
-import { backupDueOf } from '../schedule/planned';
-import { computeLifetimes } from './course';
-import type { ForecastEntry, ForecastPeriod, ForecastBackup } from './course';
+import type { ScheduleSettings } from '../schedule/scheduledTimes';
+import { scheduledTimesFor } from '../schedule/scheduledTimes';
+import { backupDueOf } from '../schedule/backupDue';
+import { computeLifetimes } from './lifetimes';
+import type { ForecastEntry, ForecastPeriod, ForecastBackup } from './lifetimes';
 
 import type { VaultRetention } from '../config/policy';
 import { isUsable } from './guards';

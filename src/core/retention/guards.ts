@@ -1,7 +1,7 @@
 import type { PlanLine } from '../plan';
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { VaultRetention } from '../config/policy';
-import type { DateFormatter } from './decideWords';
+import type { DateFormatter } from './dateText';
 
 /** By how many percent the newest backup may be smaller than the previous one, unless the policy sets it. */
 export const DEFAULT_SMALLER_BY_PERCENT = 50;

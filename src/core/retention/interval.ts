@@ -1,4 +1,4 @@
-import { fromWallTime, toWallTime } from './zone';
+import { fromWallTime, toWallTime } from './timeZone';
 
 /** `s` seconds, `m` minutes, `h` hours, `d` days, `w` weeks, `M` months, `y` years. */
 export type IntervalUnit = 's' | 'm' | 'h' | 'd' | 'w' | 'M' | 'y';

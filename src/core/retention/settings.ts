@@ -1,4 +1,4 @@
-import { defined } from '../defined';
+import { defined } from '../util/defined';
 import type { PlanLine } from '../plan';
 import { intervalProblem } from './interval';
 import type { StorageKind } from './interval';

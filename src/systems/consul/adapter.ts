@@ -1,19 +1,24 @@
-import { defined } from '../../core/defined';
+import { defined } from '../../core/util/defined';
 import type { Inventory } from '../../core/model';
 import type { ConnectedCluster, ItemisedAdapter, RunContext, WholeAdapter } from '../../core/ports';
-import type { Recovery } from '../../core/recovery';
+import type { Recovery } from '../../core/recovery/quorumRecovery';
 import { truncatedListText } from '../../text/figures';
 import { startBackup } from './backup';
-import { compareRestored } from './checkRestored';
-import { loadHttpSettings, resolveTarget, type ConsulTarget, type Environment } from './connection';
-import { ConsulClient } from './http';
+import { compareRestored } from './restore/checkRestored';
+import {
+  loadHttpSettings,
+  resolveTarget,
+  type ConsulTarget,
+  type Environment,
+} from './api/connection';
+import { ConsulClient } from './api/client';
 import { countClusterObjects, toInventory } from './inventory';
-import { KeyValueDigests } from './keyValues';
+import { KeyValueDigests } from './restore/keyValueDigests';
 import { readRecovery } from './recovery';
-import { servicesWithoutAgent, sendRestore } from './restore';
-import { restorePlanItems, readTargetState } from './restorePlan';
+import { servicesWithoutAgent, sendRestore } from './restore/restoreSnapshot';
+import { restorePlanItems, readTargetState } from './restore/restorePlan';
 import { readStatus } from './status';
-import { ObjectRestore } from './takeBack';
+import { ObjectRestore } from './restore/restoreObjects';
 
 /** Creates the adapter for Consul's HTTP API. It reads the same environment variables as the Consul CLI. */
 export const createConsulAdapter = (cluster: ConnectedCluster, env: Environment): WholeAdapter =>

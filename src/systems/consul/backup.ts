@@ -1,11 +1,11 @@
-import { defined } from '../../core/defined';
+import { defined } from '../../core/util/defined';
 import { coreErrors, hasCode } from '../../core/errors';
 import type { BackupRequest, BackupSource, RunContext } from '../../core/ports';
 import { remarkText, snapshotRemarks } from './snapshot/report';
-import type { HttpReply } from '../shared/http';
+import type { HttpReply } from '../shared/http/client';
 import { pauseFor } from '../shared/retry';
 import { consulErrors } from './errors';
-import type { ConsulClient } from './http';
+import type { ConsulClient } from './api/client';
 import { readSettledStatus, readStatus, type ConsulStatus } from './status';
 
 interface SnapshotResponse {

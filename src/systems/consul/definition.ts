@@ -7,7 +7,7 @@ import {
   isLocalAddress,
   parseAddress,
   DEFAULT_ADDRESS,
-} from './address';
+} from './api/address';
 import { consulFormatInfo } from './snapshot/format';
 import { shellWord } from '../../text/escape';
 
@@ -238,7 +238,7 @@ export const consul: SystemDefinition = {
   },
   manualRestoreSteps: (restore) =>
     manualRestoreSteps(consulConnectionSchema.parse(restore.connection), restore),
-  loadRehearsal: async () => (await import('./scratch')).startRehearsalSystem,
+  loadRehearsal: async () => (await import('./rehearsal')).startRehearsalSystem,
   load: async () => (await import('./adapter')).createConsulAdapter,
 };
 

@@ -1,9 +1,9 @@
 import { get } from 'node:http';
 import { get as getOverTls } from 'node:https';
-import { tryParse } from '../../core/failures';
+import { tryParse } from '../../core/util/failures';
 import type { FoundCluster } from '../../core/ports';
-import { addressText, DEFAULT_ADDRESS, originOf, parseAddress } from './address';
-import type { ConsulAddress } from './address';
+import { addressText, DEFAULT_ADDRESS, originOf, parseAddress } from './api/address';
+import type { ConsulAddress } from './api/address';
 
 /** Short, because a nearby agent responds immediately. */
 const PROBE_TIMEOUT_MS = 700;

@@ -1,11 +1,11 @@
-import { defined } from '../../core/defined';
+import { defined } from '../../core/util/defined';
 import type { ClusterBackupError } from '../../core/errors';
 import type { ClusterStatus, Inventory } from '../../core/model';
-import { mapLimited } from '../../vault/files';
+import { mapLimited } from '../../vault/fs/files';
 import { consulErrors } from './errors';
-import { unlessDenied } from './http';
-import type { ConsulClient, ListCount } from './http';
-import { servicesSchema, tokenSelfSchema } from './wire';
+import { unlessDenied } from './api/client';
+import type { ConsulClient, ListCount } from './api/client';
+import { servicesSchema, tokenSelfSchema } from './api/apiSchemas';
 
 /** Policies that can read everything: global-management, and since 1.16 builtin/global-read-only. */
 const READ_ALL_POLICY_IDS = new Set([

@@ -1,9 +1,9 @@
 import * as z from 'zod';
 import { coreErrors } from '../../core/errors';
-import type { Recovery, RecoveryStep } from '../../core/recovery';
+import type { Recovery, RecoveryStep } from '../../core/recovery/quorumRecovery';
 import { shellWord } from '../../text/escape';
 import { counted, listText } from '../../text/figures';
-import type { ConsulClient } from './http';
+import type { ConsulClient } from './api/client';
 import { readSettledStatus } from './status';
 
 const selfSchema = z.looseObject({

@@ -1,11 +1,11 @@
-import { defined } from '../../core/defined';
+import { defined } from '../../core/util/defined';
 import type { ClusterStatus, ServerStatus } from '../../core/model';
 import type { ClusterBackupError } from '../../core/errors';
 import { pauseFor } from '../shared/retry';
-import { targetWarnings } from './connection';
+import { targetWarnings } from './api/connection';
 import { consulErrors } from './errors';
-import { unlessDenied } from './http';
-import type { ConsulClient } from './http';
+import { unlessDenied } from './api/client';
+import type { ConsulClient } from './api/client';
 import {
   agentSelfSchema,
   autopilotHealthSchema,
@@ -13,8 +13,8 @@ import {
   leaderSchema,
   peersSchema,
   raftConfigurationSchema,
-} from './wire';
-import type { AutopilotHealth } from './wire';
+} from './api/apiSchemas';
+import type { AutopilotHealth } from './api/apiSchemas';
 
 /**
  * Without a leader, Consul delays requests that need one (here, to resolve the token) for seven seconds before it

@@ -1,9 +1,9 @@
 import type { ConnectedCluster, AdapterFolders, HostedAdapter } from '../../core/ports';
-import { DcosConnections } from './connections';
-import { exportGroups, readLiveObjectText } from './export';
-import { readMarathonContents } from './export';
-import { dcosHostedBackups } from './hosted';
-import { planDcosBackup } from './plans';
+import { DcosConnections } from './api/connections';
+import { exportGroups, readLiveObjectText } from './marathon/exportGroups';
+import { readMarathonContents } from './marathon/exportGroups';
+import { dcosHostedBackups } from './hosted/hostedBackups';
+import { planDcosBackup } from './hosted/plans';
 import { readDcosStatus, countInventory } from './status';
 
 /** Creates the adapter for DC/OS Enterprise: its backup service and Marathon. */

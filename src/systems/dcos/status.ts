@@ -1,11 +1,11 @@
-import { defined } from '../../core/defined';
+import { defined } from '../../core/util/defined';
 import { isCancellation, isClusterBackupError } from '../../core/errors';
 import type { ClusterStatus, Inventory } from '../../core/model';
 import type { RunContext } from '../../core/ports';
-import type { DcosApi, DcosRelease } from './api';
-import type { DcosConnections } from './connections';
-import { countGroups, readMarathonInfo } from './marathonFacts';
-import type { MarathonInfo } from './marathonFacts';
+import type { DcosApi, DcosRelease } from './api/dcosApi';
+import type { DcosConnections } from './api/connections';
+import { countGroups, readMarathonInfo } from './marathon/readStatus';
+import type { MarathonInfo } from './marathon/readStatus';
 
 /** A missing permission for Marathon is not a failure. A failed login is one. */
 const DENIED_CODE = 'dcos.denied';

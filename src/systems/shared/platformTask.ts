@@ -2,7 +2,7 @@ import type { ErrorOccurrence } from '../../core/errors';
 import { isCancellation, rewordError, hasCode, coreErrors } from '../../core/errors';
 import type { ProgressUpdate, RunContext } from '../../core/ports';
 import { capitalised, counted } from '../../text/figures';
-import { retryOnStatuses } from './jsonApi';
+import { retryOnStatuses } from './http/jsonApi';
 import { pauseFor } from './retry';
 
 /** How to poll the tasks of a platform. Times are in milliseconds. */

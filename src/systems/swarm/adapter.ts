@@ -8,7 +8,7 @@ import type {
   RunContext,
 } from '../../core/ports';
 import type { Environment, ReachedEngines } from '../shared/docker/cluster/engines';
-import { stoppedServiceWarnings } from '../shared/docker/cluster/heldServices';
+import { stoppedServiceWarnings } from '../shared/docker/cluster/stoppedServices';
 import { readJournals } from '../shared/docker/cluster/journal';
 import {
   isLeaderlessError,
@@ -19,18 +19,22 @@ import {
   describeInterruptedRuns as interruptedHere,
   resumeRuns as resumeHere,
 } from '../shared/docker/cluster/resume';
-import { nodesSchema, serviceSchema, swarmSchema } from '../shared/docker/cluster/wire';
+import { nodesSchema, serviceSchema, swarmSchema } from '../shared/docker/cluster/apiSchemas';
 import { readRecovery, runRecoveryStep } from '../shared/docker/recovery/recovery';
-import { startBackup } from './backup';
+import { startBackup } from './backup/startBackup';
 import { SwarmConnections } from './connections';
 import { interruptedReplacements, resumeReplacements } from './containers/replace';
-import { readClusterTree } from './contents';
+import { readClusterTree } from './clusterTree';
 import { swarm as definition } from './definition';
-import { readLiveText, readDefinitions } from './definitions';
-import { findAbandonedPauses, abandonedPauseText, resumeAbandonedPauses } from './pause/records';
-import { planBackupNotices } from './planLines';
-import { applyChanges } from './restore/application';
-import { planChanges } from './restore/plan';
+import { readLiveText, readDefinitions } from './readDefinitions';
+import {
+  findAbandonedPauses,
+  abandonedPauseText,
+  resumeAbandonedPauses,
+} from './pause/pauseRecords';
+import { planBackupNotices } from './backup/planNotices';
+import { applyChanges } from './restore/apply/restoreRun';
+import { planChanges } from './restore/plan/planChanges';
 
 /** Creates the adapter for Docker Swarm, which uses the Engine API and Docker's own environment variables. */
 export function createSwarmAdapter(

@@ -1,7 +1,7 @@
 import type { ConnectedCluster, EncryptedTempFile } from '../../core/ports';
 import { ClusterEngines, type Environment } from '../shared/docker/cluster/engines';
 import { swarmConnectionSchema, type SwarmConnection } from './definition';
-import { VOLUME_RETRY_DELAYS_MS } from './retries';
+import { VOLUME_RETRY_DELAYS_MS } from './backup/retries';
 
 /** The engines of a swarm cluster, and its other connection settings. */
 export class SwarmConnections extends ClusterEngines {

@@ -7,12 +7,12 @@ import {
   engineEntries,
   enginesField,
   dockerConnectionWarnings,
-} from '../shared/docker/engine/fields';
+} from '../shared/docker/engine/connectionFields';
 import { swarmSetup } from '../shared/docker/setup';
 import { nameField } from '../shared/tar/tarHeaders';
 import { DEFINITION_KINDS, MANIFEST_MEMBER, SWARM_EXTENSION } from './archive/layout';
-import { swarmManualRestoreSteps } from './byHand';
-import { dumpsField } from './dumps/commands';
+import { swarmManualRestoreSteps } from './restore/manualRestore';
+import { dumpsField } from './dumps/dumpCommands';
 
 /** The file format of swarm backups. See layout.ts. */
 const swarmFiles: FormatInfo = {
@@ -175,7 +175,7 @@ export const swarm: SystemDefinition = {
   setup: swarmSetup,
   find: async (env) => (await import('../shared/docker/find')).findEngines(env),
   manualRestoreSteps: swarmManualRestoreSteps,
-  loadRehearsal: async () => (await import('./scratch')).startRehearsalSystem,
+  loadRehearsal: async () => (await import('./rehearsal/localEngine')).startRehearsalSystem,
   rehearsalHostSchema: dockerConnectionFields.host.describe(
     "Address of a Docker engine for a swarm's rehearsals, as a cluster's `host`. It must not be in a swarm or have volumes, and " +
       'is empty again afterwards. Default: an engine that is started here.',

@@ -1,5 +1,5 @@
 import type { ReachedEngines } from '../shared/docker/cluster/engines';
-import { tasksSchema } from '../shared/docker/cluster/wire';
+import { tasksSchema } from '../shared/docker/cluster/apiSchemas';
 import type { DockerEngine } from '../shared/docker/engine/engine';
 import { textAt } from './archive/jsonValues';
 import type { Definition } from './archive/layout';

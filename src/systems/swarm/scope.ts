@@ -2,7 +2,7 @@ import { coreErrors } from '../../core/errors';
 import type { BackupScope, ItemSelector } from '../../core/model';
 import { listText } from '../../text/figures';
 import { swarmErrors } from '../shared/docker/cluster/errors';
-import { serviceSchema } from '../shared/docker/cluster/wire';
+import { serviceSchema } from '../shared/docker/cluster/apiSchemas';
 import { textAt } from './archive/jsonValues';
 import type { Definition, DefinitionKind, SwarmManifest } from './archive/layout';
 import { bindMountNotes, unsavedBindMounts } from './containers/facts';

@@ -1,5 +1,5 @@
 import { pathName } from '../../core/contents/pathName';
-import { defined } from '../../core/defined';
+import { defined } from '../../core/util/defined';
 import { missingObjectsText } from '../../core/model';
 import type { Description, Inspector, ReadBackup, SnapshotReport } from '../../core/ports';
 import { applicableEntries } from '../../core/sheet';

@@ -1,5 +1,5 @@
-import { defined } from '../../core/defined';
-import { containersSchema } from '../shared/docker/cluster/wire';
+import { defined } from '../../core/util/defined';
+import { containersSchema } from '../shared/docker/cluster/apiSchemas';
 import type { DockerEngine } from '../shared/docker/engine/engine';
 import type { Definition, SwarmManifest } from './archive/layout';
 import type { EngineOf } from './volumes';

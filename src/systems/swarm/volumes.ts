@@ -8,12 +8,12 @@ import {
   tasksSchema,
   volumeSchema,
   type SwarmService,
-} from '../shared/docker/cluster/wire';
+} from '../shared/docker/cluster/apiSchemas';
 import type { DockerEngine } from '../shared/docker/engine/engine';
 import { definitionId, type Definition } from './archive/layout';
 import type { SwarmConnections } from './connections';
-import { engineNodeName, type ClusterDefinitions } from './definitions';
-import { retryEach } from './retries';
+import { engineNodeName, type ClusterDefinitions } from './readDefinitions';
+import { retryEach } from './backup/retries';
 
 /** Returns the engine that stores a volume. */
 export type EngineOf = (volume: Definition) => DockerEngine;

@@ -1,21 +1,21 @@
-import { defined } from '../../core/defined';
+import { defined } from '../../core/util/defined';
 import type { ClusterStatus, Inventory } from '../../core/model';
 import type { AdapterFolders, ConnectedCluster, RunContext, WholeAdapter } from '../../core/ports';
 import { capitalised } from '../../text/figures';
 import type { Environment } from '../shared/docker/cluster/engines';
 import { swarmHealth } from '../shared/docker/cluster/nodes';
-import { startUcpBackup } from './backup';
-import { planUcpBackup } from './backupPlan';
-import { checkRestored } from './checkRestored';
-import { UcpConnections } from './connections';
+import { startUcpBackup } from './startBackup';
+import { planUcpBackup } from './planBackup';
+import { checkRestored } from './restore/checkRestored';
+import { UcpConnections } from './api/connections';
 import { readUcpContents } from './contents';
 import { ucp } from './definition';
-import { ucpHostedBackups } from './hosted';
+import { ucpHostedBackups } from './hosted/hostedBackups';
 import { volumesSchema } from './installed';
-import { describeInterruptedRuns, cleanUpInterruptedRuns } from './leftovers';
+import { describeInterruptedRuns, cleanUpInterruptedRuns } from './container/leftovers';
 import { backupCandidates, findManagerProblem, readManagers, type UcpManagers } from './managers';
 import { readUcpRecovery, takeUcpRecoveryStep } from './recovery';
-import { planUcpRestore, restoreUcp } from './restore';
+import { planUcpRestore, restoreUcp } from './restore/restore';
 import { resolveUcpVersion } from './versions';
 
 /**

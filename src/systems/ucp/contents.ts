@@ -1,7 +1,7 @@
-import { defined } from '../../core/defined';
+import { defined } from '../../core/util/defined';
 import type { ContentsGroup, ContentsItem } from '../../core/model';
 import type { RunContext } from '../../core/ports';
-import type { UcpConnections } from './connections';
+import type { UcpConnections } from './api/connections';
 import { backupCandidates, findManagerProblem, readManagers } from './managers';
 import type { UcpManager } from './managers';
 

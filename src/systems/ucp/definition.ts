@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { secretReferenceSchema } from '../../core/config/secrets';
-import { defined } from '../../core/defined';
+import { defined } from '../../core/util/defined';
 import type {
   FormatInfo,
   ManualRestore,
@@ -15,12 +15,12 @@ import {
   engineEntries,
   enginesField,
   dockerConnectionWarnings,
-} from '../shared/docker/engine/fields';
+} from '../shared/docker/engine/connectionFields';
 import { swarmSetup } from '../shared/docker/setup';
 import { TAR_BLOCK_BYTES, isTar } from '../shared/tar/tarHeaders';
 import { TarReader } from '../shared/tar/tarReader';
 import { UCP_ENDING, UCP_FOLDER, volumeOf } from './archive/layout';
-import { vendorRepository, parseVersion } from './productImages';
+import { vendorRepository, parseVersion } from './images';
 
 /**
  * Returns the steps for a manual restore with the image of UCP or MKE. They run on the manager itself, so they use the

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { defined } from '../../core/defined';
+import { defined } from '../../core/util/defined';
 import type { RunContext } from '../../core/ports';
 import type { DockerEngine } from '../shared/docker/engine/engine';
 import { UCP_VOLUMES } from './archive/layout';

@@ -1,16 +1,16 @@
 import type { RunContext } from '../../core/ports';
-import type { Recovery } from '../../core/recovery';
+import type { Recovery } from '../../core/recovery/quorumRecovery';
 import { readRecovery, runRecoveryStep } from '../shared/docker/recovery/recovery';
 import { recoveryErrors } from '../shared/docker/recovery/run';
 import { listNodes } from '../shared/docker/recovery/survey';
-import { waitUntilHealthy } from './checkRestored';
-import type { UcpConnections } from './connections';
-import { checkManagersHealth, reachManagers, type ReachedManagers } from './healthyManagers';
+import { waitUntilHealthy } from './restore/checkRestored';
+import type { UcpConnections } from './api/connections';
+import { checkManagersHealth, reachManagers, type ReachedManagers } from './health/managerHealth';
 import { mergeInstallations, readInstallation } from './installed';
-import { listUcpImages, repositoryFor, parseVersion } from './productImages';
+import { listUcpImages, repositoryFor, parseVersion } from './images';
 import { addUcpSteps } from './recoverySteps';
 import type { UcpState } from './recoverySteps';
-import { uninstallUcp } from './uninstall';
+import { uninstallUcp } from './restore/uninstall';
 
 /** Inspects UCP on every reachable engine. Changes nothing. */
 async function inspectUcp(

@@ -1,11 +1,11 @@
-import type { Recovery, RecoveryQuestion, RecoveryStep } from '../../core/recovery';
+import type { Recovery, RecoveryQuestion, RecoveryStep } from '../../core/recovery/quorumRecovery';
 import { productName } from './archive/layout';
 import { isAbsent, isInstalled, type UcpInstallation } from './installed';
-import { pingResultText } from './ping';
-import { isAtLeast, type UcpImage } from './productImages';
-import { UNINSTALL_EFFECTS } from './uninstall';
+import { pingResultText } from './health/ping';
+import { isAtLeast, type UcpImage } from './images';
+import { UNINSTALL_EFFECTS } from './restore/uninstall';
 import { commentText, shellWord } from '../../text/escape';
-import type { ManagersHealth } from './healthyManagers';
+import type { ManagersHealth } from './health/managerHealth';
 
 const NO_QUORUM = { state: 'waiting', reason: 'The swarm has no quorum yet.' } as const;
 const SOCKET_OPTION = '-v /var/run/docker.sock:/var/run/docker.sock';

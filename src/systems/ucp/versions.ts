@@ -2,7 +2,7 @@ import { coreErrors } from '../../core/errors';
 import { productTitle } from './archive/layout';
 import type { UcpRule } from './archive/layout';
 import { ucpErrors } from './errors';
-import { vendorRepository } from './productImages';
+import { vendorRepository } from './images';
 import { counted } from '../../text/figures';
 
 /** A version of UCP or MKE, and how its commands behave. */

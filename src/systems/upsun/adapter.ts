@@ -1,4 +1,4 @@
-import { defined } from '../../core/defined';
+import { defined } from '../../core/util/defined';
 import type { ClusterStatus, Inventory } from '../../core/model';
 import type {
   AdapterFolders,
@@ -7,19 +7,19 @@ import type {
   HostedBackups,
   RunContext,
 } from '../../core/ports';
-import { planUpsunBackup } from './create';
-import { UpsunConnections } from './connection';
+import { planUpsunBackup } from './hosted/createBackup';
+import { UpsunConnections } from './api/connections';
 import { readUpsunContents } from './contents';
-import { createUpsunBackup } from './create';
-import { isActive, selectEnvironments } from './environments';
-import { listSetupOptions } from './finding';
-import { listUpsunBackups, readEnvironmentBackups } from './listing';
-import { planUpsunRemove, removeUpsunBackup } from './remove';
-import { restoreUpsunBackup } from './restore';
-import { planUpsunRestore } from './restore';
-import { UpsunRetention } from './retention';
-import { removeUpsunRehearsal, prepareUpsunRehearsal } from './scratch';
-import type { Project } from './wire';
+import { createUpsunBackup } from './hosted/createBackup';
+import { isActive, selectEnvironments } from './environments/environments';
+import { listSetupOptions } from './setupOptions';
+import { listUpsunBackups, readEnvironmentBackups } from './hosted/listBackups';
+import { planUpsunRemove, removeUpsunBackup } from './hosted/deleteBackup';
+import { restoreUpsunBackup } from './restore/restore';
+import { planUpsunRestore } from './restore/restore';
+import { UpsunRetention } from './retention/retention';
+import { removeUpsunRehearsal, prepareUpsunRehearsal } from './restore/rehearsal';
+import type { Project } from './api/apiSchemas';
 
 /** Creates the adapter for Upsun and Platform.sh: backups of a project's environments, over the REST API. */
 export const createUpsunAdapter = (

@@ -1,11 +1,11 @@
 import type { ContentsGroup, ContentsItem } from '../../core/model';
 import type { RunContext } from '../../core/ports';
-import { isKept, newestRestorable } from './backupRows';
-import type { UpsunConnections } from './connection';
-import { describeEnvironment, isActive } from './environments';
-import { readEnvironmentBackups } from './listing';
-import { utcMinuteText } from './times';
-import type { Environment, UpsunBackup } from './wire';
+import { isKept, newestRestorable } from './hosted/backupState';
+import type { UpsunConnections } from './api/connections';
+import { describeEnvironment, isActive } from './environments/environments';
+import { readEnvironmentBackups } from './hosted/listBackups';
+import { utcMinuteText } from './timeText';
+import type { Environment, UpsunBackup } from './api/apiSchemas';
 
 /** The environments, each with the age of the newest backup that can be restored. */
 export async function readUpsunContents(

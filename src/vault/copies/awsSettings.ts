@@ -9,9 +9,9 @@ import { createSecureContext, rootCertificates } from 'node:tls';
 import type { SecureContext } from 'node:tls';
 import { HttpProxyAgent } from 'http-proxy-agent';
 import { HttpsProxyAgent } from 'https-proxy-agent';
-import { defined } from '../../core/defined';
-import type { CopyAddress } from '../../core/copyAddress';
-import { FileLimitError, readSmallFile } from '../smallFile';
+import { defined } from '../../core/util/defined';
+import type { CopyAddress } from '../../core/copies/copyAddress';
+import { FileLimitError, readSmallFile } from '../fs/smallFile';
 import { copyErrors } from './errors';
 import { messageOf } from '../../core/errors';
 

@@ -1,6 +1,6 @@
 import { basename, dirname } from 'node:path/posix';
-import { joinAddress, locationText } from '../../core/copyAddress';
-import { unreadableTexts } from '../../core/copyText';
+import { joinAddress, locationText } from '../../core/copies/copyAddress';
+import { unreadableTexts } from '../../core/copies/copyText';
 import {
   coreErrors,
   fromErrorInfo,
@@ -9,15 +9,19 @@ import {
   toErrorInfo,
 } from '../../core/errors';
 import type { Backup, Manifest } from '../../core/model';
-import type { StoredCopy, CopyListing, UnreadableCopy } from '../../core/operations/copyLocation';
+import type {
+  StoredCopy,
+  CopyListing,
+  UnreadableCopy,
+} from '../../core/operations/copy/updateLocation';
 import type { CopiedFile, CopyStore, Log, Vault, VaultProblem } from '../../core/ports';
 import { vaultError, vaultErrors } from '../errors';
-import { mapLimited } from '../files';
+import { mapLimited } from '../fs/files';
 import { parseManifest } from '../manifestFile';
 import { backupFileOf } from '../manifestReader';
 import { MANIFEST_SUFFIX } from '../names';
 import { copyErrors } from './errors';
-import { readCopyContents, withCopyTimeouts } from './limits';
+import { readCopyContents, withCopyTimeouts } from './timeouts';
 
 const PARALLEL_MANIFEST_READS = 8;
 /** The largest possible manifest, with some margin. */

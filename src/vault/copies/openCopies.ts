@@ -1,6 +1,6 @@
-import { parseCopyAddress, withoutLogin } from '../../core/copyAddress';
+import { parseCopyAddress, withoutLogin } from '../../core/copies/copyAddress';
 import type { CopyStore } from '../../core/ports';
-import type { KnownVaults } from '../mark';
+import type { KnownVaults } from '../vaultIdentity';
 import { copyErrors } from './errors';
 
 /**
@@ -21,6 +21,6 @@ export async function openCopies(address: string, known?: KnownVaults): Promise<
     case 'rclone':
       return (await import('./rclone')).openRcloneStore(read.remote);
     case 'folder':
-      return (await import('./folder')).openFolderStore(read.path, known);
+      return (await import('./folderStore')).openFolderStore(read.path, known);
   }
 }

@@ -2,12 +2,12 @@ import { createHash } from 'node:crypto';
 import { dirname } from 'node:path/posix';
 import { Transform } from 'node:stream';
 import * as z from 'zod';
-import { joinAddress } from '../../core/copyAddress';
+import { joinAddress } from '../../core/copies/copyAddress';
 import type { CopyCheck, CopyStore, LocalFile, RunContext } from '../../core/ports';
 import { PARTIAL_SUFFIX } from '../names';
 import { copyErrors } from './errors';
 import { RcloneProgram, STATS_FLAGS } from './rcloneProgram';
-import { verifyByReadingBack, readVerifiedChunks } from './reading';
+import { verifyByReadingBack, readVerifiedChunks } from './verifiedReads';
 
 const CHUNK_BYTES = 1 << 20;
 /** Node's names of the checksums that it can calculate. Older versions of rclone call them "MD5" and "SHA-1". */

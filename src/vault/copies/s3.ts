@@ -10,14 +10,14 @@ import {
   DeleteObjectCommand,
   ListObjectVersionsCommand,
 } from '@aws-sdk/client-s3';
-import { defined } from '../../core/defined';
-import type { CopyAddress } from '../../core/copyAddress';
+import { defined } from '../../core/util/defined';
+import type { CopyAddress } from '../../core/copies/copyAddress';
 import { throwIfCancelled } from '../../core/errors';
 import type { CopyStore } from '../../core/ports';
 import { readAwsSettings } from './awsSettings';
 import { copyErrors } from './errors';
 import { FileList, listTooLongError } from './fileList';
-import { verifyByReadingBack } from './reading';
+import { verifyByReadingBack } from './verifiedReads';
 import { collectResponse, S3Requests, isRefusedByService } from './s3Requests';
 import { S3Checksums, S3Upload } from './s3Upload';
 

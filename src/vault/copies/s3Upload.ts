@@ -9,10 +9,10 @@ import {
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
 import type { CompletedPart, MultipartUpload, Part, S3Client } from '@aws-sdk/client-s3';
-import { defined } from '../../core/defined';
+import { defined } from '../../core/util/defined';
 import type { LocalFile, RunContext } from '../../core/ports';
 import { copyErrors } from './errors';
-import { readVerifiedChunks } from './reading';
+import { readVerifiedChunks } from './verifiedReads';
 import { isRefusedByService } from './s3Requests';
 import type { S3Requests } from './s3Requests';
 

@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import { ACTIVITY_LOG_SCHEME } from '../activityLogs';
+import { ACTIVITY_LOG_SCHEME } from '../editors/activityLogDocuments';
 import type { Services } from '../services';
 import { ageText } from '../../text/figures';
 import { activityTitle } from '../tree/activityTree';

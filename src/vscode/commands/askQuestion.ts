@@ -1,8 +1,8 @@
-import { defined } from '../../core/defined';
+import { defined } from '../../core/util/defined';
 import type { PlanQuestion } from '../../core/plan';
-import { readSmallFile, unreadableReasonText } from '../../vault/smallFile';
+import { readSmallFile, unreadableReasonText } from '../../vault/fs/smallFile';
 import type { Services } from '../services';
-import type { Ui } from '../ui';
+import type { Ui } from '../ui/ui';
 
 /**
  * Asks a plan's question as a quick pick, a multi-select or an input box. Returns undefined to leave the answer

@@ -1,10 +1,10 @@
-import type { PassphraseTestResult } from '../../app/passphraseOperations';
+import type { PassphraseTestResult } from '../../app/operations/passphraseOperations';
 import { previousValuesVariable } from '../../core/config/secrets';
 import { secretNeeds } from '../../core/config/secretNeeds';
 import type { SecretNeed } from '../../core/config/secrets';
-import { askNewPassphrase } from '../askPassphrase';
-import { progressText } from '../progressText';
-import { withProgress } from '../progress';
+import { askNewPassphrase } from '../secrets/askPassphrase';
+import { progressText } from '../ui/progressText';
+import { withProgress } from '../ui/progress';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { chooseCluster } from './choose';

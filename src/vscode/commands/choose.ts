@@ -3,14 +3,14 @@ import { fromErrorInfo, toErrorInfo } from '../../core/errors';
 import type { Capabilities } from '../../core/ports';
 import { commands } from '../../ids';
 import { editorErrors } from '../editorErrors';
-import type { PickItem } from '../pickRows';
+import type { PickItem } from '../ui/quickPickItems';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { backupRow } from '../tree/backupItem';
 import { healthDisplay } from '../../sheets/cluster';
 import { hostedRow } from '../../sheets/hosted';
 import { rowFacts } from '../../sheets/row';
-import { kindText } from '../text';
+import { kindText } from '../ui/text';
 import * as vscode from 'vscode';
 
 const MATCH_ALL = { matchOnDescription: true, matchOnDetail: true };

@@ -1,15 +1,15 @@
 import * as vscode from 'vscode';
 import type { ContentsItem } from '../../core/model';
 import type { DecryptionSecrets } from '../../core/ports';
-import { openReadOnlyText, readBackupText } from '../definitionTexts';
-import { backupObjectTitle, objectNameOf } from '../definitionUris';
+import { openReadOnlyText, readBackupText } from '../editors/definitionContent';
+import { backupObjectTitle, objectNameOf } from '../editors/definitionUris';
 import type { BackupDocument } from '../editors/backupDocument';
-import { findClusterByPath } from '../ownerOf';
+import { findClusterByPath } from '../store/findByPath';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { shortTimeText } from '../text';
+import { shortTimeText } from '../ui/text';
 import { chooseBackup, chooseItem } from './choose';
-import { flashStatusMessage, withStatusBarProgress } from '../progress';
+import { flashStatusMessage, withStatusBarProgress } from '../ui/progress';
 import type { ClusterArgument } from './choose';
 
 /** *Compare with Live*: compares an object in a selected backup with its current state on the cluster. */

@@ -7,18 +7,18 @@ import { commands } from '../../ids';
 import { editorOf, isTextFormat, defaultFormatId } from '../../systems/formats';
 import { newBackupSheet } from '../../sheets/result';
 import { spanText } from '../../text/figures';
-import { withDecryption } from '../decryption';
-import { openReadOnlyText, readBackupText } from '../definitionTexts';
+import { withDecryption } from '../secrets/decryption';
+import { openReadOnlyText, readBackupText } from '../editors/definitionContent';
 import { editorErrors } from '../editorErrors';
 import { showHostedBackup } from '../panels/hostedPanel';
-import { runOperation } from '../runOperation';
+import { runOperation } from './runOperation';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { shortTimeText, timeText } from '../text';
+import { shortTimeText, timeText } from '../ui/text';
 import { chooseAnyBackup, chooseBackup, chooseHosted } from './choose';
 import type { BackupArgument, ClusterArgument } from './choose';
-import { flashStatusMessage } from '../progress';
-import { notifyResult } from '../notifyResult';
+import { flashStatusMessage } from '../ui/progress';
+import { notifyResult } from '../ui/notifyResult';
 
 /** Opens a backup in the editor for its format. A backup on a platform opens as a page of details. */
 export async function openBackup(services: Services, argument?: BackupArgument): Promise<void> {

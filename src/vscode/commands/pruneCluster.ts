@@ -1,15 +1,15 @@
 import * as vscode from 'vscode';
 import { isCancellation, toErrorInfo } from '../../core/errors';
-import type { PrunePlan } from '../../core/operations/prune';
-import { whyNotPrunable } from '../../core/policy/hosted';
+import type { PrunePlan } from '../../core/operations/prune/prune';
+import { whyNotPrunable } from '../../core/policy/hostedPolicy';
 import { applicableEntries } from '../../core/sheet';
 import { commands } from '../../ids';
-import { openReadOnlyText } from '../definitionTexts';
-import { resolvePruneTarget, canPrune, prunesOnPlatform } from '../prunes';
-import { runOperation } from '../runOperation';
+import { openReadOnlyText } from '../editors/definitionContent';
+import { resolvePruneTarget, canPrune, prunesOnPlatform } from '../pruning';
+import { runOperation } from './runOperation';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { timeText } from '../text';
+import { timeText } from '../ui/text';
 import { chooseCluster } from './choose';
 import type { ClusterArgument } from './choose';
 import {

@@ -2,8 +2,8 @@ import * as vscode from 'vscode';
 import { aliases, commands } from '../../ids';
 import { toErrorInfo } from '../../core/errors';
 import type { CommandId } from '../../ids';
-import { runCommand } from '../run';
-import { checkSecretPersistence } from '../secretStorage';
+import { runCommand } from './runCommand';
+import { checkSecretPersistence } from '../secrets/secretStore';
 import type { Services } from '../services';
 import type { ActivityNode } from '../tree/activityTree';
 import type { ProblemNode } from '../tree/nodes';
@@ -44,15 +44,15 @@ const loadVerify = () => import('./verifyBackup');
 const loadManageBackup = () => import('./manageBackup');
 const loadManageCluster = () => import('./manageCluster');
 const loadHosted = () => import('./manageBackup');
-const loadBrowse = () => import('./lookInside');
-const loadReadiness = () => import('./protect');
+const loadBrowse = () => import('./browseContents');
+const loadReadiness = () => import('./disasterReadiness');
 const loadActivities = () => import('./activities');
 
 /**
  * The handler of each command. Its code is loaded on first use, and the type makes a missing command a compile error.
  */
 const HANDLERS: Record<CommandId, Handler> = {
-  [commands.addCluster]: async (s) => (await import('./addCluster')).addCluster(s),
+  [commands.addCluster]: async (s) => (await import('./addCluster/addCluster')).addCluster(s),
   [commands.removeCluster]: clusterCommand(async (s, a) =>
     (await loadManageCluster()).removeCluster(s, a),
   ),
@@ -87,13 +87,13 @@ const HANDLERS: Record<CommandId, Handler> = {
     (await import('./openPages')).editPolicy(s, a),
   ),
   [commands.createBackup]: clusterCommand(async (s, a) =>
-    (await import('./createBackup')).createBackup(s, a),
+    (await import('./backup/createBackup')).createBackup(s, a),
   ),
   [commands.backUpItem]: clusterCommand(async (s, a) =>
-    (await import('./createBackup')).backUpItem(s, a),
+    (await import('./backup/createBackup')).backUpItem(s, a),
   ),
   [commands.backUpHere]: clusterCommand(async (s, a) =>
-    (await import('./createBackup')).backUpHere(s, a),
+    (await import('./backup/createBackup')).backUpHere(s, a),
   ),
   [commands.compareDefinition]: clusterCommand(async (s, a) =>
     (await import('./compareDefinition')).compareDefinition(s, a),
@@ -122,7 +122,7 @@ const HANDLERS: Record<CommandId, Handler> = {
     (await loadRestore()).restoreFile(s, path),
   ),
   [commands.importFile]: fileCommand(async (s, path) =>
-    (await import('./dropFile')).importFile(s, path),
+    (await import('./importFile')).importFile(s, path),
   ),
   [commands.rehearseRestore]: clusterCommand(async (s, a) =>
     (await loadReadiness()).rehearseRestore(s, a),

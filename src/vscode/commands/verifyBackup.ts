@@ -1,11 +1,11 @@
 import type { Backup } from '../../core/model';
 import type { DecryptionSecrets } from '../../core/ports';
-import type { VerifyResult } from '../../core/operations/verifySource';
+import type { VerifyResult } from '../../core/operations/verify/verifySource';
 import { verifyResultSheet } from '../../sheets/result';
-import { configuredDecryption, withDecryption } from '../decryption';
-import { notifyResult } from '../notifyResult';
-import { findBackupByPath } from '../ownerOf';
-import { runOperation } from '../runOperation';
+import { configuredDecryption, withDecryption } from '../secrets/decryption';
+import { notifyResult } from '../ui/notifyResult';
+import { findBackupByPath } from '../store/findByPath';
+import { runOperation } from './runOperation';
 import type { Services } from '../services';
 import { backupSourceOf } from '../../app/clusterEntry';
 import type { ClusterEntry } from '../store/clusterStore';

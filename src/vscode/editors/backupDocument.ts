@@ -12,14 +12,14 @@ import type {
 import type { CallOptions } from '../../app/workers/operationsClient';
 import { coreErrors, isCancellation, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
-import { samePath } from '../../core/paths';
+import { samePath } from '../../core/util/paths';
 import type { DecryptionSecrets } from '../../core/ports';
-import type { BrowsableContents } from '../commands/lookInside';
-import { askDecryption, configuredDecryption } from '../decryption';
-import { findBackupByPath, findClusterByPath } from '../ownerOf';
+import type { BrowsableContents } from '../commands/browseContents';
+import { askDecryption, configuredDecryption } from '../secrets/decryption';
+import { findBackupByPath, findClusterByPath } from '../store/findByPath';
 import type { Services } from '../services';
 import { backupName } from '../tree/backupItem';
-import { flashStatusMessage } from '../progress';
+import { flashStatusMessage } from '../ui/progress';
 
 /** The number of rows in the first page, and in each later page. */
 const FIRST_ROWS = 200;

@@ -1,9 +1,9 @@
 import * as vscode from 'vscode';
 import type { FileReply, FileRequest } from '../../app/messages/fileMessages';
 import { toErrorInfo } from '../../core/errors';
-import { samePath } from '../../core/paths';
+import { samePath } from '../../core/util/paths';
 import { commands } from '../../ids';
-import { runCommand } from '../run';
+import { runCommand } from '../commands/runCommand';
 import type { Services } from '../services';
 import type { BackupDocument } from './backupDocument';
 
@@ -18,7 +18,7 @@ export function revealContents(path: string): void {
 }
 
 /** Loaded on first use, so that it does not delay the page. */
-const loadBrowse = () => import('../commands/lookInside');
+const loadBrowse = () => import('../commands/browseContents');
 
 /**
  * Passes messages between a page and its document. A hidden page does not run, and requests the state again when it
@@ -43,7 +43,7 @@ export function connectPanel(
     post({ type: 'lookInside' });
   };
   const openText = async (id: string, as: 'json' | 'compose') =>
-    (await import('../definitionTexts')).openBackupText(services, document, id, as);
+    (await import('./definitionContent')).openBackupText(services, document, id, as);
   const choose = async (path: string, isFolder: boolean) =>
     (await loadBrowse()).showObjectActions(services, document, { path, isFolder });
   const run = (command: string, work: () => Promise<unknown>) =>

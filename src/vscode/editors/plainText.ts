@@ -1,7 +1,7 @@
 import { basename, dirname } from 'node:path';
 import * as vscode from 'vscode';
-import { open } from '../../vault/patient';
-import type { Ui } from '../ui';
+import { open } from '../../vault/fs/retryingFs';
+import type { Ui } from '../ui/ui';
 
 /** Enough bytes to distinguish a text file from a backup. */
 const HEAD_BYTES = 4096;

@@ -1,13 +1,13 @@
 import * as vscode from 'vscode';
 import { policyRequestSchema } from '../../app/messages/policyMessages';
 import type { PolicyRequest, ShownPolicy } from '../../app/messages/policyMessages';
-import type { EditedPolicy } from '../../core/config/policyText';
-import { defined } from '../../core/defined';
+import type { EditedPolicy } from '../../core/config/editPolicy';
+import { defined } from '../../core/util/defined';
 import { coreErrors } from '../../core/errors';
 import type { PlanLine } from '../../core/plan';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { StatefulPage } from './shownPage';
+import { StatefulPage } from './statefulPage';
 
 /** A change that is planned, but not saved. */
 export interface PlannedChange {

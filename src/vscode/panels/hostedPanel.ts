@@ -5,8 +5,8 @@ import { hostedLabel, hostedSheet } from '../../sheets/hosted';
 import type { ListingState } from '../../sheets/hosted';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { StatefulPage } from './shownPage';
-import type { PageStatus, SheetRequest } from './shownPage';
+import { StatefulPage } from './statefulPage';
+import type { PageStatus, SheetRequest } from './statefulPage';
 
 type HostedPageState = PageStatus & ListingState & { entry: ClusterEntry; hosted: HostedBackup };
 

@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import type { PlanOutcome, PlanInputs, ShownPlan } from '../../app/messages/planMessages';
-import { defined } from '../../core/defined';
+import { defined } from '../../core/util/defined';
 import { toErrorInfo } from '../../core/errors';
 import type { RestoreChoices } from '../../core/model';
 import type { AnyPlan } from '../../core/plan';

@@ -1,16 +1,16 @@
 import * as vscode from 'vscode';
 import { coreErrors } from '../../core/errors';
-import type { RecoveryStep } from '../../core/recovery';
+import type { RecoveryStep } from '../../core/recovery/quorumRecovery';
 import { commands } from '../../ids';
 import { quorumRecoverySheet, stepQuestions } from '../../sheets/recovery';
 import type { RecoveryState } from '../../sheets/recovery';
-import { flashStatusMessage } from '../progress';
-import { runOperation } from '../runOperation';
+import { flashStatusMessage } from '../ui/progress';
+import { runOperation } from '../commands/runOperation';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { ClusterPanels } from './clusterPanels';
-import { StatefulPage } from './shownPage';
-import type { PageStatus, SheetRequest } from './shownPage';
+import { StatefulPage } from './statefulPage';
+import type { PageStatus, SheetRequest } from './statefulPage';
 
 const panels = new ClusterPanels((...parts) => new RecoveryPanel(...parts));
 

@@ -1,8 +1,8 @@
-import type { EditedPolicy } from '../../core/config/policyText';
+import type { EditedPolicy } from '../../core/config/editPolicy';
 import { retentionPolicyOf } from '../../core/retention/settings';
 import type { RetentionSettings } from '../../core/retention/settings';
-import { definitionUri } from '../definitionUris';
-import { runOperation } from '../runOperation';
+import { definitionUri } from '../editors/definitionUris';
+import { runOperation } from '../commands/runOperation';
 import { ClusterPanels } from './clusterPanels';
 import { FormPanel } from './formPanel';
 import type { PlannedChange } from './formPanel';

@@ -1,26 +1,26 @@
 import * as vscode from 'vscode';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { userFolders } from '../../app/userFolders';
-import type { UserFolders } from '../../app/userFolders';
-import type { ResolvedCluster } from '../../app/resolvedCluster';
+import { userFolders } from '../../app/environment/userFolders';
+import type { UserFolders } from '../../app/environment/userFolders';
+import type { ResolvedCluster } from '../../app/config/resolvedCluster';
 import type { SecretLookup } from '../../core/config/secrets';
 import { coreErrors, toErrorInfo } from '../../core/errors';
 import type { Backup } from '../../core/model';
 import type { FolderVault } from '../../vault/folderVault';
 import type { OperationsClient } from '../../app/workers/operationsClient';
-import type { SecretStore } from '../secretStorage';
+import type { SecretStore } from '../secrets/secretStore';
 import { createClusterEntry, isSameCluster } from '../../app/clusterEntry';
 import type { ClusterEntry } from '../../app/clusterEntry';
-import { configFiles, readClusters, watchConfigFiles } from './configurations';
-import type { FileProblem } from './configurations';
+import { configFiles, readClusters, watchConfigFiles } from './workspaceConfig';
+import type { FileProblem } from './workspaceConfig';
 import { Observable } from './observable';
 import type { FolderWatch } from '../../vault/watch';
 
 export type { ClusterEntry } from '../../app/clusterEntry';
 
 /** Loaded when the configuration is first read, so that it does not slow down activation. */
-const loadDependencies = () => import('./storeParts');
+const loadDependencies = () => import('./lazyDependencies');
 
 /** How long a change in a vault waits for a running operation to end. */
 const OPERATION_END_MS = 2_000;

@@ -1,14 +1,14 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import * as vscode from 'vscode';
-import { isDeletedWithContainer } from '../../app/container';
+import { isDeletedWithContainer } from '../../app/environment/container';
 import { editConfig } from '../../core/config/edit';
 import { coreErrors } from '../../core/errors';
-import { homeFolder } from '../../core/home';
-import { isInside } from '../../core/paths';
+import { homeFolder } from '../../core/util/home';
+import { isInside } from '../../core/util/paths';
 import { changeConfigText } from '../configText';
-import type { PickItem } from '../pickRows';
-import { withStatusBarProgress } from '../progress';
+import type { PickItem } from '../ui/quickPickItems';
+import { withStatusBarProgress } from '../ui/progress';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../../app/clusterEntry';
 
@@ -96,7 +96,7 @@ async function createVaultAndMoveBackups(
   await mkdir(folder, { recursive: true, mode: 0o700 });
   if (folder.endsWith(PROJECT_VAULT_FOLDER)) await writeFile(join(folder, '.gitignore'), '*\n');
   if (backups.length === 0) return;
-  const { moveBackups, openFolderVault, vaultOptions } = await import('./storeParts');
+  const { moveBackups, openFolderVault, vaultOptions } = await import('./lazyDependencies');
   await withStatusBarProgress(`Moving backups of ${config.name}`, () =>
     moveBackups(config.vault, openFolderVault(vaultOptions(folder, log)), log, config.name),
   );

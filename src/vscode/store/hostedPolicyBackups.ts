@@ -1,10 +1,10 @@
 import type * as vscode from 'vscode';
 import { toErrorInfo } from '../../core/errors';
 import type { PolicyBackup } from '../../core/policy/policyBackup';
-import { prunesOnPlatform } from '../prunes';
+import { prunesOnPlatform } from '../pruning';
 import type { ClusterStore, ClusterEntry } from './clusterStore';
 import type { OperationsClient } from '../../app/workers/operationsClient';
-import type { SecretStore } from '../secretStorage';
+import type { SecretStore } from '../secrets/secretStore';
 import { Observable } from './observable';
 
 /**

@@ -2,15 +2,15 @@ import { basename, dirname } from 'node:path';
 import * as vscode from 'vscode';
 import { commands } from '../../ids';
 import type { Activity, ActivityStore } from '../../core/operations/activity';
-import { samePath } from '../../core/paths';
+import { samePath } from '../../core/util/paths';
 import type { ProgressUpdate } from '../../core/ports';
-import { progressText } from '../progressText';
+import { progressText } from '../ui/progressText';
 import type { ClusterStore } from '../store/clusterStore';
 import { contextValue } from './nodes';
 import { spanText } from '../../text/figures';
 import { Observable } from '../store/observable';
 import type { RowSheet } from '../../sheets/row';
-import { sheetTreeItem } from '../renderSheet';
+import { sheetTreeItem } from '../ui/renderSheet';
 
 export interface ActivityNode {
   kind: 'activity';

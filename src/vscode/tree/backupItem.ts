@@ -2,7 +2,7 @@ import * as vscode from 'vscode';
 import type { Backup, Differences } from '../../core/model';
 import { toPolicyBackup } from '../../core/policy/policyBackup';
 import type { RetentionDecision } from '../../core/retention/decide';
-import { isVerificationOverdue } from '../../core/schedule/checks';
+import { isVerificationOverdue } from '../../core/schedule/verificationDue';
 import { applicableEntries } from '../../core/sheet';
 import { commands } from '../../ids';
 import {
@@ -15,8 +15,8 @@ import {
 import type { BackupContext } from '../../sheets/backup';
 import { rowFacts } from '../../sheets/row';
 import { restoresFromVault, vaultLabels } from '../../sheets/vault';
-import { noticeIcon, sheetTooltip } from '../renderSheet';
-import { timeText } from '../text';
+import { noticeIcon, sheetTooltip } from '../ui/renderSheet';
+import { timeText } from '../ui/text';
 import { contextValue } from './nodes';
 import type { BackupNode } from './nodes';
 

@@ -3,8 +3,8 @@ import type { HostedBackup } from '../../core/model';
 import { clusterSheet, healthDisplay } from '../../sheets/cluster';
 import { SCHEDULES_NOT_RUNNING } from '../../sheets/clusterState';
 import type { ClusterState } from '../../sheets/clusterState';
-import { PALETTE_CAPABILITIES } from '../abilities';
-import { sheetTreeItem } from '../renderSheet';
+import { PALETTE_CAPABILITIES } from '../commands/paletteCapabilities';
+import { sheetTreeItem } from '../ui/renderSheet';
 import { contextValue } from './nodes';
 import type { ClusterNode } from './nodes';
 

@@ -1,6 +1,6 @@
 import * as vscode from 'vscode';
-import { locationText } from '../../core/copyAddress';
-import { defined } from '../../core/defined';
+import { locationText } from '../../core/copies/copyAddress';
+import { defined } from '../../core/util/defined';
 import { applicableEntries } from '../../core/sheet';
 import { commands } from '../../ids';
 import { clusterWarnings } from '../../sheets/cluster';
@@ -13,12 +13,12 @@ import {
   vaultLabels,
 } from '../../sheets/vault';
 import { ageText } from '../../text/figures';
-import { sheetTreeItem } from '../renderSheet';
-import type { ContentsStore, HostedStore } from '../store/askedStore';
+import { sheetTreeItem } from '../ui/renderSheet';
+import type { ContentsStore, HostedStore } from '../store/onDemandStore';
 import type { ChangesStore } from '../store/changesStore';
 import type { ClusterEntry, ClusterStore } from '../store/clusterStore';
 import { Observable } from '../store/observable';
-import type { PolicyStatusStore } from '../store/standingStore';
+import type { PolicyStatusStore } from '../store/policyStatusStore';
 import { backupItem } from './backupItem';
 import { clusterItem } from './clusterItem';
 import { groupNode } from './contentsNodes';

@@ -1,9 +1,9 @@
 import type { ContentsItem } from '../../core/model';
 import { applicableEntries } from '../../core/sheet';
 import type { Tone } from '../../core/sheet';
-import type { ContentsStore } from '../store/askedStore';
+import type { ContentsStore } from '../store/onDemandStore';
 import type { ClusterEntry } from '../store/clusterStore';
-import { kindText } from '../text';
+import { kindText } from '../ui/text';
 import { contextValue, errorNode, noteNode } from './nodes';
 import type { SheetNode } from './nodes';
 

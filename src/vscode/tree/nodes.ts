@@ -1,5 +1,5 @@
 import type { ConfigProblem } from '../../core/config/parse';
-import { defined } from '../../core/defined';
+import { defined } from '../../core/util/defined';
 import type { ErrorInfo } from '../../core/errors';
 import type { Backup, ContentsItem, HostedBackup } from '../../core/model';
 import type { CommandId } from '../../ids';

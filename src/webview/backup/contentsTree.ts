@@ -1,4 +1,4 @@
-import { defined } from '../../core/defined';
+import { defined } from '../../core/util/defined';
 import type { SkippedFiles } from '../../core/contents/searchFiles';
 import type { ContentsRow, ContentsRows, RowsQuery } from '../../app/messages/fileMessages';
 import type { ContentsSort } from '../../core/ports';

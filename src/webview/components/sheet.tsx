@@ -1,7 +1,7 @@
 import { createContext } from 'preact';
 import type { ComponentChildren } from 'preact';
 import { useContext, useLayoutEffect, useMemo, useState } from 'preact/hooks';
-import { defined } from '../../core/defined';
+import { defined } from '../../core/util/defined';
 import { TONE_ICONS, knownFacts, applicableEntries } from '../../core/sheet';
 import type {
   Action,

@@ -1,7 +1,7 @@
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { isActiveChange, nameProblem, selectorOf, withName } from '../../core/restoreChoices';
-import * as objects from '../../sheets/changes';
-import type { Change, ChangeStatus } from '../../sheets/changes';
+import * as objects from '../../sheets/restoreChanges';
+import type { Change, ChangeStatus } from '../../sheets/restoreChanges';
 import { secretQuestion } from '../../sheets/planLines';
 import { pageText } from '../../text/escape';
 import { bytesText, counted } from '../../text/figures';

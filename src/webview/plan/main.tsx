@@ -8,7 +8,7 @@ import {
   acceptQuestions,
   statusCountsText,
   withResults,
-} from '../../sheets/changes';
+} from '../../sheets/restoreChanges';
 import * as restore from '../../sheets/restore';
 import { announce, post, startPage, useMessages } from '../components/page';
 import { SectionView, SheetView } from '../components/sheet';

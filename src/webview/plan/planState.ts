@@ -8,7 +8,7 @@ import {
   withChosen,
   withConflictPolicy,
 } from '../../core/restoreChoices';
-import { CONFLICT_POLICY_OPTIONS } from '../../sheets/changes';
+import { CONFLICT_POLICY_OPTIONS } from '../../sheets/restoreChanges';
 
 /** The choices on the page, which can be newer than the plan. A restore is offered only when the plan matches them. */
 export class PlanState {

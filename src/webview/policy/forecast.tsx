@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'preact/hooks';
 import type { ShownPolicy } from '../../app/messages/policyMessages';
-import type { EditedPolicy } from '../../core/config/policyText';
+import type { EditedPolicy } from '../../core/config/editPolicy';
 import { byGroup, forecastBackups, presentAt } from '../../core/retention/forecast';
 import { forecastVault, storageAt } from '../../core/retention/forecastVault';
 import { addInterval } from '../../core/retention/interval';

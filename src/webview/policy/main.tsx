@@ -2,9 +2,9 @@ import { announce, post, startPage, useMessages, useSavedState } from '../compon
 import './policy.css';
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import type { PolicyRequest, ShownPolicy } from '../../app/messages/policyMessages';
-import type { EditedPolicy } from '../../core/config/policyText';
-import { defined } from '../../core/defined';
-import { effectivePolicy } from '../../core/policy/effective';
+import type { EditedPolicy } from '../../core/config/editPolicy';
+import { defined } from '../../core/util/defined';
+import { effectivePolicy } from '../../core/policy/effectivePolicy';
 import type { Action } from '../../core/sheet';
 import { planNotices } from '../../sheets/planLines';
 import { policyFormSheet } from '../../sheets/policy';
@@ -13,7 +13,7 @@ import {
   forecastPolicy,
   forecastSection,
   prunedTable,
-} from '../../sheets/policyOutlook';
+} from '../../sheets/policyForecast';
 import { Age, Button, Icon, Region } from '../components/controls';
 import { Actions, SectionView, SheetView } from '../components/sheet';
 import { TableView } from '../components/table';

@@ -1,8 +1,8 @@
-import type { EditedPolicy } from '../../core/config/policyText';
-import type { ForecastBackup } from '../../core/retention/course';
+import type { EditedPolicy } from '../../core/config/editPolicy';
+import type { ForecastBackup } from '../../core/retention/lifetimes';
 import { addInterval, formatIntervalText } from '../../core/retention/interval';
 import type { Interval } from '../../core/retention/interval';
-import { validSchedules } from '../../core/retention/rule';
+import { validSchedules } from '../../core/retention/scheduleRule';
 import type { RetentionPolicy } from '../../core/retention/settings';
 import { capitalized, dateTimeText } from '../../sheets/retention';
 import { counted } from '../../text/figures';

@@ -7,11 +7,11 @@ import Module from 'node:module';
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import * as vscode from 'vscode';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
+import { startConsul } from '../../programs/consul/server';
+import type { RunningConsul } from '../../programs/consul/server';
 import type { Services } from '../../../src/vscode/services';
 import { mainThreadCpuMs } from '../../bench/measure';
-import { activatedServices, configure, workspaceFolder } from '../../support/host/services';
+import { activatedServices, configure, workspaceFolder } from '../../support/editor/hostServices';
 
 // Measures inside the extension host. The benchmark that starts this test reads its output file.
 
@@ -53,7 +53,7 @@ describe('The extension host under 1 GB', function () {
     services = await activatedServices();
     stopWatching();
     consul = await startConsul();
-    const script = join(__dirname, '../../support/fileEndpoint.js');
+    const script = join(__dirname, '../../support/machines/fileEndpoint.js');
     endpoint = spawn(process.execPath, [script, consul.address, file], {
       stdio: ['ignore', 'pipe', 'inherit'],
       env: { ...process.env, ELECTRON_RUN_AS_NODE: '1' },

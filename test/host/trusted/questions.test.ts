@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
-import { editorUi } from '../../../src/vscode/ui';
+import { editorUi } from '../../../src/vscode/ui/ui';
 
 /** Opens an editor, which takes the focus, and then accepts the question that is still open. */
 async function openAndAccept(): Promise<void> {

@@ -3,8 +3,13 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
 import { commands } from '../../../src/ids';
-import { editorUi } from '../../../src/vscode/ui';
-import { activatedServices, scriptedUi, until, workspaceFolder } from '../../support/host/services';
+import { editorUi } from '../../../src/vscode/ui/ui';
+import {
+  activatedServices,
+  scriptedUi,
+  until,
+  workspaceFolder,
+} from '../../support/editor/hostServices';
 import { fixture } from '../../support/snapshots/fixtures';
 
 describe('An untrusted workspace', () => {

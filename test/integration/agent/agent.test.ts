@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
-import { makeEngineCertificates } from '../../../src/sandbox/parts/dockerTls';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { noLog } from '../../../src/sandbox/parts/log';
-import { waitFor } from '../../../src/sandbox/parts/wait';
+import { startConsul } from '../../programs/consul/server';
+import type { RunningConsul } from '../../programs/consul/server';
+import { makeEngineCertificates } from '../../programs/docker/certificates';
+import { temporaryFolder } from '../../programs/folders';
+import { noLog } from '../../programs/log';
+import { waitFor } from '../../programs/wait';
 import { startFaultProxy } from '../../support/faultProxy';
 import type { FaultProxy } from '../../support/faultProxy';
-import { outputSchemas } from '../cli/shapes';
-import { CliWorkspace } from '../cli/support';
-import { backupListSchema } from './listed';
-import { AGENT_WAIT, startAgent } from './runningAgent';
-import type { RunningAgent } from './runningAgent';
-import { startWebhookReceiver } from './receiver';
-import type { WebhookReceiver } from './receiver';
+import { outputSchemas } from '../cli/support/outputSchemas';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
+import { backupListSchema } from './support/backupListSchema';
+import { AGENT_WAIT, startAgent } from './support/runningAgent';
+import type { RunningAgent } from './support/runningAgent';
+import { startWebhookReceiver } from './support/webhookReceiver';
+import type { WebhookReceiver } from './support/webhookReceiver';
 
 const SECRET = 'T0-very-secret';
 

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { run } from '../../../src/sandbox/parts/processes';
-import { ensurePromtool } from '../../../src/sandbox/parts/promtool';
-import { CliWorkspace } from '../cli/support';
+import { temporaryFolder } from '../../programs/folders';
+import { run } from '../../programs/processes';
+import { ensurePromtool } from '../../programs/tools/promtool';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
 
 const START = 'cluster_backup_agent_start_timestamp_seconds';
 const TURN = 'cluster_backup_agent_last_turn_timestamp_seconds';

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { mkdir, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { waitFor } from '../../../src/sandbox/parts/wait';
-import { CliWorkspace } from '../cli/support';
-import { AGENT_WAIT, startAgent } from './runningAgent';
-import type { RunningAgent } from './runningAgent';
+import { startConsul } from '../../programs/consul/server';
+import type { RunningConsul } from '../../programs/consul/server';
+import { temporaryFolder } from '../../programs/folders';
+import { waitFor } from '../../programs/wait';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
+import { AGENT_WAIT, startAgent } from './support/runningAgent';
+import type { RunningAgent } from './support/runningAgent';
 
 const BEAT_MS = 1_000;
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { CliWorkspace } from '../cli/support';
-import { backupListSchema } from './listed';
+import { startConsul } from '../../programs/consul/server';
+import type { RunningConsul } from '../../programs/consul/server';
+import { temporaryFolder } from '../../programs/folders';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
+import { backupListSchema } from './support/backupListSchema';
 
 describe('The agent with --once', function () {
   this.timeout(400_000);

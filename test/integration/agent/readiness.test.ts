@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { mkdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { CliWorkspace } from '../cli/support';
-import { runDoctor, runSuggestedFix, assertReported } from './reported';
-import { startAgent, type RunningAgent } from './runningAgent';
-import { run } from '../../../src/sandbox/parts/processes';
+import { startConsul } from '../../programs/consul/server';
+import { temporaryFolder } from '../../programs/folders';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
+import { runDoctor, runSuggestedFix, assertReported } from './support/doctorChecks';
+import { startAgent, type RunningAgent } from './support/runningAgent';
+import { run } from '../../programs/processes';
 import { openFolderVault } from '../../../src/vault/folderVault';
 
 describe('doctor, metrics and /healthz', function () {

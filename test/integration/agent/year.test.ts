@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { pickScenarios } from '../../support/crash/points';
-import { simulateYear, missingAccidents } from './year/life';
-import { scenarios } from './year/lives';
+import { simulateYear, missingAccidents } from './year/simulation';
+import { scenarios } from './year/scenarios';
 
 describe("a year of an agent's life", function () {
   // Takes seconds on a fast machine. The timeout is for a slow one.

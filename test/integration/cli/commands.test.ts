@@ -3,14 +3,14 @@ import { existsSync } from 'node:fs';
 import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
-import { exists, repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { run } from '../../../src/sandbox/parts/processes';
-import { seed } from '../../../src/sandbox/seed';
+import { startConsul } from '../../programs/consul/server';
+import type { RunningConsul } from '../../programs/consul/server';
+import { exists, repositoryRoot, temporaryFolder } from '../../programs/folders';
+import { run } from '../../programs/processes';
+import { seed } from '../../sandbox/seed';
 import { startFaultProxy } from '../../support/faultProxy';
-import { outputSchemas, vendorObject } from './shapes';
-import { CliWorkspace } from './support';
+import { outputSchemas, vendorObject } from './support/outputSchemas';
+import { CliWorkspace } from './support/cliWorkspace';
 
 const MASTER = 'the-master-token-of-this-test';
 

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
-import { ensureDebianPackage } from '../../../src/sandbox/parts/debian';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { noLog } from '../../../src/sandbox/parts/log';
-import { run } from '../../../src/sandbox/parts/processes';
-import { requireUnixFeature } from '../../support/system';
-import { outputSchemas } from './shapes';
-import { CliWorkspace } from './support';
+import { startConsul } from '../../programs/consul/server';
+import type { RunningConsul } from '../../programs/consul/server';
+import { ensureDebianPackage } from '../../programs/debian';
+import { temporaryFolder } from '../../programs/folders';
+import { noLog } from '../../programs/log';
+import { run } from '../../programs/processes';
+import { requireUnixFeature } from '../../support/platform';
+import { outputSchemas } from './support/outputSchemas';
+import { CliWorkspace } from './support/cliWorkspace';
 
 const TAB = '\t';
 const TO_THE_BEGINNING = '\x01';

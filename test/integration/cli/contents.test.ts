@@ -4,12 +4,12 @@ import { createReadStream } from 'node:fs';
 import { readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
+import { startConsul } from '../../programs/consul/server';
+import type { RunningConsul } from '../../programs/consul/server';
+import { temporaryFolder } from '../../programs/folders';
 import { swarmArchive, tarWith } from '../../support/snapshots/swarm';
-import { outputSchemas } from './shapes';
-import { CliWorkspace } from './support';
+import { outputSchemas } from './support/outputSchemas';
+import { CliWorkspace } from './support/cliWorkspace';
 
 const MASTER = 'the-master-token-of-this-test';
 const difference = z.strictObject({

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { openSync } from 'node:fs';
 import { z } from 'zod';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { freePort } from '../../../src/sandbox/parts/ports';
-import { outputSchemas } from './shapes';
-import { CliWorkspace } from './support';
+import { startConsul } from '../../programs/consul/server';
+import type { RunningConsul } from '../../programs/consul/server';
+import { temporaryFolder } from '../../programs/folders';
+import { freePort } from '../../programs/ports';
+import { outputSchemas } from './support/outputSchemas';
+import { CliWorkspace } from './support/cliWorkspace';
 
 describe('The command line day by day', function () {
   this.timeout(120_000);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { CliWorkspace } from './support';
+import { temporaryFolder } from '../../programs/folders';
+import { CliWorkspace } from './support/cliWorkspace';
 
 describe('Input without an end', function () {
   this.timeout(120_000);

@@ -5,8 +5,8 @@ import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { CliWorkspace } from './support';
+import { temporaryFolder } from '../../programs/folders';
+import { CliWorkspace } from './support/cliWorkspace';
 
 const CLUSTERS = 500;
 /** Time for each response. Responses are serial, as on a busy machine, and together exceed the timeout of one. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { CliWorkspace } from './support';
+import { startConsul } from '../../programs/consul/server';
+import { temporaryFolder } from '../../programs/folders';
+import { CliWorkspace } from './support/cliWorkspace';
 
 describe('A passphrase from the environment', function () {
   this.timeout(120_000);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { cp, mkdir, readFile, readdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { CliWorkspace } from './support';
+import { repositoryRoot, temporaryFolder } from '../../programs/folders';
+import { CliWorkspace } from './support/cliWorkspace';
 
 const OUT = join(repositoryRoot, 'out');
 

@@ -5,17 +5,17 @@ import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
-import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
-import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { runInNode } from '../../../src/sandbox/parts/dockerNode';
-import { startSwarm } from '../../../src/sandbox/parts/dockerSwarm';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { run } from '../../../src/sandbox/parts/processes';
-import { waitFor } from '../../../src/sandbox/parts/wait';
-import { outputSchemas } from './shapes';
-import { CliWorkspace } from './support';
+import { startConsul } from '../../programs/consul/server';
+import type { RunningConsul } from '../../programs/consul/server';
+import { startEngine } from '../../programs/docker/engine';
+import type { RunningEngine } from '../../programs/docker/engine';
+import { runInNode } from '../../programs/docker/labNode';
+import { startSwarm } from '../../programs/docker/swarm';
+import { temporaryFolder } from '../../programs/folders';
+import { run } from '../../programs/processes';
+import { waitFor } from '../../programs/wait';
+import { outputSchemas } from './support/outputSchemas';
+import { CliWorkspace } from './support/cliWorkspace';
 
 const shown = z.object({
   backup: z.object({

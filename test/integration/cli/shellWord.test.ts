@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { run } from '../../../src/sandbox/parts/processes';
+import { run } from '../../programs/processes';
 import { shellWord } from '../../../src/text/escape';
 import { firstSeed } from '../../support/seed';
-import { outsideText } from '../../support/outsideText';
+import { outsideText } from '../../support/random/outsideText';
 
 describe('A word for the shell', () => {
   it('is read by sh as the text that it was', async () => {

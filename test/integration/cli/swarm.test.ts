@@ -3,17 +3,17 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { RestorePlan } from '../../../src/core/plan';
 import type { ChangeResult } from '../../../src/core/model';
-import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
-import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { waitFor } from '../../../src/sandbox/parts/wait';
+import { startEngine } from '../../programs/docker/engine';
+import type { RunningEngine } from '../../programs/docker/engine';
+import { temporaryFolder } from '../../programs/folders';
+import { waitFor } from '../../programs/wait';
 import { startShop } from '../../support/swarm/shopWindow';
-import { outputSchemas } from './shapes';
-import { CliWorkspace } from './support';
-import { followDisasterRecovery } from './pages';
-import { pauseRecordLabel } from '../../../src/systems/swarm/pause/records';
-import { runSuggestedFix, assertReported } from '../agent/reported';
-import { startAgent } from '../agent/runningAgent';
+import { outputSchemas } from './support/outputSchemas';
+import { CliWorkspace } from './support/cliWorkspace';
+import { followDisasterRecovery } from './support/docsCommands';
+import { pauseRecordLabel } from '../../../src/systems/swarm/pause/pauseRecords';
+import { runSuggestedFix, assertReported } from '../agent/support/doctorChecks';
+import { startAgent } from '../agent/support/runningAgent';
 
 interface RestoreDocument {
   plan: RestorePlan;

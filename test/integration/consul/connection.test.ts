@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import { run } from '../../../src/sandbox/parts/processes';
+import type { RunningConsul } from '../../programs/consul/server';
+import { startConsul } from '../../programs/consul/server';
+import { run } from '../../programs/processes';
 import { adapterFor, closeAdapters, context, refused, save } from './support';
 
 describe('Consul: connections', function () {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { compareContents } from '../../../src/core/contents/compare';
 import type { Contents } from '../../../src/core/ports';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
-import { seed } from '../../../src/sandbox/seed';
+import { startConsul } from '../../programs/consul/server';
+import type { RunningConsul } from '../../programs/consul/server';
+import { seed } from '../../sandbox/seed';
 import { contentsOf } from '../../support/snapshots/reading';
 import { MASTER_TOKEN, requestOk } from './support';
 

@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { consul as definition } from '../../../src/systems/consul/definition';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import { freePorts } from '../../../src/sandbox/parts/ports';
+import type { RunningConsul } from '../../programs/consul/server';
+import { startConsul } from '../../programs/consul/server';
+import { freePorts } from '../../programs/ports';
 import { formatById } from '../../../src/systems/formats';
 import { adapterContract } from '../../contract/adapter';
 import { MASTER_TOKEN, adapterFor, requestOk } from './support';

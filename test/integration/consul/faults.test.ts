@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import { waitFor } from '../../../src/sandbox/parts/wait';
+import type { RunningConsul } from '../../programs/consul/server';
+import { startConsul } from '../../programs/consul/server';
+import { waitFor } from '../../programs/wait';
 import type { FaultProxy } from '../../support/faultProxy';
 import { startFaultProxy } from '../../support/faultProxy';
 import {

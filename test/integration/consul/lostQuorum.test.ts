@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { z } from 'zod';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { run } from '../../../src/sandbox/parts/processes';
-import { waitFor } from '../../../src/sandbox/parts/wait';
-import { CliWorkspace } from '../cli/support';
+import { startConsul } from '../../programs/consul/server';
+import { temporaryFolder } from '../../programs/folders';
+import { run } from '../../programs/processes';
+import { waitFor } from '../../programs/wait';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
 
 const told = z.object({
   recovery: z.object({

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
+import { startConsul } from '../../programs/consul/server';
+import { temporaryFolder } from '../../programs/folders';
 import { readConsulState, fillConsul } from '../../support/random/consulState';
-import { SeededRandom } from '../../support/random/draw';
+import { SeededRandom } from '../../support/random/seededRandom';
 import { repeatText, seedsOf } from '../../support/random/rounds';
-import { outputSchemas } from '../cli/shapes';
-import { CliWorkspace } from '../cli/support';
+import { outputSchemas } from '../cli/support/outputSchemas';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { MASTER_TOKEN } from './support';
 
 describe('Consul: random clusters, backed up and restored to an empty one', function () {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import { waitFor } from '../../../src/sandbox/parts/wait';
+import type { RunningConsul } from '../../programs/consul/server';
+import { startConsul } from '../../programs/consul/server';
+import { waitFor } from '../../programs/wait';
 import {
   MASTER_TOKEN,
   adapterFor,

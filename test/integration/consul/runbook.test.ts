@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import { ensureGpg } from '../../../src/sandbox/parts/gpg';
-import { run } from '../../../src/sandbox/parts/processes';
+import type { RunningConsul } from '../../programs/consul/server';
+import { startConsul } from '../../programs/consul/server';
+import { ensureGpg } from '../../programs/tools/gpg';
+import { run } from '../../programs/processes';
 import { projectFolder } from '../../support/snapshots/fixtures';
-import { CliWorkspace } from '../cli/support';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { MASTER_TOKEN, requestOk } from './support';
-import { callsIn, runPrinted, sectionOf } from '../cli/pages';
+import { callsIn, runPrinted, sectionOf } from '../cli/support/docsCommands';
 
 const PASSPHRASE = 'a passphrase for tests';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { expectError as expectRefusal } from '../../support/refused';
+import { expectError as expectRefusal } from '../../support/expectError';
 import type { Readable } from 'node:stream';
 import { createConsulAdapter } from '../../../src/systems/consul/adapter';
 import { consulConnectionSchema } from '../../../src/systems/consul/definition';
@@ -11,7 +11,7 @@ import type {
   SnapshotReport,
   WholeRestoreRequest,
 } from '../../../src/core/ports';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
+import type { RunningConsul } from '../../programs/consul/server';
 import { formatById } from '../../../src/systems/formats';
 
 export const MASTER_TOKEN = '11111111-2222-3333-4444-555555555555';

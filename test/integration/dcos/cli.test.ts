@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { waitFor } from '../../../src/sandbox/parts/wait';
-import type { DcosSettings, DcosMock } from '../../standins/dcos/contract';
-import { startDcosMock } from '../../standins/dcos/server';
-import { hostedOutputSchemas, outputSchemas } from '../cli/shapes';
-import { CliWorkspace } from '../cli/support';
-import { CREATE, DELETE, POLL, RESTORE } from './site';
-import { runDoctor, runSuggestedFix } from '../agent/reported';
+import { temporaryFolder } from '../../programs/folders';
+import { waitFor } from '../../programs/wait';
+import type { DcosSettings, DcosMock } from '../../mocks/dcos/contract';
+import { startDcosMock } from '../../mocks/dcos/server';
+import { hostedOutputSchemas, outputSchemas } from '../cli/support/outputSchemas';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
+import { CREATE, DELETE, POLL, RESTORE } from './fixture';
+import { runDoctor, runSuggestedFix } from '../agent/support/doctorChecks';
 
 describe('The command line against the stand-in of DC/OS', function () {
   this.timeout(400_000);

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import type { DcosMock } from '../../standins/dcos/contract';
-import { startDcosMock } from '../../standins/dcos/server';
-import { CliWorkspace } from '../cli/support';
+import { temporaryFolder } from '../../programs/folders';
+import type { DcosMock } from '../../mocks/dcos/contract';
+import { startDcosMock } from '../../mocks/dcos/server';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
 
 interface Listed {
   id: string;

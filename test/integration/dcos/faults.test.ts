@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
-import type { DcosSettings } from '../../standins/dcos/contract';
-import { expectError } from '../../support/refused';
-import { CREATE, DELETE, DcosFixture, LIST, LOGIN, POLL, RESTORE } from './site';
+import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
+import type { DcosSettings } from '../../mocks/dcos/contract';
+import { expectError } from '../../support/expectError';
+import { CREATE, DELETE, DcosFixture, LIST, LOGIN, POLL, RESTORE } from './fixture';
 
 /** An operation, the request that performs it, and how to check its result. */
 interface OperationCase {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { expectError } from '../../support/refused';
-import { CREATE, DELETE, DcosFixture, LIST, POLL, RESTORE } from './site';
+import { expectError } from '../../support/expectError';
+import { CREATE, DELETE, DcosFixture, LIST, POLL, RESTORE } from './fixture';
 
 describe('DC/OS: backups of the stand-in’s service', function () {
   this.timeout(120_000);

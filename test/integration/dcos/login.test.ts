@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
-import { expectError } from '../../support/refused';
-import { DcosFixture, LIST, LOGIN, PASSWORD } from './site';
+import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
+import { expectError } from '../../support/expectError';
+import { DcosFixture, LIST, LOGIN, PASSWORD } from './fixture';
 
 describe('DC/OS: logging in at the stand-in', function () {
   this.timeout(120_000);

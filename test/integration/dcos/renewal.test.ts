@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
-import { expectError } from '../../support/refused';
-import { CREATE, DcosFixture, LOGIN, POLL, RESTORE } from './site';
+import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
+import { expectError } from '../../support/expectError';
+import { CREATE, DcosFixture, LOGIN, POLL, RESTORE } from './fixture';
 
 describe('DC/OS: tokens that run out while something is followed', function () {
   this.timeout(120_000);

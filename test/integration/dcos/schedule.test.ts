@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { expectError } from '../../support/refused';
-import { CREATE, DELETE, DcosFixture } from './site';
+import { expectError } from '../../support/expectError';
+import { CREATE, DELETE, DcosFixture } from './fixture';
 
 describe('DC/OS: the stand-in’s service by a schedule', function () {
   this.timeout(120_000);

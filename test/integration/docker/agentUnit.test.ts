@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { startSwarm } from '../../../src/sandbox/parts/dockerSwarm';
-import type { RunningSwarm } from '../../../src/sandbox/parts/dockerSwarm';
-import { repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { run } from '../../../src/sandbox/parts/processes';
-import { waitFor } from '../../../src/sandbox/parts/wait';
-import { CliWorkspace } from '../cli/support';
+import { startSwarm } from '../../programs/docker/swarm';
+import type { RunningSwarm } from '../../programs/docker/swarm';
+import { repositoryRoot, temporaryFolder } from '../../programs/folders';
+import { run } from '../../programs/processes';
+import { waitFor } from '../../programs/wait';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
 
 const TOKEN = 'a-token-nobody-may-see';
 const IMAGE = 'cluster-backup:test';

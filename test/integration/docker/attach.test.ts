@@ -6,12 +6,12 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { openEngine } from '../../../src/systems/shared/docker/engine/client';
 import { Demultiplexer } from '../../../src/systems/shared/docker/engine/demultiplex';
 import type { DockerEngine } from '../../../src/systems/shared/docker/engine/engine';
-import { parseDockerConnection } from '../../../src/systems/shared/docker/engine/fields';
+import { parseDockerConnection } from '../../../src/systems/shared/docker/engine/connectionFields';
 import { resolveEngineTarget } from '../../../src/systems/shared/docker/engine/target';
 import { isClusterBackupError } from '../../../src/core/errors';
-import { type RunningEngine, startEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { type RunningSshServer, startSshServer } from '../../../src/sandbox/parts/sshServer';
-import { waitFor } from '../../../src/sandbox/parts/wait';
+import { type RunningEngine, startEngine } from '../../programs/docker/engine';
+import { type RunningSshServer, startSshServer } from '../../programs/storage/sshServer';
+import { waitFor } from '../../programs/wait';
 
 const MEGABYTE = 1024 * 1024;
 const MEGABYTES = 100;

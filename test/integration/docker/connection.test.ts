@@ -6,13 +6,13 @@ import { Readable } from 'node:stream';
 import { openEngine } from '../../../src/systems/shared/docker/engine/client';
 import type { DockerEngine } from '../../../src/systems/shared/docker/engine/engine';
 import { EngineStatusError } from '../../../src/systems/shared/docker/engine/errors';
-import { parseDockerConnection } from '../../../src/systems/shared/docker/engine/fields';
+import { parseDockerConnection } from '../../../src/systems/shared/docker/engine/connectionFields';
 import { resolveEngineTarget } from '../../../src/systems/shared/docker/engine/target';
 import { isClusterBackupError } from '../../../src/core/errors';
-import { type RunningEngine, startEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { run } from '../../../src/sandbox/parts/processes';
-import { type RunningSshServer, startSshServer } from '../../../src/sandbox/parts/sshServer';
-import { waitFor } from '../../../src/sandbox/parts/wait';
+import { type RunningEngine, startEngine } from '../../programs/docker/engine';
+import { run } from '../../programs/processes';
+import { type RunningSshServer, startSshServer } from '../../programs/storage/sshServer';
+import { waitFor } from '../../programs/wait';
 
 type Environment = Record<string, string | undefined>;
 

@@ -3,11 +3,11 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { sweepLeftovers } from '../../../src/sandbox/parts/dockerLeftovers';
-import { startSwarm } from '../../../src/sandbox/parts/dockerSwarm';
-import { run } from '../../../src/sandbox/parts/processes';
-import { waitFor } from '../../../src/sandbox/parts/wait';
+import { startEngine } from '../../programs/docker/engine';
+import { sweepLeftovers } from '../../programs/docker/leftovers';
+import { startSwarm } from '../../programs/docker/swarm';
+import { run } from '../../programs/processes';
+import { waitFor } from '../../programs/wait';
 
 /**
  * Finds the engine's cgroups at the top level or under a controller. Deeper ones belong to other engines and keep
@@ -92,9 +92,13 @@ describe('The Docker engines that tests start', function () {
   });
 
   it('leave nothing behind when the process that started them is killed outright', async () => {
-    const owner = spawn(process.execPath, [join(__dirname, '../../support/engineOwner.js')], {
-      stdio: ['ignore', 'pipe', 'inherit'],
-    });
+    const owner = spawn(
+      process.execPath,
+      [join(__dirname, '../../support/machines/engineOwner.js')],
+      {
+        stdio: ['ignore', 'pipe', 'inherit'],
+      },
+    );
     const [line] = (await once(owner.stdout, 'data')) as [Buffer];
     const left = JSON.parse(line.toString()) as { folder: string; node: number; pid: number };
     assert.ok(existsSync(left.folder) && existsSync(`/proc/${left.pid}`));

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { SshConnection } from '../../../src/systems/shared/docker/engine/link';
+import { SshConnection } from '../../../src/systems/shared/docker/engine/connectionPool';
 
 const PIECE = 4096;
 const PIECES = 250;

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { createEncryptor, readPublicKeys } from '../../../src/openpgp/encryptor';
-import { ensureGpg } from '../../../src/sandbox/parts/gpg';
+import { ensureGpg } from '../../programs/tools/gpg';
 import { decryptBytes, encryptor, passphrase, streamOf } from '../../unit/openpgp/fixtures';
 
 const run = promisify(execFile);

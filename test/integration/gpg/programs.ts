@@ -2,8 +2,8 @@ import { execFile } from 'node:child_process';
 import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { ensureGpg } from '../../../src/sandbox/parts/gpg';
-import { ensureNewerGpg } from '../../../src/sandbox/parts/newerGpg';
+import { ensureGpg } from '../../programs/tools/gpg';
+import { ensureNewerGpg } from '../../programs/tools/newerGpg';
 
 const runProgram = promisify(execFile);
 

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { chmod, mkdir, readFile, readdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
-import { ensureDebianPackage } from '../../../src/sandbox/parts/debian';
-import { repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { noLog } from '../../../src/sandbox/parts/log';
-import { MissingPart } from '../../../src/sandbox/parts/missing';
-import { plainEnvironment, run } from '../../../src/sandbox/parts/processes';
+import { startConsul } from '../../programs/consul/server';
+import type { RunningConsul } from '../../programs/consul/server';
+import { ensureDebianPackage } from '../../programs/debian';
+import { repositoryRoot, temporaryFolder } from '../../programs/folders';
+import { noLog } from '../../programs/log';
+import { MissingPart } from '../../programs/missingPart';
+import { plainEnvironment, run } from '../../programs/processes';
 
 const ADDRESS = 'git+https://github.com/cluster-backup/cluster-backup.git';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { RequestListener } from 'node:http';
 import * as z from 'zod';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
+import { temporaryFolder } from '../../programs/folders';
 import { json, mockEngine, mockUpsun, request, signal } from './mockServers';
 
 describe('A response that arrives byte by byte', () => {

@@ -11,7 +11,7 @@ import { rootCertificates } from 'node:tls';
 import { fromErrorInfo } from '../../../src/core/errors';
 import type { CopyStore, Log } from '../../../src/core/ports';
 import { openCopiesAsVault, listCopies } from '../../../src/vault/copies/copyVault';
-import { withCopyTimeouts } from '../../../src/vault/copies/limits';
+import { withCopyTimeouts } from '../../../src/vault/copies/timeouts';
 import { openCopies } from '../../../src/vault/copies/openCopies';
 import { manifestFor } from '../../unit/vault/fixtures';
 import { faulty } from './reader';

@@ -5,17 +5,17 @@ import type { RunContext } from '../../../src/core/ports';
 import type { NodeEngine } from '../../../src/systems/shared/docker/cluster/engines';
 import { Demultiplexer } from '../../../src/systems/shared/docker/engine/demultiplex';
 import { runInContainer } from '../../../src/systems/shared/docker/engine/exec';
-import { readFirstTarFile } from '../../../src/systems/shared/docker/engine/onlyFile';
+import { readFirstTarFile } from '../../../src/systems/shared/docker/engine/readFirstFile';
 import { extractSingleFile } from '../../../src/systems/shared/tar/singleFile';
 import type { Definition } from '../../../src/systems/swarm/archive/layout';
 import { pullImage } from '../../../src/systems/swarm/containers/apply';
-import { EngineEvents } from '../../../src/systems/swarm/pause/events';
+import { EngineEvents } from '../../../src/systems/swarm/pause/engineEvents';
 import {
   MAX_SECRET_BYTES,
   readMountedSecrets,
-} from '../../../src/systems/swarm/secrets/readMounted';
-import { UcpCommandLog, IdleWatch } from '../../../src/systems/ucp/output';
-import { UcpCommandContainer } from '../../../src/systems/ucp/productContainer';
+} from '../../../src/systems/swarm/backup/readMountedSecrets';
+import { UcpCommandLog, IdleWatch } from '../../../src/systems/ucp/container/output';
+import { UcpCommandContainer } from '../../../src/systems/ucp/container/commandContainer';
 import { resolveUcpVersion } from '../../../src/systems/ucp/versions';
 import {
   MIB,

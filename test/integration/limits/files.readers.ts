@@ -8,16 +8,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { rootCertificates } from 'node:tls';
 import { ulid } from 'ulid';
 import * as z from 'zod';
-import { readConfigFile } from '../../../src/app/configFiles';
-import { readEnvironmentSecret } from '../../../src/app/environmentSecret';
-import { readKeyFile } from '../../../src/app/resolvedCluster';
+import { readConfigFile } from '../../../src/app/config/configFiles';
+import { readEnvironmentSecret } from '../../../src/app/config/environmentSecret';
+import { readKeyFile } from '../../../src/app/config/resolvedCluster';
 import { openActivityFolder } from '../../../src/app/state/activityFolder';
 import { openKnownVaults } from '../../../src/app/state/knownVaults';
 import { openpgpErrors } from '../../../src/openpgp/errors';
 import { readKeys } from '../../../src/openpgp/keyFiles';
-import { loadHttpSettings, resolveTarget } from '../../../src/systems/consul/connection';
+import { loadHttpSettings, resolveTarget } from '../../../src/systems/consul/api/connection';
 import { systems } from '../../../src/systems/registry';
-import { loadTlsTrust } from '../../../src/systems/shared/caFile';
+import { loadTlsTrust } from '../../../src/systems/shared/http/caFile';
 import { readStoredRuns } from '../../../src/systems/shared/docker/cluster/journal';
 import {
   readCurrentContext,

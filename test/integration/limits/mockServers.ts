@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { openEngine } from '../../../src/systems/shared/docker/engine/client';
-import { UpsunConnections } from '../../../src/systems/upsun/connection';
+import { UpsunConnections } from '../../../src/systems/upsun/api/connections';
 import type { Trial } from './reader';
 
 export const MIB = 1 << 20;
@@ -59,7 +59,7 @@ export async function listen(server: Server): Promise<number> {
 /** @returns the address */
 export async function mockServer(respond: RequestListener): Promise<string> {
   // Loading the client is not part of the reading.
-  await import('../../../src/systems/shared/undici');
+  await import('../../../src/systems/shared/http/undici');
   return `http://127.0.0.1:${await listen(createServer(respond))}`;
 }
 

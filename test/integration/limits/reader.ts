@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { SeededRandom } from '../../support/random/draw';
+import type { SeededRandom } from '../../support/random/seededRandom';
 
 export const FAULTS = ['truncated', 'endless', 'slow', 'duplicated', 'oversized'] as const;
 export type Fault = (typeof FAULTS)[number];

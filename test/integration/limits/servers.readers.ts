@@ -2,14 +2,14 @@ import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:tls';
 import * as z from 'zod';
 import { callWebhook } from '../../../src/app/agent/webhook';
-import { makeEngineCertificates } from '../../../src/sandbox/parts/dockerTls';
-import { loadHttpSettings, resolveTarget } from '../../../src/systems/consul/connection';
+import { makeEngineCertificates } from '../../programs/docker/certificates';
+import { loadHttpSettings, resolveTarget } from '../../../src/systems/consul/api/connection';
 import { findConsul } from '../../../src/systems/consul/find';
-import { ConsulClient } from '../../../src/systems/consul/http';
-import { isServerReady } from '../../../src/systems/consul/scratch';
-import { pingController, pingResultText } from '../../../src/systems/ucp/ping';
-import { LOG_TIMEOUTS, streamActivityOutput } from '../../../src/systems/upsun/activityLog';
-import { listSetupOptions } from '../../../src/systems/upsun/finding';
+import { ConsulClient } from '../../../src/systems/consul/api/client';
+import { isServerReady } from '../../../src/systems/consul/rehearsal';
+import { pingController, pingResultText } from '../../../src/systems/ucp/health/ping';
+import { LOG_TIMEOUTS, streamActivityOutput } from '../../../src/systems/upsun/api/activityOutput';
+import { listSetupOptions } from '../../../src/systems/upsun/setupOptions';
 import {
   MIB,
   collectGarbage,

@@ -5,8 +5,8 @@ import { mkdtemp } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { toErrorInfo } from '../../../src/core/errors';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { SeededRandom } from '../../support/random/draw';
+import { temporaryFolder } from '../../programs/folders';
+import { SeededRandom } from '../../support/random/seededRandom';
 import { firstSeed } from '../../support/seed';
 import type { Fault, Reader } from './reader';
 

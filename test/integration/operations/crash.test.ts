@@ -4,12 +4,12 @@ import { randomBytes } from 'node:crypto';
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { vaultOptions } from '../../../src/app/vaultOptions';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
+import { startConsul } from '../../programs/consul/server';
+import type { RunningConsul } from '../../programs/consul/server';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import { clusterAt, createTestFolders, operationsIn, silentLog } from './support';
 import type { TestFolders } from './support';
-import { expectStored } from '../../support/made';
+import { expectStored } from '../../support/expectResult';
 
 const CHILD = join(__dirname, '../../support/crash/operationChild.js');
 const MOST_STEPS = 40;

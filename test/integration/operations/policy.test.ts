@@ -3,18 +3,18 @@ import { readdir, readFile, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as openpgp from 'openpgp';
 import { vaultOptions } from '../../../src/app/vaultOptions';
-import { prune } from '../../../src/core/operations/prune';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
+import { prune } from '../../../src/core/operations/prune/prune';
+import { startConsul } from '../../programs/consul/server';
+import type { RunningConsul } from '../../programs/consul/server';
 import { openActivityFolder } from '../../../src/app/state/activityFolder';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import type { OperationsClient } from '../../../src/app/workers/operationsClient';
 import { runChild } from '../../support/crash/child';
-import { coreContext, assertFails } from '../../unit/core/fakes';
+import { coreContext, assertFails } from '../../unit/core/mocks';
 import { temporaryVault, writeBackup } from '../../unit/vault/fixtures';
 import { clusterAt, createTestFolders, operationsIn, silentLog } from './support';
 import type { TestFolders } from './support';
-import { expectStored } from '../../support/made';
+import { expectStored } from '../../support/expectResult';
 
 describe('a prune killed at any step', function () {
   this.timeout(300_000);

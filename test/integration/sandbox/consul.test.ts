@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import { httpRequest } from '../../../src/sandbox/parts/http';
-import { startConsulMock } from '../../../src/sandbox/consulStandIn';
-import { sampleKeys, seed } from '../../../src/sandbox/seed';
+import { startConsul } from '../../programs/consul/server';
+import { httpRequest } from '../../programs/http';
+import { startConsulMock } from '../../mocks/consul/server';
+import { sampleKeys, seed } from '../../sandbox/seed';
 
 describe('The Consul that tests and the try-out start', function () {
   this.timeout(180_000);

@@ -3,12 +3,12 @@ import { execFile } from 'node:child_process';
 import { chmod, mkdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { ensureDebianPackage } from '../../../src/sandbox/parts/debian';
-import { repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { ensureGpg } from '../../../src/sandbox/parts/gpg';
+import { ensureDebianPackage } from '../../programs/debian';
+import { repositoryRoot, temporaryFolder } from '../../programs/folders';
+import { ensureGpg } from '../../programs/tools/gpg';
 import { smallCluster, swarmArchive } from '../../support/snapshots/swarm';
 import { checkSwarmArchive } from '../../support/snapshots/swarmDamage';
-import { CliWorkspace } from '../cli/support';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
 
 const exec = promisify(execFile);
 

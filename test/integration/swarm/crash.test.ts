@@ -4,12 +4,18 @@ import { once } from 'node:events';
 import { rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
-import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { waitFor } from '../../../src/sandbox/parts/wait';
+import { startEngine } from '../../programs/docker/engine';
+import type { RunningEngine } from '../../programs/docker/engine';
+import { waitFor } from '../../programs/wait';
 import { crashPoints } from '../../support/crash/points';
-import { listPausedContainers, containerStartTimes } from '../../support/swarm/paused';
-import { context, createService, inVolume, AdapterFixture, leftoverIds } from './support';
+import { listPausedContainers, containerStartTimes } from '../../support/swarm/containerState';
+import {
+  context,
+  createService,
+  inVolume,
+  AdapterFixture,
+  leftoverIds,
+} from './support/adapterFixture';
 
 const CHILD = join(__dirname, '../../support/crash/swarmChild.js');
 

@@ -3,10 +3,10 @@ import { execFile } from 'node:child_process';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import type { SwarmOptions } from '../../../src/sandbox/parts/dockerSwarm';
-import { createService, untilRunning } from './support';
-import { stepOf, RecoveryFixture } from './walk';
+import type { RunningEngine } from '../../programs/docker/engine';
+import type { SwarmOptions } from '../../programs/docker/swarm';
+import { createService, untilRunning } from './support/adapterFixture';
+import { stepOf, RecoveryFixture } from './support/recoveryFixture';
 
 type Trio = [RunningEngine, RunningEngine, RunningEngine];
 

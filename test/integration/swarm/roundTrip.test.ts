@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
-import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { waitFor } from '../../../src/sandbox/parts/wait';
-import { outputSchemas } from '../cli/shapes';
-import { CliWorkspace } from '../cli/support';
-import { createService, inVolume, specOf } from './support';
+import { startEngine } from '../../programs/docker/engine';
+import type { RunningEngine } from '../../programs/docker/engine';
+import { temporaryFolder } from '../../programs/folders';
+import { waitFor } from '../../programs/wait';
+import { outputSchemas } from '../cli/support/outputSchemas';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
+import { createService, inVolume, specOf } from './support/adapterFixture';
 
 const FILES = 'find . -exec stat -c "%n %F %a %u:%g %s %Y" {} + | sort; cat orders/first';
 

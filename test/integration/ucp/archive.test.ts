@@ -10,13 +10,13 @@ import type { Operations } from '../../../src/app/operations';
 import { vaultOptions } from '../../../src/app/vaultOptions';
 import type { Manifest, Verification } from '../../../src/core/model';
 import type { RunContext, SnapshotReport } from '../../../src/core/ports';
-import { ensureGpg } from '../../../src/sandbox/parts/gpg';
+import { ensureGpg } from '../../programs/tools/gpg';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import type { UcpCertificate, UcpRule, UcpVolume } from '../../../src/systems/ucp/archive/layout';
 import { smallCluster, swarmArchive, tarWith } from '../../support/snapshots/swarm';
 import { ucpArchive, ucpMembers } from '../../support/snapshots/ucp';
 import { encryptBytes, passphrase } from '../../unit/openpgp/fixtures';
-import { CliWorkspace } from '../cli/support';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { createTestFolders, silentLog } from '../operations/support';
 import type { TestFolders } from '../operations/support';
 

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
-import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
-import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { run } from '../../../src/sandbox/parts/processes';
-import { waitFor } from '../../../src/sandbox/parts/wait';
-import { setFault } from '../../standins/ucp/image';
-import type { UcpFault } from '../../standins/ucp/image';
+import { startEngine } from '../../programs/docker/engine';
+import type { RunningEngine } from '../../programs/docker/engine';
+import { run } from '../../programs/processes';
+import { waitFor } from '../../programs/wait';
+import { setFault } from '../../mocks/ucp/image';
+import type { UcpFault } from '../../mocks/ucp/image';
 import { testContext } from '../../unit/systems/shared/context';
-import { UcpFixture, listByGnuPg, expectError, words } from './site';
-import { expectStored } from '../../support/made';
+import { UcpFixture, listByGnuPg, expectError, words } from './fixture';
+import { expectStored } from '../../support/expectResult';
 
 const PASSPHRASE = 'correct horse battery';
 const KEY = './ucp-controller-server-certs/key.pem';

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { copyFile, readFile, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
-import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { run } from '../../../src/sandbox/parts/processes';
+import { startEngine } from '../../programs/docker/engine';
+import type { RunningEngine } from '../../programs/docker/engine';
+import { temporaryFolder } from '../../programs/folders';
+import { run } from '../../programs/processes';
 import type { Manifest } from '../../../src/core/model';
 import type { PlanLine } from '../../../src/core/plan';
 import { smallCluster, swarmArchive } from '../../support/snapshots/swarm';
-import { setFault } from '../../standins/ucp/image';
-import { CliWorkspace } from '../cli/support';
-import { UcpFixture, listByGnuPg } from './site';
+import { setFault } from '../../mocks/ucp/image';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
+import { UcpFixture, listByGnuPg } from './fixture';
 
 const PASSPHRASE = 'every "word" of it \\ is secret';
 

@@ -1,10 +1,10 @@
 import { createUcpAdapter } from '../../../src/systems/ucp/adapter';
 import { ucp } from '../../../src/systems/ucp/definition';
-import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
-import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
+import { startEngine } from '../../programs/docker/engine';
+import type { RunningEngine } from '../../programs/docker/engine';
 import { formatById } from '../../../src/systems/formats';
 import { adapterContract } from '../../contract/adapter';
-import { UcpFixture } from './site';
+import { UcpFixture } from './fixture';
 
 describe('UCP and MKE', function () {
   this.timeout(300_000);

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
+import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
 import type { HostedBackup } from '../../../src/core/model';
-import { waitFor } from '../../../src/sandbox/parts/wait';
-import { startUcpApi } from '../../standins/ucp/apiServer';
-import type { UcpApiServer } from '../../standins/ucp/apiServer';
-import { context, expectError } from '../swarm/support';
-import { HostedFixture } from './hostedSite';
-import { expectHosted } from '../../support/made';
+import { waitFor } from '../../programs/wait';
+import { startUcpApi } from '../../mocks/ucp/apiServer';
+import type { UcpApiServer } from '../../mocks/ucp/apiServer';
+import { context, expectError } from '../swarm/support/adapterFixture';
+import { HostedFixture } from './hostedFixture';
+import { expectHosted } from '../../support/expectResult';
 
 const BACKUPS = /\/api\/ucp\/backups$/;
 const ONE = /^GET \/api\/ucp\/backup\//;

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
-import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { waitFor } from '../../../src/sandbox/parts/wait';
-import { setFault } from '../../standins/ucp/image';
+import { startEngine } from '../../programs/docker/engine';
+import type { RunningEngine } from '../../programs/docker/engine';
+import { waitFor } from '../../programs/wait';
+import { setFault } from '../../mocks/ucp/image';
 import { loseAnswer } from '../../support/ucp/lostAnswer';
 import { testContext } from '../../unit/systems/shared/context';
-import { UcpFixture, expectError } from './site';
+import { UcpFixture, expectError } from './fixture';
 
 const CHILD = join(__dirname, '../../support/crash/ucpChild.js');
 const origin = { kind: 'manual' } as const;

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { startSwarm } from '../../../src/sandbox/parts/dockerSwarm';
-import type { RunningSwarm } from '../../../src/sandbox/parts/dockerSwarm';
-import { waitFor } from '../../../src/sandbox/parts/wait';
-import { installUcp, setFault } from '../../standins/ucp/image';
+import { startSwarm } from '../../programs/docker/swarm';
+import type { RunningSwarm } from '../../programs/docker/swarm';
+import { waitFor } from '../../programs/wait';
+import { installUcp, setFault } from '../../mocks/ucp/image';
 import { testContext } from '../../unit/systems/shared/context';
-import { UcpFixture, expectError } from './site';
-import { expectStored } from '../../support/made';
+import { UcpFixture, expectError } from './fixture';
+import { expectStored } from '../../support/expectResult';
 
 const VERSION = '3.1.16';
 

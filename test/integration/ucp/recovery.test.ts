@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
-import type { Recovery, RecoveryStep } from '../../../src/core/recovery';
-import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { startSwarm } from '../../../src/sandbox/parts/dockerSwarm';
-import type { RunningSwarm } from '../../../src/sandbox/parts/dockerSwarm';
-import { waitFor } from '../../../src/sandbox/parts/wait';
-import { installUcp, isUcpInstalled, setFault } from '../../standins/ucp/image';
+import type { Recovery, RecoveryStep } from '../../../src/core/recovery/quorumRecovery';
+import type { RunningEngine } from '../../programs/docker/engine';
+import { startSwarm } from '../../programs/docker/swarm';
+import type { RunningSwarm } from '../../programs/docker/swarm';
+import { waitFor } from '../../programs/wait';
+import { installUcp, isUcpInstalled, setFault } from '../../mocks/ucp/image';
 import { lineOf, RestoreSite, volumeChecksums } from '../../support/ucp/restoreSite';
 import { createTestFolders } from '../operations/support';
 import type { TestFolders } from '../operations/support';
-import { expectFilePlan } from '../../support/made';
+import { expectFilePlan } from '../../support/expectResult';
 
 const VERSION = '3.2.6';
 

@@ -1,20 +1,14 @@
 import assert from 'node:assert/strict';
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { SourceRef } from '../../../src/app/parts';
+import type { SourceRef } from '../../../src/app/createClusterParts';
 import { isClusterBackupError } from '../../../src/core/errors';
 import type { ClusterBackupError } from '../../../src/core/errors';
-import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
-import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { run } from '../../../src/sandbox/parts/processes';
-import { waitFor } from '../../../src/sandbox/parts/wait';
-import {
-  importUcp,
-  installUcp,
-  isUcpInstalled,
-  removeUcp,
-  setFault,
-} from '../../standins/ucp/image';
+import { startEngine } from '../../programs/docker/engine';
+import type { RunningEngine } from '../../programs/docker/engine';
+import { run } from '../../programs/processes';
+import { waitFor } from '../../programs/wait';
+import { importUcp, installUcp, isUcpInstalled, removeUcp, setFault } from '../../mocks/ucp/image';
 import {
   blockersOf,
   lineOf,
@@ -24,7 +18,7 @@ import {
 } from '../../support/ucp/restoreSite';
 import type { StoredBackup } from '../../support/ucp/restoreSite';
 import { createTestFolders } from '../operations/support';
-import { inVolume } from '../swarm/support';
+import { inVolume } from '../swarm/support/adapterFixture';
 import type { TestFolders } from '../operations/support';
 
 const VERSION = '3.2.6';

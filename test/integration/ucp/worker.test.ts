@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
-import { startSwarm } from '../../../src/sandbox/parts/dockerSwarm';
-import type { RunningSwarm } from '../../../src/sandbox/parts/dockerSwarm';
-import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { importUcp, installUcp } from '../../standins/ucp/image';
+import { startSwarm } from '../../programs/docker/swarm';
+import type { RunningSwarm } from '../../programs/docker/swarm';
+import type { RunningEngine } from '../../programs/docker/engine';
+import { importUcp, installUcp } from '../../mocks/ucp/image';
 import { blockersOf, lineOf, RestoreSite } from '../../support/ucp/restoreSite';
 import { testContext } from '../../unit/systems/shared/context';
 import { createTestFolders } from '../operations/support';
 import type { TestFolders } from '../operations/support';
-import { UcpFixture, expectError } from './site';
-import { expectStored } from '../../support/made';
+import { UcpFixture, expectError } from './fixture';
+import { expectStored } from '../../support/expectResult';
 
 const VERSION = '3.2.6';
 const origin = { kind: 'manual' } as const;

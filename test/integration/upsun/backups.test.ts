@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { utcMinuteText } from '../../../src/systems/upsun/times';
-import { waitFor } from '../../../src/sandbox/parts/wait';
-import { makeBackup, makeEnvironment, platformTimestamp } from '../../standins/upsun/make';
+import { utcMinuteText } from '../../../src/systems/upsun/timeText';
+import { waitFor } from '../../programs/wait';
+import { makeBackup, makeEnvironment, platformTimestamp } from '../../mocks/upsun/factories';
 import { countingProxy } from './countingProxy';
-import { UpsunFixture } from './site';
-import { expectHosted } from '../../support/made';
+import { UpsunFixture } from './fixture';
+import { expectHosted } from '../../support/expectResult';
 
 describe('Upsun: backups of the stand-in, listed, made and deleted', function () {
   this.timeout(120_000);

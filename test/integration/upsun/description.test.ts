@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
-import { description } from '../../standins/upsun/description';
-import { operationFacts } from '../../standins/upsun/facts';
-import { NOT_IN_VENDOR_SPEC } from '../../standins/upsun/shape';
-import { createValidators } from '../../standins/upsun/validation';
+import { description } from '../../mocks/upsun/openapi/description';
+import { operationFacts } from '../../mocks/upsun/openapi/operationFacts';
+import { NOT_IN_VENDOR_SPEC } from '../../mocks/upsun/openapi/schemaBuilders';
+import { createValidators } from '../../mocks/upsun/openapi/validation';
 import {
   prepareVendorDescription,
   VENDORS_FILE,
   readVendorDescription,
-} from '../../standins/upsun/vendors';
-import type { OpenApi } from '../../standins/upsun/vendors';
+} from '../../mocks/upsun/openapi/vendorDescription';
+import type { OpenApi } from '../../mocks/upsun/openapi/vendorDescription';
 
 const own = description as unknown as OpenApi;
 const vendors = readVendorDescription();

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { createUpsunAdapter } from '../../../src/systems/upsun/adapter';
-import { waitFor } from '../../../src/sandbox/parts/wait';
-import { UpsunFixture } from './site';
-import type { RecordingContext } from './site';
-import { expectHosted } from '../../support/made';
+import { waitFor } from '../../programs/wait';
+import { UpsunFixture } from './fixture';
+import type { RecordingContext } from './fixture';
+import { expectHosted } from '../../support/expectResult';
 
 const CREATE = /^POST \/projects\/.*\/backup$/;
 const LOOK = /^GET \/projects\/\w+\/activities\/\w+$/;

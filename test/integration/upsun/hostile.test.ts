@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { makeBackup, makeEnvironment } from '../../standins/upsun/make';
+import { makeBackup, makeEnvironment } from '../../mocks/upsun/factories';
 import { countingProxy } from './countingProxy';
-import { UpsunFixture } from './site';
-import { expectHosted } from '../../support/made';
+import { UpsunFixture } from './fixture';
+import { expectHosted } from '../../support/expectResult';
 
 const CHILD = join(__dirname, '../../support/crash/hostedCreateChild.js');
 

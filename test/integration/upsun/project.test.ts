@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
-import { SHOP } from '../../standins/upsun/sample';
-import { UpsunFixture } from './site';
-import { expectHosted } from '../../support/made';
+import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
+import { SHOP } from '../../mocks/upsun/sample';
+import { UpsunFixture } from './fixture';
+import { expectHosted } from '../../support/expectResult';
 
 describe('Upsun: a project of the stand-in, found and looked at', function () {
   this.timeout(180_000);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { CliWorkspace } from '../cli/support';
-import { UpsunFixture } from './site';
+import { temporaryFolder } from '../../programs/folders';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
+import { UpsunFixture } from './fixture';
 
 describe('Upsun: a restore of the stand-in, rehearsed', function () {
   this.timeout(120_000);

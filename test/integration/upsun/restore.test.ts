@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { HostedRestorePlan } from '../../../src/core/plan';
-import type { Backup } from '../../standins/upsun/model';
-import { expectHostedPlan } from '../../support/made';
-import { UpsunFixture } from './site';
+import type { Backup } from '../../mocks/upsun/model';
+import { expectHostedPlan } from '../../support/expectResult';
+import { UpsunFixture } from './fixture';
 
 describe('Upsun: backups of the stand-in, restored', function () {
   this.timeout(120_000);

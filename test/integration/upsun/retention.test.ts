@@ -3,21 +3,21 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { upsun } from '../../../src/systems/upsun/definition';
-import { UpsunConnections } from '../../../src/systems/upsun/connection';
-import { UpsunRetention } from '../../../src/systems/upsun/retention';
+import { UpsunConnections } from '../../../src/systems/upsun/api/connections';
+import { UpsunRetention } from '../../../src/systems/upsun/retention/retention';
 import { createOperations } from '../../../src/app/operations';
 import type { Operations } from '../../../src/app/operations';
-import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
+import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
 import type {
   RetentionPolicy,
   RetentionPlan,
   RetentionSettings,
 } from '../../../src/core/retention/settings';
-import { waitFor } from '../../../src/sandbox/parts/wait';
-import { startUpsunMock } from '../../standins/upsun/standIn';
-import type { UpsunMock, UpsunMockOptions } from '../../standins/upsun/contract';
-import { makeBackup, platformTimestamp } from '../../standins/upsun/make';
-import { context, expectError } from '../swarm/support';
+import { waitFor } from '../../programs/wait';
+import { startUpsunMock } from '../../mocks/upsun/server';
+import type { UpsunMock, UpsunMockOptions } from '../../mocks/upsun/contract';
+import { makeBackup, platformTimestamp } from '../../mocks/upsun/factories';
+import { context, expectError } from '../swarm/support/adapterFixture';
 
 const DAY = 86_400_000;
 const daily = (count: number, more: Partial<RetentionPolicy> = {}): RetentionPolicy => ({

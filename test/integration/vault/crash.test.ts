@@ -5,7 +5,7 @@ import { basename, dirname, join } from 'node:path';
 import type { Backup } from '../../../src/core/model';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import { runChild } from '../../support/crash/child';
-import { isWindows } from '../../support/system';
+import { isWindows } from '../../support/platform';
 import {
   clock,
   manifestFor,

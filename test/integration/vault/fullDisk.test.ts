@@ -4,7 +4,7 @@ import { chmod, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openFolderVault, type FolderVault } from '../../../src/vault/folderVault';
-import { requireUnixFeature } from '../../support/system';
+import { requireUnixFeature } from '../../support/platform';
 import { clock, someManifest, withCode, writeBackup } from '../../unit/vault/fixtures';
 
 /** A disk of four megabytes, where this user may mount one. */

@@ -3,10 +3,10 @@ import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { cp, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
-import { repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { CliWorkspace } from '../cli/support';
+import { startConsul } from '../../programs/consul/server';
+import type { RunningConsul } from '../../programs/consul/server';
+import { repositoryRoot, temporaryFolder } from '../../programs/folders';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
 
 const STORED = join(repositoryRoot, 'test/support/stored/version1');
 

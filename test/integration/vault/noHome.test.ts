@@ -3,9 +3,9 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmod, cp, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
-import { repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
+import { startConsul } from '../../programs/consul/server';
+import type { RunningConsul } from '../../programs/consul/server';
+import { repositoryRoot, temporaryFolder } from '../../programs/folders';
 
 /** An unknown user ID, which therefore has no home folder. */
 const NOBODY = 54_321;

@@ -4,7 +4,7 @@ import { lstat, mkdir, rm, utimes, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { openFolderVault } from '../../../src/vault/folderVault';
-import { waitFor } from '../../../src/sandbox/parts/wait';
+import { waitFor } from '../../programs/wait';
 import { runChild, startChild } from '../../support/crash/child';
 import { clock, temporaryVault, withCode, writeBackup } from '../../unit/vault/fixtures';
 

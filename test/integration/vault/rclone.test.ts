@@ -5,12 +5,12 @@ import { delimiter, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { LocalFile } from '../../../src/core/ports';
 import { isClusterBackupError } from '../../../src/core/errors';
-import { ensureDebianPackage } from '../../../src/sandbox/parts/debian';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { noLog } from '../../../src/sandbox/parts/log';
-import { run } from '../../../src/sandbox/parts/processes';
-import { ensureRcloneOf } from '../../../src/sandbox/parts/rclone';
-import { startSshServer } from '../../../src/sandbox/parts/sshServer';
+import { ensureDebianPackage } from '../../programs/debian';
+import { temporaryFolder } from '../../programs/folders';
+import { noLog } from '../../programs/log';
+import { run } from '../../programs/processes';
+import { ensureRcloneOf } from '../../programs/storage/rclone';
+import { startSshServer } from '../../programs/storage/sshServer';
 import { openRcloneStore } from '../../../src/vault/copies/rclone';
 
 const code = (expected: string) => (error: unknown) =>

@@ -5,11 +5,11 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { CopyStore, LocalFile, ProgressUpdate } from '../../../src/core/ports';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
+import { temporaryFolder } from '../../programs/folders';
 import { openS3Store } from '../../../src/vault/copies/s3';
-import { startMockS3 } from '../../support/mockS3';
-import type { Behaviour, MockS3 } from '../../support/mockS3';
-import { expectError } from '../../support/refused';
+import { startMockS3 } from '../../mocks/s3';
+import type { Behaviour, MockS3 } from '../../mocks/s3';
+import { expectError } from '../../support/expectError';
 
 type Found = (error: null, ...found: unknown[]) => void;
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { plainEnvironment } from '../../../src/sandbox/parts/processes';
+import { repositoryRoot, temporaryFolder } from '../../programs/folders';
+import { plainEnvironment } from '../../programs/processes';
 
 describe('A bucket without an endpoint in its address', function () {
   this.timeout(120_000);

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { isWindows } from '../../support/system';
+import { isWindows } from '../../support/platform';
 import { temporaryVault } from '../../unit/vault/fixtures';
 
 /** Under Wine each takes ten times as long. */
@@ -15,7 +15,7 @@ describe('two writers, a reader and a watcher on one vault', function () {
   it('lose nothing, and nothing fails', async () => {
     const { vault, folder, remove } = await temporaryVault();
     const start = async (role: string) => {
-      const script = join(__dirname, '..', '..', 'support', 'vaultUser.js');
+      const script = join(__dirname, '..', '..', 'support', 'machines', 'vaultUser.js');
       const child = spawn(process.execPath, [script, folder, role, String(ROUNDS)]);
       let [out, err] = ['', ''];
       child.stdout.on('data', (text) => (out += String(text)));

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { CliWorkspace } from '../cli/support';
+import { startConsul } from '../../programs/consul/server';
+import type { RunningConsul } from '../../programs/consul/server';
+import { temporaryFolder } from '../../programs/folders';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
 
 const valueOf = async (consul: RunningConsul) =>
   (await consul.request('GET', '/v1/kv/greeting?raw')).body.toString();

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { inspectOperations } from '../../../src/app/inspections';
+import { inspectOperations } from '../../../src/app/operations/inspectOperations';
 import type { FileRequest, FileState, RowsQuery } from '../../../src/app/messages/fileMessages';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { waitFor } from '../../../src/sandbox/parts/wait';
-import { ScreenPage } from '../../support/screenPage';
+import { temporaryFolder } from '../../programs/folders';
+import { waitFor } from '../../programs/wait';
+import { ScreenPage } from '../../support/pages/screenPage';
 import { smallCluster, swarmArchive } from '../../support/snapshots/swarm';
-import { coreContext } from '../../unit/core/fakes';
-import { backup } from '../../unit/cli/fakes';
+import { coreContext } from '../../unit/core/mocks';
+import { backup } from '../../unit/cli/mocks';
 
 const REASON = 'It went on changing while it was read.';
 

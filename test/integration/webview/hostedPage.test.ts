@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import type { HostedBackup } from '../../../src/core/model';
 import type { HostedRestorePlan } from '../../../src/core/plan';
 import type { PlanRequest, ShownPlan } from '../../../src/app/messages/planMessages';
-import { ScreenPage } from '../../support/screenPage';
+import { ScreenPage } from '../../support/pages/screenPage';
 import { hostedSheet } from '../../../src/sheets/hosted';
 import { systemById } from '../../../src/systems/registry';
-import type { SheetRequest } from '../../../src/vscode/panels/shownPage';
+import type { SheetRequest } from '../../../src/vscode/panels/statefulPage';
 
 const backup: HostedBackup = {
   id: 'nightly-0b7c1a52-33f1-4a54-9d0c-0d9a3b1c2d3e',

@@ -4,13 +4,13 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import type { BuildOptions, Plugin } from 'esbuild';
-import type { InspectOperations } from '../../../src/app/inspections';
+import type { InspectOperations } from '../../../src/app/operations/inspectOperations';
 import type { InspectedFile } from '../../../src/core/ports';
-import { repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
+import { repositoryRoot, temporaryFolder } from '../../programs/folders';
 import { systemById } from '../../../src/systems/registry';
-import { ScreenPage } from '../../support/screenPage';
-import { coreContext } from '../../unit/core/fakes';
-import { CliWorkspace } from '../cli/support';
+import { ScreenPage } from '../../support/pages/screenPage';
+import { coreContext } from '../../unit/core/mocks';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
 
 /** All that a developer writes: one line that records the fact, and one that words it. */
 const EDITS = [
@@ -81,7 +81,8 @@ describe('A new fact about a backup, recorded once and worded once', function ()
       logLevel: 'error',
     } as const;
     const cli = await bundle('cli.js', { ...node, entryPoints: ['src/cli/main.ts'] });
-    const contents = "export * from './app/inspections'; export * from './vscode/tree/backupItem';";
+    const contents =
+      "export * from './app/operations/inspectOperations'; export * from './vscode/tree/backupItem';";
     const stdin = { contents, resolveDir: join(repositoryRoot, 'src') };
     editor = createRequire(__filename)(await bundle('editor.js', { ...node, stdin })) as Editor;
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { PlannedChange } from '../../../src/core/plan';
-import { PlanPage } from '../../support/planPage';
-import { change, itemisedPlan } from '../../support/plans';
+import { PlanPage } from '../../support/pages/planPage';
+import { change, itemisedPlan } from '../../support/pages/samplePlans';
 
 const ROWS = 2_000;
 /** Longer than this feels slow. The page needs less than half of it. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { PolicyRequest, ShownPolicy } from '../../../src/app/messages/policyMessages';
-import { startCpuTimer } from '../../support/browser';
-import { backupsEvery, shownPolicy } from '../../support/policyPage';
-import { ScreenPage } from '../../support/screenPage';
+import { startCpuTimer } from '../../support/pages/browser';
+import { backupsEvery, shownPolicy } from '../../support/pages/samplePolicy';
+import { ScreenPage } from '../../support/pages/screenPage';
 
 describe('The page of a cluster’s policy in a browser', function () {
   this.timeout(180_000);

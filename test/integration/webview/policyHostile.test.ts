@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { PolicyRequest } from '../../../src/app/messages/policyMessages';
-import { backupsEvery, shownPolicy } from '../../support/policyPage';
-import { ScreenPage } from '../../support/screenPage';
+import { backupsEvery, shownPolicy } from '../../support/pages/samplePolicy';
+import { ScreenPage } from '../../support/pages/screenPage';
 
 /** A tag that runs a script, a link to a command, and characters that reverse the text direction. */
 const MARKUP = '<img src=x onerror="window.hacked=1"><a href="command:x">go</a>';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { Locator } from 'playwright-core';
 import type { PolicyRequest } from '../../../src/app/messages/policyMessages';
-import { shownPolicy } from '../../support/policyPage';
-import { ScreenPage } from '../../support/screenPage';
+import { shownPolicy } from '../../support/pages/samplePolicy';
+import { ScreenPage } from '../../support/pages/screenPage';
 
 /** More stops than any page has. */
 const MAX_TAB_STOPS = 200;

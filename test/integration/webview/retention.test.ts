@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict';
 import type { Locator } from 'playwright-core';
 import type { PolicyRequest, ShownPolicy } from '../../../src/app/messages/policyMessages';
-import { retentionPlan, retentionSettings, shownRetention } from '../../support/retentionSettings';
-import { ScreenPage } from '../../support/screenPage';
+import {
+  retentionPlan,
+  retentionSettings,
+  shownRetention,
+} from '../../support/pages/sampleRetention';
+import { ScreenPage } from '../../support/pages/screenPage';
 
 describe('The page of a platform’s retention in a browser', function () {
   this.timeout(180_000);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { sampleSheet } from '../../support/sampleSheet';
-import { ScreenPage } from '../../support/screenPage';
+import { sampleSheet } from '../../support/pages/sampleSheet';
+import { ScreenPage } from '../../support/pages/screenPage';
 
 describe('a sheet on a page', () => {
   it('shows text as text at 300 px, and keeps focus and typing when it changes', async () => {

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../../../src/sandbox/parts/consulServer';
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
-import { repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { asWindowsPath, ensureWindowsNode } from '../../../src/sandbox/parts/windowsNode';
+import { startConsul } from '../../programs/consul/server';
+import type { RunningConsul } from '../../programs/consul/server';
+import { repositoryRoot, temporaryFolder } from '../../programs/folders';
+import { asWindowsPath, ensureWindowsNode } from '../../programs/tools/windowsNode';
 import { onWindows } from '../../support/onWindows';
 
 interface Listed {

@@ -1,6 +1,6 @@
 import { createOperations } from '../../../src/app/operations';
 import type { OperationsOptions } from '../../../src/app/operations';
-import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
+import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
 
 /** Downloads a backup from a manager, and kills itself partway through. */
 async function main(): Promise<void> {

@@ -1,10 +1,10 @@
 import { createOperations } from '../../../src/app/operations';
-import { withClusterParts } from '../../../src/app/parts';
+import { withClusterParts } from '../../../src/app/createClusterParts';
 import { vaultOptions } from '../../../src/app/vaultOptions';
-import { backUp } from '../../../src/core/operations/backup';
-import { planRestore } from '../../../src/core/operations/planRestore';
-import { restore } from '../../../src/core/operations/restore';
-import type { ClusterParts } from '../../../src/core/operations/context';
+import { backUp } from '../../../src/core/operations/backup/backup';
+import { planRestore } from '../../../src/core/operations/restore/planRestore';
+import { restore } from '../../../src/core/operations/restore/restore';
+import type { ClusterParts } from '../../../src/core/operations/clusterParts';
 import type { RunContext } from '../../../src/core/ports';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import { clusterAt } from '../../integration/operations/support';

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { prune } from '../../../src/core/operations/prune';
+import { prune } from '../../../src/core/operations/prune/prune';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import { manifestFor, someManifest } from '../../unit/vault/fixtures';
 

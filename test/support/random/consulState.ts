@@ -1,5 +1,5 @@
-import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
-import type { SeededRandom } from './draw';
+import type { RunningConsul } from '../../programs/consul/server';
+import type { SeededRandom } from './seededRandom';
 
 type Value = Record<string, unknown>;
 

@@ -15,8 +15,8 @@ import {
   writeFileSync,
   writeSync,
 } from 'node:fs';
-import { run } from '../../../src/sandbox/parts/processes';
-import type { SeededRandom } from './draw';
+import { run } from '../../programs/processes';
+import type { SeededRandom } from './seededRandom';
 
 const SLASH = Buffer.from('/');
 const joinPath = (folder: Buffer, name: Buffer): Buffer => Buffer.concat([folder, SLASH, name]);

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
+import type { RunningEngine } from '../../programs/docker/engine';
 import { engineRequest } from '../swarm/engineApi';
-import type { SeededRandom } from './draw';
+import type { SeededRandom } from './seededRandom';
 import { describeFolder, fillFolder } from './files';
 
 type Value = Record<string, unknown>;

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { schemaText } from '../../../src/app/configSchema';
-import { repositoryRoot } from '../../../src/sandbox/parts/folders';
+import { repositoryRoot } from '../../programs/folders';
 import { prose } from './markdown';
 
 /** As far as the configuration's schema uses it. */

@@ -2,7 +2,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { exitCode } from '../../../src/core/errors';
 import type { ErrorTable } from '../../../src/core/errors';
-import { repositoryRoot } from '../../../src/sandbox/parts/folders';
+import { repositoryRoot } from '../../programs/folders';
 import { BLOCKERS } from './blockers';
 import { contents, prose } from './markdown';
 

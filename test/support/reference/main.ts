@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { repositoryRoot } from '../../../src/sandbox/parts/folders';
+import { repositoryRoot } from '../../programs/folders';
 import { referencePages } from './pages';
 
 /** `npm run docs`: writes the reference pages. */

@@ -1,6 +1,6 @@
 import { format, resolveConfig } from 'prettier';
 import { join } from 'node:path';
-import { repositoryRoot } from '../../../src/sandbox/parts/folders';
+import { repositoryRoot } from '../../programs/folders';
 import { commandsPage } from './commands';
 import { configurationPage } from './configuration';
 import { errorsPage } from './errors';

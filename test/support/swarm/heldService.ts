@@ -1,4 +1,4 @@
-import { stopService } from '../../../src/systems/shared/docker/cluster/heldServices';
+import { stopService } from '../../../src/systems/shared/docker/cluster/stoppedServices';
 import { Journal } from '../../../src/systems/shared/docker/cluster/journal';
 import type { SwarmConnections } from '../../../src/systems/swarm/connections';
 

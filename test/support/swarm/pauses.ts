@@ -1,4 +1,4 @@
-import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
+import type { RunningEngine } from '../../programs/docker/engine';
 
 /** A container's pause, in milliseconds since 1970. */
 export interface Pause {

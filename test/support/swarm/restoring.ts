@@ -5,8 +5,8 @@ import type {
   RestoreSource,
   RestoreTarget,
 } from '../../../src/systems/swarm/restore/model';
-import { planObjects } from '../../../src/systems/swarm/restore/planner';
-import { subnetsOf } from '../../../src/systems/swarm/restore/decideNetwork';
+import { planObjects } from '../../../src/systems/swarm/restore/plan/planner';
+import { subnetsOf } from '../../../src/systems/swarm/restore/plan/decideNetwork';
 import { volumeFolder, type Definition } from '../../../src/systems/swarm/archive/layout';
 import { nameMapOf } from '../../../src/systems/swarm/archive/portable';
 import { manifestOf } from '../snapshots/swarm';

@@ -1,5 +1,5 @@
-import { waitFor } from '../../../src/sandbox/parts/wait';
-import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
+import { waitFor } from '../../programs/wait';
+import type { RunningEngine } from '../../programs/docker/engine';
 import { engineRequest } from './engineApi';
 
 interface Task {

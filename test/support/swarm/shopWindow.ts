@@ -1,9 +1,9 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { startSwarm } from '../../../src/sandbox/parts/dockerSwarm';
-import type { RunningSwarm } from '../../../src/sandbox/parts/dockerSwarm';
-import { waitFor } from '../../../src/sandbox/parts/wait';
+import type { RunningEngine } from '../../programs/docker/engine';
+import { startSwarm } from '../../programs/docker/swarm';
+import type { RunningSwarm } from '../../programs/docker/swarm';
+import { waitFor } from '../../programs/wait';
 
 const COMPOSE = `
 version: "3.8"

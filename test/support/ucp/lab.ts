@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import type { Operations, OperationsOptions } from '../../../src/app/operations';
 import { fromErrorInfo } from '../../../src/core/errors';
-import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
+import type { RunningEngine } from '../../programs/docker/engine';
 import type { LabReply, LabRequest } from './labChild';
 
 /** The phases and log lines that a call reported. */

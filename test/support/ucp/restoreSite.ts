@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { systemById, systems } from '../../../src/systems/registry';
-import { resolveCluster } from '../../../src/app/resolvedCluster';
-import type { SourceRef } from '../../../src/app/parts';
-import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
+import { resolveCluster } from '../../../src/app/config/resolvedCluster';
+import type { SourceRef } from '../../../src/app/createClusterParts';
+import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
 import { parseConfig } from '../../../src/core/config/parse';
 import type { RestoreChoices } from '../../../src/core/model';
-import type { RestoreResult } from '../../../src/core/operations/itemisedRestore';
+import type { RestoreResult } from '../../../src/core/operations/restore/itemisedRestore';
 import type { PlanLine, RestorePlan } from '../../../src/core/plan';
-import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { run } from '../../../src/sandbox/parts/processes';
+import type { RunningEngine } from '../../programs/docker/engine';
+import { run } from '../../programs/processes';
 import { UCP_VOLUMES } from '../../../src/systems/ucp/archive/layout';
 import type { TestFolders } from '../../integration/operations/support';
-import { containersOf } from '../../standins/ucp/image';
+import { containersOf } from '../../mocks/ucp/image';
 import { LabOperations } from './lab';
 import type { CallReport } from './lab';
-import { expectFilePlan, expectStored } from '../made';
+import { expectFilePlan, expectStored } from '../expectResult';
 
 export const PASSPHRASE = 'correct horse battery';
 

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { configErrors } from '../../../src/core/config/configErrors';
 import { coreErrors } from '../../../src/core/errors';
 import { vaultErrors } from '../../../src/vault/errors';
-import { paramsOfCall, backup, cluster, ID, run } from './fakes';
+import { paramsOfCall, backup, cluster, ID, run } from './mocks';
 
 const done = { backup: () => Promise.resolve({ backup: backup() }) };
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { backup, cluster, run } from './fakes';
+import { backup, cluster, run } from './mocks';
 
 describe('warnings of the configuration', () => {
   const warnings = [{ line: 4, offset: 9, cluster: 'prod', message: '1m is a minute.' }];

@@ -3,9 +3,9 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ClusterConfig } from '../../../src/core/config/parse';
-import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
-import { paramsOfCall, backup, cluster, ID, plan, run } from './fakes';
-import type { CliScenario } from './fakes';
+import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
+import { paramsOfCall, backup, cluster, ID, plan, run } from './mocks';
+import type { CliScenario } from './mocks';
 
 const TOKEN = 'a-token-nobody-may-see';
 

@@ -8,7 +8,7 @@ import {
   toErrorInfo,
 } from '../../../src/core/errors';
 import { labelProblem } from '../../../src/core/model';
-import { redact } from '../../../src/core/redact';
+import { redact } from '../../../src/core/util/redact';
 
 describe('errors', () => {
   const table = errorTable('area', { reason: { category: 'refused', next: 'Do this.' } });

@@ -15,8 +15,8 @@ import {
   withName,
   withConflictPolicy,
 } from '../../../src/core/restoreChoices';
-import { change } from '../../support/plans';
-import { statusCountsText } from '../../../src/sheets/changes';
+import { change } from '../../support/pages/samplePlans';
+import { statusCountsText } from '../../../src/sheets/restoreChanges';
 
 const NAMES = ['a', 'b', 'web_api', 'data'];
 const changes = fc.uniqueArray(

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { PruneItem, PrunePlan } from '../../../src/core/operations/prune';
+import type { PruneItem, PrunePlan } from '../../../src/core/operations/prune/prune';
 import type { RetentionStop } from '../../../src/core/retention/guards';
 import {
   withNamesAsLabels,

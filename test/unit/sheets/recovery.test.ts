@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Recovery, RecoveryStep } from '../../../src/core/recovery';
+import type { Recovery, RecoveryStep } from '../../../src/core/recovery/quorumRecovery';
 import { applicableEntries } from '../../../src/core/sheet';
 import {
   quorumRecoverySheet,

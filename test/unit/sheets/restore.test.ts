@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { change, itemisedPlan } from '../../support/plans';
+import { change, itemisedPlan } from '../../support/pages/samplePlans';
 import type { RestorePlan, PlanLine } from '../../../src/core/plan';
 import { applicableEntries } from '../../../src/core/sheet';
 import { planNotices } from '../../../src/sheets/planLines';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { RestorePlan } from '../../../src/core/plan';
 import type { RestoreCheck } from '../../../src/core/ports';
 import { restoreChecksText, restoreConfirmation } from '../../../src/sheets/restore';
-import { itemisedPlan } from '../../support/plans';
+import { itemisedPlan } from '../../support/pages/samplePlans';
 
 const { changes: _, ...itemised } = itemisedPlan([]);
 const whole = (more: Partial<RestorePlan> = {}): RestorePlan => ({ ...itemised, ...more });

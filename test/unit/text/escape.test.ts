@@ -16,7 +16,7 @@ import {
   yamlBlock,
   yamlText,
 } from '../../../src/text/escape';
-import { outsideText } from '../../support/outsideText';
+import { outsideText } from '../../support/random/outsideText';
 
 /** Checks each function with the same few hundred texts. */
 function forAllTexts(check: (text: string) => void): void {

@@ -14,7 +14,7 @@ import {
   withCode,
   writeBackup,
 } from './fixtures';
-import { isCaseInsensitive, PRIVATE_FILE } from '../../support/system';
+import { isCaseInsensitive, PRIVATE_FILE } from '../../support/platform';
 
 describe('folder vault', () => {
   let vault: FolderVault;

@@ -4,7 +4,7 @@ import { mkdir, rename, symlink, truncate, utimes, writeFile } from 'node:fs/pro
 import { join } from 'node:path';
 import type { Backup } from '../../../src/core/model';
 import { manifestFor, temporaryVault, writeBackup } from './fixtures';
-import { requireUnixFeature } from '../../support/system';
+import { requireUnixFeature } from '../../support/platform';
 
 /** Enough backups that a worker thread lists them. */
 const MANY = 2_100;

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { systemById } from '../../../src/systems/registry';
 import type { PolicyConfig } from '../../../src/core/config/policy';
 import type { HostedBackup, HostedState } from '../../../src/core/model';
-import type { ClusterParts } from '../../../src/core/operations/context';
-import { planPrune } from '../../../src/core/operations/prune';
-import { scheduledLabel } from '../../../src/core/policy/hosted';
-import { HostedRetentionCache } from '../../../src/vscode/prunes';
+import type { ClusterParts } from '../../../src/core/operations/clusterParts';
+import { planPrune } from '../../../src/core/operations/prune/prune';
+import { scheduledLabel } from '../../../src/core/policy/hostedPolicy';
+import { HostedRetentionCache } from '../../../src/vscode/pruning';
 import type { ClusterEntry } from '../../../src/vscode/store/clusterStore';
 import { hostedFacts } from '../../../src/sheets/hosted';
-import { coreContext } from '../core/fakes';
+import { coreContext } from '../core/mocks';
 import { rowFacts } from '../../../src/sheets/row';
 
 const NOW = new Date('2026-11-22T12:00:00.000Z');

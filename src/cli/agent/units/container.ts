@@ -3,8 +3,8 @@ import { basename, join } from 'node:path';
 import { parseConfig } from '../../../core/config/parse';
 import { commentText, shellWord } from '../../../text/escape';
 import type { Cli } from '../../cli';
-import { requireConfigText, agentRequirements } from './needs';
-import type { AgentRequirements } from './needs';
+import { requireConfigText, agentRequirements } from './requirements';
+import type { AgentRequirements } from './requirements';
 
 /** The paths, port and user inside the agent's container. */
 export const CONTAINER = {

@@ -1,5 +1,5 @@
 import { commentText, systemdArgument, systemdWord } from '../../../text/escape';
-import type { AgentRequirements } from './needs';
+import type { AgentRequirements } from './requirements';
 
 export interface SystemdOptions {
   needs: AgentRequirements;

@@ -14,9 +14,9 @@ import type { FieldTable, RecordSink, ValueKind } from '../snapshot/recordTypes'
 import { KVS } from '../snapshot/recordTypes';
 import { buildSnapshotReport } from '../snapshot/report';
 import { decodeRecord, isBrowsableType, scopePrefixOf } from './records';
-import type { RecordFields } from './recordValue';
-import { decodeMsgpack } from './recordValue';
-import { KeyObject, RecordObject } from './things';
+import type { RecordFields } from './msgpack';
+import { decodeMsgpack } from './msgpack';
+import { KeyObject, RecordObject } from './objects';
 import { contentsErrors } from '../../../core/contents/errors';
 
 const KV_FOLDER = 'kv/';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { pathPart } from '../../../core/contents/pathName';
-import { decodeMsgpack } from './recordValue';
-import type { RecordFields, RecordValue } from './recordValue';
+import { decodeMsgpack } from './msgpack';
+import type { RecordFields, RecordValue } from './msgpack';
 
 /** A record as it appears in the contents tree. */
 export interface ConsulRecord {

@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { KnownFile, SnapshotReport } from '../../../core/ports';
-import { readSmallFile } from '../../../vault/smallFile';
+import { readSmallFile } from '../../../vault/fs/smallFile';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import { StateReader } from './archive';
 import { RaftChecker } from './checker';

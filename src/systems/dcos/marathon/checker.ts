@@ -1,4 +1,4 @@
-import { defined } from '../../../core/defined';
+import { defined } from '../../../core/util/defined';
 import { coreErrors } from '../../../core/errors';
 import type { SnapshotChecker, SnapshotFormat, SnapshotReport } from '../../../core/ports';
 import { detectFileKind } from '../../formats';

@@ -1,4 +1,4 @@
-import { ObjectRecords, textRecord } from '../../../core/contents/notes';
+import { ObjectRecords, textRecord } from '../../../core/contents/objectRecords';
 import { pathName } from '../../../core/contents/pathName';
 import type {
   Contents,

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { defined } from '../../../core/defined';
+import { defined } from '../../../core/util/defined';
 import { MARATHON_FORMAT, MARATHON_KINDS, MARATHON_VERSION } from './layout';
 import type { MarathonExport, MarathonKind, MarathonObject, MarathonTree } from './layout';
 

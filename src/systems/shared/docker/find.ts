@@ -1,9 +1,9 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { tryParse } from '../../../core/failures';
+import { tryParse } from '../../../core/util/failures';
 import type { FoundCluster } from '../../../core/ports';
-import { readSmallFile } from '../../../vault/smallFile';
+import { readSmallFile } from '../../../vault/fs/smallFile';
 import { dockerConfigFolder } from './engine/target';
 import type { Environment } from './engine/target';
 

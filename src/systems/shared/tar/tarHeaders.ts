@@ -1,4 +1,4 @@
-import { defined } from '../../../core/defined';
+import { defined } from '../../../core/util/defined';
 
 export type TarEntryType =
   'file' | 'directory' | 'symlink' | 'hardlink' | 'character' | 'block' | 'fifo';

@@ -2,7 +2,7 @@ import { createHash, type Hash } from 'node:crypto';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import type { TarEntry } from '../../shared/tar/tarHeaders';
 import { TarReader } from '../../shared/tar/tarReader';
-import { assertContentMatches, ContentVerifier, type ChecksumMode } from './contentReader';
+import { assertContentMatches, ContentVerifier, type ChecksumMode } from './contentVerifier';
 import { HeadReader, type OnDefinition } from './headReader';
 import {
   contentFolders,

@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { pack as createPack, type Pack } from 'tar-stream';
-import { defined } from '../../../core/defined';
+import { defined } from '../../../core/util/defined';
 import { coreErrors } from '../../../core/errors';
-import { asError } from '../../../core/failures';
+import { asError } from '../../../core/util/failures';
 import type { RunContext, SnapshotReport } from '../../../core/ports';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import { SwarmChecker } from './checker';
-import { InnerTar } from './contentReader';
+import { InnerTar } from './contentVerifier';
 import { toJson } from './jsonValues';
 import {
   contentFolders,

@@ -1,4 +1,4 @@
-import { defined } from '../../../core/defined';
+import { defined } from '../../../core/util/defined';
 import { coreErrors, isClusterBackupError, type ClusterBackupError } from '../../../core/errors';
 import type {
   RecordStat,
@@ -19,7 +19,7 @@ import {
   type SwarmManifest,
   type SwarmSummary,
 } from './layout';
-import type { ChecksumMode } from './contentReader';
+import type { ChecksumMode } from './contentVerifier';
 
 const STAT_ROWS: readonly (readonly [string, DefinitionKind])[] = [
   ['Service', 'service'],
@@ -271,7 +271,7 @@ export const swarmFormat: SnapshotFormat = {
   checker: () => new SwarmChecker(),
   unchangedChecker: () => new SwarmChecker({}, 'believed'),
   inspector: async () => (await import('../sheet')).openInspector(),
-  texts: async () => new (await import('./texts')).SwarmTextsReader(),
+  texts: async () => new (await import('./textsReader')).SwarmTextsReader(),
   reader: async (tempFile, plain) =>
-    new (await import('../contents/reader')).SwarmContentsReader(tempFile, plain),
+    new (await import('./browseReader')).SwarmContentsReader(tempFile, plain),
 };

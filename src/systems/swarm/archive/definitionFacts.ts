@@ -1,4 +1,4 @@
-import { defined } from '../../../core/defined';
+import { defined } from '../../../core/util/defined';
 import { containerFacts, type ContainerFacts } from '../containers/facts';
 import { listAt, objectAt, textAt, valueAt } from './jsonValues';
 import type { Json } from './jsonValues';

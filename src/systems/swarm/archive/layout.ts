@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { maskSharePasswords } from '../../../core/redact';
+import { maskSharePasswords } from '../../../core/util/redact';
 
 /*
  * A `.swarm.tar` is a plain POSIX tar with these members, in this order:

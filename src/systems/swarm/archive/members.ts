@@ -1,6 +1,6 @@
-import { defined } from '../../../core/defined';
+import { defined } from '../../../core/util/defined';
 import type { ClusterBackupError } from '../../../core/errors';
-import { tryParse } from '../../../core/failures';
+import { tryParse } from '../../../core/util/failures';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import type { TarEntry } from '../../shared/tar/tarHeaders';
 import { isObject, valueAt } from './jsonValues';

@@ -1,4 +1,4 @@
-import { defined } from '../../../core/defined';
+import { defined } from '../../../core/util/defined';
 import {
   cloneJson,
   deleteKey,

@@ -3,20 +3,20 @@ import type { PlannedChange } from '../../../core/plan';
 import type { RunContext } from '../../../core/ports';
 import type { NodeEngine } from '../../shared/docker/cluster/engines';
 import { removeEngineObject } from '../../shared/docker/cluster/helperContainers';
-import { createdSchema } from '../../shared/docker/cluster/wire';
+import { createdSchema } from '../../shared/docker/cluster/apiSchemas';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { isStatus } from '../../shared/docker/engine/errors';
 import { readEngineResponse } from '../../shared/docker/engine/responseText';
 import { isObject, listAt, objectAt, textAt, type JsonObject } from '../archive/jsonValues';
 import { definitionId, type Definition, type DefinitionKind } from '../archive/layout';
-import { buildCreateRequest } from '../archive/replayBody';
-import { NO_IDS } from '../restore/decideSwarm';
+import { buildCreateRequest } from '../archive/createRequest';
+import { NO_IDS } from '../restore/plan/decideSwarm';
 import { BLOCKER_CODES } from '../restore/model';
-import type { ChangeTask } from '../restore/work';
+import type { ChangeTask } from '../restore/apply/changeTask';
 import type { ReplacedEntry, ReplaceJournal } from './replace';
 import type { NameMapping } from './references';
 import { replaceContainer, startContainer } from './replace';
-import { isContainerRunning, buildContainerRequest } from './replay';
+import { isContainerRunning, buildContainerRequest } from './createRequest';
 
 /** A change to an object that belongs to a single engine. */
 export interface NodeChangeTask extends Omit<ChangeTask, 'manager' | 'secretValue'> {

@@ -1,19 +1,19 @@
 import { posix } from 'node:path';
 import { Readable } from 'node:stream';
 import { pack } from 'tar-stream';
-import { defined } from '../../../core/defined';
+import { defined } from '../../../core/util/defined';
 import type { PlannedChange } from '../../../core/plan';
 import type { RunContext } from '../../../core/ports';
 import { isChosen, isActiveChange } from '../../../core/restoreChoices';
 import { HELPER_MOUNT, type RunHelpers } from '../../shared/docker/cluster/helperContainers';
 import { textAt } from '../archive/jsonValues';
 import type { TargetFacts, PlanInput } from '../restore/model';
-import { targetNodeFor } from '../restore/planner';
+import { targetNodeFor } from '../restore/plan/planner';
 import type { LiveTarget } from '../restore/target';
 import type { NodeChangeTask } from './apply';
 import { nodePathKey } from './decideFile';
 import { isMountedFile, isPlainPath, type MountedFile } from './mountedFiles';
-import { skippedInRehearsal } from './rehearsed';
+import { skippedInRehearsal } from './rehearsal';
 import { EngineStatusError, isStatus } from '../../shared/docker/engine/errors';
 import { bindMounts } from './facts';
 

@@ -5,7 +5,7 @@ import {
   portable,
   type PortableDefinition,
 } from '../archive/portable';
-import { shortListText } from '../restore/decideNetwork';
+import { shortListText } from '../restore/plan/decideNetwork';
 import {
   cannotRestore,
   BLOCKER_CODES,
@@ -28,7 +28,7 @@ import {
   containerVolumes,
   type NameMapping,
 } from './references';
-import { isContainerRunning, publishedPorts } from './replay';
+import { isContainerRunning, publishedPorts } from './createRequest';
 
 const REPLACE_REASON =
   'The existing container is stopped, and removed once the new one has been started.';

@@ -1,9 +1,9 @@
-import { defined } from '../../../core/defined';
+import { defined } from '../../../core/util/defined';
 import { listAt, objectAt, textAt, valueAt } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
 import { composeService, containerLabels } from './order';
 import { containerNetworks } from './references';
-import { isContainerRunning } from './replay';
+import { isContainerRunning } from './createRequest';
 
 /** A short description of a container. */
 export interface ContainerFacts {

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { truncatedListText } from '../../../text/figures';
 import type { NodeEngine } from '../../shared/docker/cluster/engines';
 import { unlessNotFound } from '../../shared/docker/engine/errors';
-import { readFirstTarFile } from '../../shared/docker/engine/onlyFile';
+import { readFirstTarFile } from '../../shared/docker/engine/readFirstFile';
 import { listAt, textAt, valueAt } from '../archive/jsonValues';
 import { PROJECT_LABEL, stackFromLabels, type Definition } from '../archive/layout';
 import { isTransient, containerLabels, containerNameOf } from './order';

@@ -1,7 +1,7 @@
-import { mapLimited } from '../../../vault/files';
+import { mapLimited } from '../../../vault/fs/files';
 import type { NodeEngine } from '../../shared/docker/cluster/engines';
 import { isHelperContainer } from '../../shared/docker/cluster/helperContainers';
-import { containersSchema, listSchema, objectSchema } from '../../shared/docker/cluster/wire';
+import { containersSchema, listSchema, objectSchema } from '../../shared/docker/cluster/apiSchemas';
 import { unlessNotFound } from '../../shared/docker/engine/errors';
 import { findOwnContainerIds } from '../pause/ownContainer';
 import { objectAt, pickKeys, omitKeys, type JsonObject } from '../archive/jsonValues';

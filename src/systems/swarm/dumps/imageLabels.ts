@@ -1,10 +1,10 @@
 import * as z from 'zod';
-import { labelledSchema } from '../../shared/docker/cluster/wire';
+import { labelledSchema } from '../../shared/docker/cluster/apiSchemas';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { unlessNotFound } from '../../shared/docker/engine/errors';
 import { objectAt, textAt } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
-import { hasDumpLabels } from './commands';
+import { hasDumpLabels } from './dumpCommands';
 
 const imageSchema = z.looseObject({ Config: labelledSchema.nullish() });
 

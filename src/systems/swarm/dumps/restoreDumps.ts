@@ -1,6 +1,6 @@
 import { tmpdir } from 'node:os';
 import { PassThrough } from 'node:stream';
-import { defined } from '../../../core/defined';
+import { defined } from '../../../core/util/defined';
 import { isCancellation, toErrorInfo } from '../../../core/errors';
 import type { ChangeResult, ItemSelector, RestoreChoices } from '../../../core/model';
 import type { PlannedChange } from '../../../core/plan';

@@ -1,12 +1,12 @@
 import { mkdir, stat } from 'node:fs/promises';
 import { isAbsolute, join } from 'node:path';
 import { messageOf } from '../../../core/errors';
-import { succeeds } from '../../../core/failures';
+import { succeeds } from '../../../core/util/failures';
 import type { ChangeResult } from '../../../core/model';
 import type { SourceContent } from '../restore/model';
 import { assertContentUnchanged } from '../restore/source';
 import type { ContentSink } from '../archive/walkArchive';
-import { open, rename, rm } from '../../../vault/patient';
+import { open, rename, rm } from '../../../vault/fs/retryingFs';
 
 /** The key of the plan's answer with a folder: dumps are written to it instead of being loaded. */
 export const DUMP_FOLDER_ANSWER = 'dumpTo';

@@ -6,9 +6,9 @@ import type { HelperContainers } from '../../shared/docker/cluster/helperContain
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import type { EngineTarget } from '../../shared/docker/engine/target';
 import { pauseContainer, unpauseContainer, type RunningContainer } from './containers';
-import type { PauseGuard } from './guard';
-import { pauseRecordLabel, unpauseCommand } from './records';
-import { pauseLimitHint } from './tooLong';
+import type { PauseGuard } from './pauseGuard';
+import { pauseRecordLabel, unpauseCommand } from './pauseRecords';
+import { pauseLimitHint } from './pauseLimit';
 
 /** The timeout for requests that must also complete after a cancellation. */
 const REQUEST_TIMEOUT_MS = 30_000;

@@ -3,7 +3,7 @@ import {
   containerSchema,
   listedContainerName,
   type ListedContainer,
-} from '../../shared/docker/cluster/wire';
+} from '../../shared/docker/cluster/apiSchemas';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { EngineStatusError, isStatus } from '../../shared/docker/engine/errors';
 

@@ -1,4 +1,4 @@
-import type { EngineEvents } from './events';
+import type { EngineEvents } from './engineEvents';
 import type { RunningContainer } from './containers';
 
 /** Detects whether something may have written to volumes of an engine while they were read. */

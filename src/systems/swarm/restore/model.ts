@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { defined } from '../../../core/defined';
+import { defined } from '../../../core/util/defined';
 import type { RestoreChoices } from '../../../core/model';
 import type { PlannedChange } from '../../../core/plan';
 import { conflictPolicyOf } from '../../../core/restoreChoices';

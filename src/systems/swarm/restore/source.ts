@@ -1,10 +1,10 @@
-import { defined } from '../../../core/defined';
+import { defined } from '../../../core/util/defined';
 import { coreErrors } from '../../../core/errors';
 import type { SnapshotReport } from '../../../core/ports';
 import type { SwarmHead } from '../archive/headReader';
 import type { ContentSummary } from '../archive/layout';
 import { nameMapOf } from '../archive/portable';
-import { isInMemoryVolume } from './decideVolume';
+import { isInMemoryVolume } from './plan/decideVolume';
 import type { RestoreSource, SourceContent } from './model';
 
 /**

@@ -1,15 +1,15 @@
 import type { RunContext } from '../../../core/ports';
-import { containersSchema, listedContainerName } from '../../shared/docker/cluster/wire';
+import { containersSchema, listedContainerName } from '../../shared/docker/cluster/apiSchemas';
 import { listAt, objectAt, textAt } from '../archive/jsonValues';
 import { definitionId, type Definition } from '../archive/layout';
 import { nameMapOf } from '../archive/portable';
 import type { NodeEngine, ReachedEngines } from '../../shared/docker/cluster/engines';
-import { engineNodeName, readDefinitions } from '../definitions';
+import { engineNodeName, readDefinitions } from '../readDefinitions';
 import { isHelperContainer } from '../../shared/docker/cluster/helperContainers';
 import { isUnnamedVolume } from '../unnamedVolumes';
-import { specLabels } from './decideSwarm';
+import { specLabels } from './plan/decideSwarm';
 import type { LiveVolume, RestoreTarget, TargetNode } from './model';
-import { subnetsOf } from './decideNetwork';
+import { subnetsOf } from './plan/decideNetwork';
 
 /** The target's current state, and the engine of each reachable node. */
 export interface LiveTarget {

@@ -5,7 +5,7 @@ import { snapshotErrors } from '../../shared/snapshotErrors';
 import { TAR_BLOCK_BYTES } from '../../shared/tar/tarHeaders';
 import { TarReader } from '../../shared/tar/tarReader';
 import type { CertificateCollector } from './certificates';
-import { notUcpError, UcpEntryCollector } from './contents';
+import { notUcpError, UcpEntryCollector } from './entryCollector';
 import { ruleProblem, type UcpRule, type UcpVolume } from './layout';
 
 /** Enough bytes to detect the file type. */
@@ -125,7 +125,7 @@ export const ucpFormat: SnapshotFormat = {
   title: 'UCP or MKE backup',
   borrows: true,
   checker: () => new UcpChecker(),
-  inspector: async () => (await import('../sheet')).createUcpInspector(),
+  inspector: async () => (await import('./sheet')).createUcpInspector(),
   reader: async (tempFile, plain) =>
     new (await import('./contentsReader')).UcpContentsReader(tempFile, plain),
 };

@@ -1,4 +1,4 @@
-import { ObjectRecords } from '../../../core/contents/notes';
+import { ObjectRecords } from '../../../core/contents/objectRecords';
 import type {
   Contents,
   ContentsReader,
@@ -6,7 +6,7 @@ import type {
   EncryptedTempFile,
   SnapshotReport,
 } from '../../../core/ports';
-import { TarFileIndexer } from '../../shared/tar/fileNotes';
+import { TarFileIndexer } from '../../shared/tar/fileIndexer';
 import { UcpChecker } from './checker';
 
 /** Indexes a backup of UCP or MKE, so that its volumes can be browsed by path. The files are not extracted. */

@@ -1,5 +1,5 @@
 import { Person } from './person';
-import type { ModelBackup } from './sentences';
+import type { ModelBackup } from './retentionRules';
 import type { World } from './world';
 
 const MINUTE = 60_000;

@@ -1,8 +1,8 @@
 import { Readable } from 'node:stream';
 import { coreErrors } from '../../../../src/core/errors';
-import type { ClusterParts } from '../../../../src/core/operations/context';
+import type { ClusterParts } from '../../../../src/core/operations/clusterParts';
 import type { Adapter, Encryptor, Vault } from '../../../../src/core/ports';
-import { lettersFormat, lettersSystem } from '../../../unit/core/fakes';
+import { lettersFormat, lettersSystem } from '../../../unit/core/mocks';
 
 /** The state of the cluster that changes during the year. */
 export interface MockClusterState {

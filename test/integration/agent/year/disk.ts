@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { SeededRandom } from './dice';
+import type { SeededRandom } from './seededRandom';
 
 /** The vault's steps that fail on a full disk. */
 const WRITES = ['create:partial', 'write', 'commit:sync', 'manifest:temp', 'delete:mark'];

@@ -1,6 +1,6 @@
 import type { PolicyConfig } from '../../../../src/core/config/policy';
 import { Calendar } from './calendar';
-import { expectedPrune, type ModelBackup } from './sentences';
+import { expectedPrune, type ModelBackup } from './retentionRules';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;

@@ -1,8 +1,8 @@
 import { open, rm } from 'node:fs/promises';
-import { backUp } from '../../../../src/core/operations/backup';
+import { backUp } from '../../../../src/core/operations/backup/backup';
 import { clusterParts } from './cluster';
 import { iso } from './model';
-import type { ModelBackup } from './sentences';
+import type { ModelBackup } from './retentionRules';
 import type { World } from './world';
 
 /** Simulates a user's commands on the same machine, and damage to files. */

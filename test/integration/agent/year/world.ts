@@ -3,21 +3,24 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { AgentCluster, AgentWork } from '../../../../src/core/agent/ports';
 import type { PolicyConfig } from '../../../../src/core/config/policy';
-import { prune } from '../../../../src/core/operations/prune';
-import { scheduledBackup, scheduledVerification } from '../../../../src/core/operations/scheduled';
-import { verifyUnattended } from '../../../../src/core/operations/verify';
+import { prune } from '../../../../src/core/operations/prune/prune';
+import {
+  scheduledBackup,
+  scheduledVerification,
+} from '../../../../src/core/operations/scheduledRuns';
+import { verifyUnattended } from '../../../../src/core/operations/verify/verifyBackup';
 import { toPolicyBackup } from '../../../../src/core/policy/policyBackup';
 import type { Backup } from '../../../../src/core/model';
 import type { RunContext } from '../../../../src/core/ports';
-import { backupDueOf } from '../../../../src/core/schedule/planned';
+import { backupDueOf } from '../../../../src/core/schedule/backupDue';
 import { openFolderVault, type FolderVault } from '../../../../src/vault/folderVault';
 import { CLUSTER, clusterParts, type MockClusterState } from './cluster';
-import type { SeededRandom } from './dice';
+import type { SeededRandom } from './seededRandom';
 import { Disk } from './disk';
 import { Machine } from './machine';
 import { iso, Model } from './model';
-import type { ModelBackup } from './sentences';
-import { simulateDeadOwner, type CrashKind } from './wreck';
+import type { ModelBackup } from './retentionRules';
+import { simulateDeadOwner, type CrashKind } from './deadProcess';
 
 /** Steps after which a new backup's file exists, but its manifest does not. */
 const HALF_DONE = ['commit:renamed', 'manifest:rename'];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { PolicyConfig } from '../../../../src/core/config/policy';
-import { MockAgentWorld, HOUR, HOURLY, failure } from './fakeAgent';
+import { MockAgentWorld, HOUR, HOURLY, failure } from './mockAgent';
 
 const MINUTE = 60_000;
 const START = '2026-11-22T09:30:00Z';

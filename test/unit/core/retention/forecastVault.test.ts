@@ -11,8 +11,8 @@ import {
 } from '../../../../src/core/retention/forecastVault';
 import type { VaultForecastBackup } from '../../../../src/core/retention/forecastVault';
 import { keepReasonsAt } from '../../../../src/core/retention/forecast';
-import { backupDueOf } from '../../../../src/core/schedule/planned';
-import type { ScheduleSettings } from '../../../../src/core/schedule/moments';
+import { backupDueOf } from '../../../../src/core/schedule/backupDue';
+import type { ScheduleSettings } from '../../../../src/core/schedule/scheduledTimes';
 import { backups, moments, policies } from './policies';
 
 const HOUR = 3_600_000;

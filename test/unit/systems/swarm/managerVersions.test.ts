@@ -3,7 +3,7 @@ import {
   newestManager,
   type NodeEngine,
 } from '../../../../src/systems/shared/docker/cluster/engines';
-import { newerManagerText } from '../../../../src/systems/swarm/definitions';
+import { newerManagerText } from '../../../../src/systems/swarm/readDefinitions';
 
 const engine = (node: string, ServerVersion: string, manager = true) =>
   ({ node, manager, info: { ServerVersion } }) as NodeEngine;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { SwarmContentsReader } from '../../../../src/systems/swarm/contents/reader';
-import { SwarmTextsReader } from '../../../../src/systems/swarm/archive/texts';
+import { SwarmContentsReader } from '../../../../src/systems/swarm/archive/browseReader';
+import { SwarmTextsReader } from '../../../../src/systems/swarm/archive/textsReader';
 import { readSwarmHead } from '../../../../src/systems/swarm/archive/walkArchive';
 import { Readable } from 'node:stream';
 import { memoryTempFile } from '../../../support/snapshots/reading';

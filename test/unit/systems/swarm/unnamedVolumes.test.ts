@@ -8,9 +8,9 @@ import type {
 import {
   nameUnnamedVolumes,
   servicesToName,
-} from '../../../../src/systems/swarm/restore/nameVolumes';
-import { planObjects } from '../../../../src/systems/swarm/restore/planner';
-import { serviceMounts } from '../../../../src/systems/swarm/restore/unnamed';
+} from '../../../../src/systems/swarm/restore/volumes/nameVolumes';
+import { planObjects } from '../../../../src/systems/swarm/restore/plan/planner';
+import { serviceMounts } from '../../../../src/systems/swarm/restore/volumes/unnamed';
 import { taskSlotOf, type MountedBy } from '../../../../src/systems/swarm/unnamedVolumes';
 import { node, service, sourceWith, targetWith, volume } from '../../../support/swarm/restoring';
 

@@ -2,12 +2,12 @@ import { isCancellation, messageOf } from '../../../../core/errors';
 import type { ConnectedCluster, Log } from '../../../../core/ports';
 import { openEngine } from '../engine/client';
 import type { DockerEngine } from '../engine/engine';
-import { engineSecretBinding, engineEntries, type EngineEntry } from '../engine/fields';
+import { engineSecretBinding, engineEntries, type EngineEntry } from '../engine/connectionFields';
 import { resolveEngineTarget, type EngineTarget } from '../engine/target';
 import { swarmErrors } from './errors';
 import { journalFolder } from './journal';
-import { infoSchema } from './wire';
-import type { EngineInfo } from './wire';
+import { infoSchema } from './apiSchemas';
+import type { EngineInfo } from './apiSchemas';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 

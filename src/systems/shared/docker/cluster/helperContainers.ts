@@ -7,10 +7,10 @@ import { isClusterBackupError } from '../../../../core/errors';
 import type { Log } from '../../../../core/ports';
 import type { DockerEngine } from '../engine/engine';
 import { unlessNotFound } from '../engine/errors';
-import { readFirstTarFile } from '../engine/onlyFile';
+import { readFirstTarFile } from '../engine/readFirstFile';
 import { swarmErrors } from './errors';
 import { Journal, type RunKind } from './journal';
-import { containerSchema, createdSchema, labelledSchema } from './wire';
+import { containerSchema, createdSchema, labelledSchema } from './apiSchemas';
 
 /** The label of objects that a backup or a restore creates on an engine. Its value is the run ID. */
 export const RUN_LABEL = 'cluster-backup.run';

@@ -5,10 +5,14 @@ import { ulid } from 'ulid';
 import * as z from 'zod';
 import { messageOf } from '../../../../core/errors';
 import type { Log } from '../../../../core/ports';
-import { syncFolder } from '../../../../vault/files';
-import { STALE_MS, startHeartbeat } from '../../../../vault/heartbeat';
-import { rm, writeFileAtomic } from '../../../../vault/patient';
-import { FileLimitError, readSmallText, unreadableReasonText } from '../../../../vault/smallFile';
+import { syncFolder } from '../../../../vault/fs/files';
+import { STALE_MS, startHeartbeat } from '../../../../vault/locks/heartbeat';
+import { rm, writeFileAtomic } from '../../../../vault/fs/retryingFs';
+import {
+  FileLimitError,
+  readSmallText,
+  unreadableReasonText,
+} from '../../../../vault/fs/smallFile';
 import { configErrors } from '../../../../core/config/configErrors';
 
 /** The fields that all journals have. */

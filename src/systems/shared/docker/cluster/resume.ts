@@ -4,7 +4,7 @@ import type { ClusterEngines } from './engines';
 import { removeLeftovers } from './helperContainers';
 import { readJournals, removeJournal } from './journal';
 import type { RunKind } from './journal';
-import { restartService } from './heldServices';
+import { restartService } from './stoppedServices';
 import { listText } from '../../../../text/figures';
 
 const RUN_NAMES: Readonly<Record<RunKind, string>> = {

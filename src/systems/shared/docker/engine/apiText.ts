@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { isInteger, isSafeNumber, parse, stringify } from 'lossless-json';
-import { maskSharePasswords } from '../../../../core/redact';
+import { maskSharePasswords } from '../../../../core/util/redact';
 import type { EngineRequest } from './engine';
 
 /** Appends the query string to a path. */

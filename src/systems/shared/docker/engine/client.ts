@@ -1,12 +1,12 @@
 import type { Duplex, Readable } from 'node:stream';
 import type * as z from 'zod';
-import { defined } from '../../../../core/defined';
+import { defined } from '../../../../core/util/defined';
 import { hasCode, throwIfCancelled } from '../../../../core/errors';
-import { asError } from '../../../../core/failures';
-import type { ConnectionErrorContext } from '../../httpErrors';
-import { StallDetector } from '../../pace';
-import { BulkResponse } from './blockAnswer';
-import { EngineResponseBody, ResponseDeadline, type EngineResponse } from './transfers';
+import { asError } from '../../../../core/util/failures';
+import type { ConnectionErrorContext } from '../../http/httpErrors';
+import { StallDetector } from '../../http/stallDetector';
+import { BulkResponse } from './bulkResponse';
+import { EngineResponseBody, ResponseDeadline, type EngineResponse } from './response';
 import { AttachedStream, requestUpgrade } from './attach';
 import type { DockerEngine, EngineReply, EngineRequest } from './engine';
 import { dockerErrors, toEngineError, EngineStatusError, isForbidden } from './errors';
@@ -19,8 +19,8 @@ import {
   withQuery,
 } from './apiText';
 import { hostText } from './host';
-import { dial, EngineConnectionPool, createModem } from './link';
-import type { Modem } from './link';
+import { dial, EngineConnectionPool, createModem } from './connectionPool';
+import type { Modem } from './connectionPool';
 import { readEngineResponse } from './responseText';
 import type { EngineTarget, Environment } from './target';
 import { startUpload } from './upload';

@@ -5,9 +5,9 @@ import { createSecureContext } from 'node:tls';
 import * as z from 'zod';
 import { decodeText } from '../../../../core/config/textFile';
 import { messageOf } from '../../../../core/errors';
-import { succeeds, tryParse } from '../../../../core/failures';
-import { readSmallFile, readSmallText, unreadableReasonText } from '../../../../vault/smallFile';
-import type { TlsSettings } from '../../http';
+import { succeeds, tryParse } from '../../../../core/util/failures';
+import { readSmallFile, readSmallText, unreadableReasonText } from '../../../../vault/fs/smallFile';
+import type { TlsSettings } from '../../http/client';
 import { dockerErrors } from './errors';
 
 /** A named engine, as the Docker CLI stores it. */

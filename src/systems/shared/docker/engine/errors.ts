@@ -4,7 +4,7 @@ import {
   errorTable,
   isClusterBackupError,
 } from '../../../../core/errors';
-import { connectionError, type ConnectionErrorContext } from '../../httpErrors';
+import { connectionError, type ConnectionErrorContext } from '../../http/httpErrors';
 
 /** Docker's documentation, "Linux post-installation steps" and "Install Docker Desktop on Windows". */
 const SOCKET_ACCESS_ADVICE =

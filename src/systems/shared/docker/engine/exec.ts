@@ -1,7 +1,7 @@
 import type { Duplex, Readable } from 'node:stream';
 import * as z from 'zod';
-import { defined } from '../../../../core/defined';
-import { createdSchema } from '../cluster/wire';
+import { defined } from '../../../../core/util/defined';
+import { createdSchema } from '../cluster/apiSchemas';
 import { Demultiplexer } from './demultiplex';
 import type { DockerEngine, EngineRequest } from './engine';
 

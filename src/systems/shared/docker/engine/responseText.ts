@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import { readResponseText } from '../../smallAnswer';
+import { readResponseText } from '../../http/readResponseText';
 import { dockerErrors } from './errors';
 
 interface TextRequest {

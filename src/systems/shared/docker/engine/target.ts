@@ -2,8 +2,8 @@ import { stat } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { succeeds } from '../../../../core/failures';
-import type { TlsSettings } from '../../http';
+import { succeeds } from '../../../../core/util/failures';
+import type { TlsSettings } from '../../http/client';
 import {
   readCurrentContext,
   readCustomHeaders,
@@ -19,7 +19,7 @@ import {
   UNENCRYPTED_ENGINE_WARNING,
   UNVERIFIED_ENGINE_WARNING,
   type DockerConnection,
-} from './fields';
+} from './connectionFields';
 import { hostText, isLocalEngine, parseHost, usesTls, type EngineHost } from './host';
 
 /** Short, because a local engine accepts a connection immediately. */

@@ -3,7 +3,7 @@ import type { IncomingMessage, RequestOptions } from 'node:http';
 import { Writable } from 'node:stream';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { POOL_BUFFER_BYTES, releaseBuffer } from '../../../../core/lentBlocks';
+import { POOL_BUFFER_BYTES, releaseBuffer } from '../../../../core/util/bufferPool';
 
 /** The idle timeout and the callbacks of an upload. */
 interface UploadHooks {

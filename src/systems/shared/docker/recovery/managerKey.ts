@@ -1,9 +1,9 @@
 import { createPrivateKey, randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { pack, type Pack } from 'tar-stream';
-import { createdSchema } from '../cluster/wire';
+import { createdSchema } from '../cluster/apiSchemas';
 import type { DockerEngine } from '../engine/engine';
-import { readFirstTarFile } from '../engine/onlyFile';
+import { readFirstTarFile } from '../engine/readFirstFile';
 import { recoveryErrors } from './run';
 
 /** A key file has a few hundred bytes. */

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterBackupError, hasCode } from '../../../../core/errors';
-import { asError } from '../../../../core/failures';
-import { infoSchema } from '../cluster/wire';
+import { asError } from '../../../../core/util/failures';
+import { infoSchema } from '../cluster/apiSchemas';
 import type { DockerEngine } from '../engine/engine';
 import { EngineStatusError } from '../engine/errors';
 import { recoveryErrors } from './run';

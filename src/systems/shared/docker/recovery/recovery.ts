@@ -1,8 +1,8 @@
 import type { RunContext } from '../../../../core/ports';
-import type { Recovery } from '../../../../core/recovery';
-import { swarmStateSchema, type SwarmNode } from '../cluster/wire';
+import type { Recovery } from '../../../../core/recovery/quorumRecovery';
+import { swarmStateSchema, type SwarmNode } from '../cluster/apiSchemas';
 import type { DockerEngine } from '../engine/engine';
-import { removableManagers } from './lateSteps';
+import { removableManagers } from './stepsAfterQuorum';
 import { forceNewCluster, decryptKeyFile, unlockManager } from './rebuild';
 import { RecoveryRun, recoveryErrors } from './run';
 import { planRecovery } from './steps';

@@ -1,8 +1,8 @@
-import type { Recovery, RecoveryStep } from '../../../../core/recovery';
+import type { Recovery, RecoveryStep } from '../../../../core/recovery/quorumRecovery';
 import type { SurveyedEngine, Situation, Survey } from './survey';
 import { managerPortOf, situationOf } from './survey';
-import { stepsAfterQuorum } from './lateSteps';
-import { engineFacts, engineQuestion, situationSummary, unlockKeyQuestion } from './stepTexts';
+import { stepsAfterQuorum } from './stepsAfterQuorum';
+import { engineFacts, engineQuestion, situationSummary, unlockKeyQuestion } from './stepText';
 import { commentText, shellWord } from '../../../../text/escape';
 import { counted } from '../../../../text/figures';
 

@@ -1,4 +1,4 @@
-import { defined } from '../../../../core/defined';
+import { defined } from '../../../../core/util/defined';
 import { isCancellation, toErrorInfo } from '../../../../core/errors';
 import type { RunContext } from '../../../../core/ports';
 import {
@@ -7,7 +7,7 @@ import {
   serviceStatesSchema,
   swarmStateSchema,
   type SwarmNode,
-} from '../cluster/wire';
+} from '../cluster/apiSchemas';
 import type { DockerEngine } from '../engine/engine';
 
 /** A configured engine that is not connected yet. */

@@ -8,7 +8,7 @@ import {
   type UnconvertedFields,
   type ComposeSection,
   type ComposeMap,
-} from './section';
+} from './document';
 
 interface VolumeSettings {
   nocopy?: boolean | undefined;

@@ -14,7 +14,7 @@ import {
   compactMap,
   type ComposeValue,
   type ComposeMap,
-} from './section';
+} from './document';
 
 function writeMode(mode: UnconvertedFields): ComposeMap | undefined {
   return (

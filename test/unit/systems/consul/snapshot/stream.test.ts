@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import { consulFormat } from '../../../../../src/systems/consul/snapshot/checker';
-import { expectError } from '../../../../support/refused';
+import { expectError } from '../../../../support/expectError';
 import { metaFor, metaJson, snapOf, tarHeader } from '../../../../support/snapshots/archives';
 import { inspect } from '../../../../support/snapshots/inspect';
 import { encodeRecord, kv, stateBin } from '../../../../support/snapshots/records';

@@ -9,7 +9,7 @@ import {
   objectText,
   canonicalJson,
 } from '../../../../../src/systems/dcos/marathon/tree';
-import { autoDetectingFormat } from '../../../../../src/systems/byBytes';
+import { autoDetectingFormat } from '../../../../../src/systems/formatDetection';
 
 const TREE: MarathonTree = {
   id: '/',

@@ -3,12 +3,12 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { temporaryFolder } from '../../../../../src/sandbox/parts/folders';
+import { temporaryFolder } from '../../../../programs/folders';
 import { INCOMPLETE_MARK } from '../../../../../src/systems/shared/tar/entryChecker';
 import { JoinedTar } from '../../../../../src/systems/shared/tar/joinedTar';
 import { TarReader } from '../../../../../src/systems/shared/tar/tarReader';
 import { tarWith } from '../../../../support/snapshots/swarm';
-import { requireUnixFeature } from '../../../../support/system';
+import { requireUnixFeature } from '../../../../support/platform';
 
 const WHAT = 'The tar';
 

@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { temporaryFolder } from '../../../../../src/sandbox/parts/folders';
+import { temporaryFolder } from '../../../../programs/folders';
 import { createSwarmArchive } from '../../../../../src/systems/swarm/archive/archiveWriter';
 import { PIECE_BYTES, swarmSummarySchema } from '../../../../../src/systems/swarm/archive/layout';
 import { isClusterBackupError } from '../../../../../src/core/errors';
@@ -24,7 +24,7 @@ import {
   writeArchive,
 } from '../../../../support/snapshots/swarm';
 import type { TestArchive } from '../../../../support/snapshots/swarm';
-import { requireUnixFeature } from '../../../../support/system';
+import { requireUnixFeature } from '../../../../support/platform';
 
 const sha256 = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex');
 

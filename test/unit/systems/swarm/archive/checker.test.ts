@@ -12,7 +12,7 @@ import {
   packMembers,
   type OuterMember,
 } from '../../../../support/snapshots/swarmDamage';
-import { autoDetectingFormat } from '../../../../../src/systems/byBytes';
+import { autoDetectingFormat } from '../../../../../src/systems/formatDetection';
 
 describe('the check of a swarm archive', () => {
   let archive: Buffer;

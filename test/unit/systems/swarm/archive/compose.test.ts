@@ -3,13 +3,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { parse } from 'yaml';
-import { composeOf } from '../../../../../src/systems/swarm/archive/compose/composeOf';
+import { composeOf } from '../../../../../src/systems/swarm/archive/compose/stack';
 import {
   formatComposeBytes,
   formatGoDuration,
   formatCpus,
   yamlText,
-} from '../../../../../src/systems/swarm/archive/compose/section';
+} from '../../../../../src/systems/swarm/archive/compose/document';
 import type { Definition } from '../../../../../src/systems/swarm/archive/layout';
 import { projectFolder } from '../../../../support/snapshots/fixtures';
 import { definition, definitionsOf, type EngineLists } from '../../../../support/swarm/definitions';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { isStandaloneContainer } from '../../../../../src/systems/swarm/containers/read';
-import { buildContainerRequest } from '../../../../../src/systems/swarm/containers/replay';
+import { buildContainerRequest } from '../../../../../src/systems/swarm/containers/createRequest';
 import type { JsonObject } from '../../../../../src/systems/swarm/archive/jsonValues';
 import { resolveBackupScope } from '../../../../../src/systems/swarm/scope';
 import { bridge, container, engineBackup, engineWith } from '../../../../support/swarm/containers';

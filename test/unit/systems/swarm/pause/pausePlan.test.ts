@@ -4,8 +4,8 @@ import { needsBackupPlan } from '../../../../../src/core/backupQuestions';
 import type { PlanLine } from '../../../../../src/core/plan';
 import { SwarmConnections } from '../../../../../src/systems/swarm/connections';
 import { swarm } from '../../../../../src/systems/swarm/definition';
-import { planBackupNotices } from '../../../../../src/systems/swarm/planLines';
-import { startMockEngine } from '../../../../support/swarm/standInEngine';
+import { planBackupNotices } from '../../../../../src/systems/swarm/backup/planNotices';
+import { startMockEngine } from '../../../../mocks/dockerEngine';
 
 describe('Docker Swarm: what is known before a consistent backup', () => {
   const nothing = () => undefined;

@@ -15,7 +15,7 @@ import {
   ucpMembers,
   type Member,
 } from '../../../../support/snapshots/ucp';
-import { autoDetectingFormat } from '../../../../../src/systems/byBytes';
+import { autoDetectingFormat } from '../../../../../src/systems/formatDetection';
 
 const isFile = ({ type }: Member) => type === undefined || type === 'file';
 const without = (...names: string[]) =>

@@ -1,0 +1,40 @@
+import { configErrors } from '../../core/config/configErrors';
+import { MAX_CONFIG_BYTES, decodeText } from '../../core/config/textFile';
+import { parseConfig } from '../../core/config/parse';
+import type { ParsedConfig } from '../../core/config/parse';
+import type { DecodedText } from '../../core/config/textFile';
+import type { SystemDefinition } from '../../core/ports';
+import { FileLimitError, readSmallFile, unreadableReasonText } from '../../vault/fs/smallFile';
+
+/**
+ * Reads one configuration file. Returns undefined if it does not exist.
+ *
+ * @throws `config.unreadable`, `config.tooLarge`
+ */
+export async function readConfigFile(
+  file: string,
+  systems: readonly SystemDefinition[],
+  defaultVault: string,
+): Promise<ParsedConfig | undefined> {
+  const decoded = await readConfigText(file);
+  return decoded && parseConfig(decoded.text, file, { systems, defaultVault });
+}
+
+/**
+ * Reads the text and the encoding of a configuration file. Returns undefined if it does not exist.
+ *
+ * @throws `config.unreadable`, `config.tooLarge`
+ */
+export async function readConfigText(file: string): Promise<DecodedText | undefined> {
+  try {
+    return decodeText(await readSmallFile(file, MAX_CONFIG_BYTES));
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    if (cause instanceof FileLimitError && cause.limit === 'size') {
+      throw configErrors.tooLarge({
+        message: `${file} has more than ${MAX_CONFIG_BYTES / 1024 / 1024} MB, so it is not a configuration.`,
+      });
+    }
+    throw configErrors.unreadable({ message: `${file} ${unreadableReasonText(cause)}.`, cause });
+  }
+}

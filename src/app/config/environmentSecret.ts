@@ -1,0 +1,68 @@
+import { configErrors } from '../../core/config/configErrors';
+import { previousValuesVariable, readSecret } from '../../core/config/secrets';
+import type { SecretText } from '../../core/config/secrets';
+import { FileLimitError, readSmallFile, unreadableReasonText } from '../../vault/fs/smallFile';
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+/** A secret is a password or a key. A larger file was named by mistake. */
+const MAX_SECRET_BYTES = 64 * 1024;
+
+/**
+ * Reads a secret from a variable, or from the file that `<variable>_FILE` names, as is usual with systemd, Swarm and
+ * Kubernetes. It is not cached, because a secret may change while an agent runs. Returns undefined if neither is set.
+ *
+ * @throws `config.unreadable`, `config.badSecret`, `config.secretMissing` for an empty file
+ */
+export async function readEnvironmentSecret(
+  env: Environment,
+  variable: string,
+): Promise<string | undefined> {
+  const found = await readVariableOrFile(env, variable);
+  if (found === undefined) return undefined;
+  const { value, problem, where } = found;
+  if (problem !== undefined) throw configErrors.badSecret({ message: `${where} ${problem}.` });
+  if (value !== '') return value;
+  throw configErrors.secretMissing({
+    message: `${where} is empty.`,
+    next: 'Set it to the secret.',
+  });
+}
+
+/**
+ * Reads the passphrases that may open older backups: those in `<variable>_FORMER` or in the file that
+ * `<variable>_FORMER_FILE` names, and the current one as earlier versions read it.
+ *
+ * @throws `config.unreadable`
+ */
+export async function readPreviousSecrets(env: Environment, variable: string): Promise<string[]> {
+  const current = await readVariableOrFile(env, variable);
+  const previous = await readVariableOrFile(env, previousValuesVariable(variable));
+  const lines = [previous?.value, previous?.before].flatMap((text) => text?.split(/\r?\n/) ?? []);
+  const all = [current?.before ?? '', ...lines].filter(
+    (one) => one !== '' && one !== current?.value,
+  );
+  return [...new Set(all)];
+}
+
+async function readVariableOrFile(
+  env: Environment,
+  variable: string,
+): Promise<(SecretText & { where: string }) | undefined> {
+  const text = env[variable];
+  if (text) return { ...readSecret(text), where: `The environment variable ${variable}` };
+  const file = env[`${variable}_FILE`];
+  if (!file) return undefined;
+  const where = `The file ${file} from the environment variable ${variable}_FILE`;
+  try {
+    return { ...readSecret(await readSmallFile(file, MAX_SECRET_BYTES)), where };
+  } catch (cause) {
+    if (cause instanceof FileLimitError && cause.limit === 'size') {
+      throw configErrors.unreadable({
+        message: `${where} is too large for a secret.`,
+        next: 'Use a file that contains only the secret.',
+      });
+    }
+    throw configErrors.unreadable({ message: `${where} ${unreadableReasonText(cause)}.`, cause });
+  }
+}

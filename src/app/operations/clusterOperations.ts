@@ -1,0 +1,79 @@
+import { coreErrors } from '../../core/errors';
+import type { ClusterStatus } from '../../core/model';
+import { hostedBackupsOf } from '../../core/operations/clusterParts';
+import { resumeInterrupted } from '../../core/operations/interruptedRuns';
+import { hostedRetentionOf, writeRetention } from '../../core/operations/prune/platformRetention';
+import { lockIfPossible, runWithLock } from '../../core/operations/optionalWrite';
+import type { RunContext } from '../../core/ports';
+import type { RetentionChange, RetentionPlan } from '../../core/retention/settings';
+import type { ResolvedCluster } from '../config/resolvedCluster';
+import type { Runtime, ActivityParams } from './runtime';
+
+/** Operations that query a cluster or its platform, or repair it. */
+export function createClusterOperations({ onCluster, asActivity }: Runtime) {
+  const interrupted = onCluster(async ({ adapter }) => (await adapter.interrupted?.()) ?? []);
+  const resume = asActivity(
+    (parts, _, c) => resumeInterrupted(parts, c),
+    () => ({ kind: 'resume' }),
+  );
+  return {
+    status: onCluster(async ({ adapter, encryptor, encryption }, _, c): Promise<ClusterStatus> => {
+      const status = await adapter.status(c);
+      const keyWarnings = (await encryptor.warnings?.(encryption)) ?? [];
+      const warningTexts = keyWarnings.map(({ message, next }) => `${message} ${next}`);
+      return { ...status, warnings: [...status.warnings, ...warningTexts] };
+    }),
+
+    /** Lists the cluster's objects. Empty if its system can't list them. */
+    contents: onCluster(async ({ adapter }, _, c) => (await adapter.contents?.(c)) ?? []),
+
+    /** Returns the current text of one object, in the same format as in a backup. */
+    liveText: onCluster(async ({ adapter }, p: { id: string }, c) => adapter.liveText?.(p.id, c)),
+
+    /** Completes an interrupted run, and returns what was done. */
+    resume: async (p: ActivityParams & { cluster: ResolvedCluster }, c: RunContext) =>
+      (await interrupted(p, c)).length === 0 ? [] : resume(p, c),
+
+    /** Returns the status of the recovery from a lost quorum. */
+    recovery: onCluster(({ adapter, definition }, _, c) => {
+      if (adapter.recovery === undefined) throw noRecoveryError(definition.title);
+      return adapter.recovery(c);
+    }),
+
+    recover: asActivity(
+      async (parts, p: { step: string; answers: Record<string, string> }, c) => {
+        const recover = parts.adapter.recover?.bind(parts.adapter);
+        if (recover === undefined) throw noRecoveryError(parts.definition.title);
+        // The lock keeps backups and restores of this cluster from running meanwhile.
+        const lock = await lockIfPossible(parts.vault, parts.name, 'recover', c.log);
+        return runWithLock(lock, c, (locked) => recover(p.step, p.answers, locked));
+      },
+      ({ step }) => ({ kind: 'recover', subject: step }),
+    ),
+
+    /** Returns the choices that *Add Cluster* offers for a field. */
+    setupOptions: onCluster(
+      async ({ adapter }, p: { field: string }, c) =>
+        (await adapter.setupOptions?.(p.field, c)) ?? [],
+    ),
+
+    /** Backups on the platform, newest first. */
+    listHosted: onCluster((parts, _, c) => hostedBackupsOf(parts).list(c)),
+
+    /** How long the platform keeps its backups. */
+    retention: onCluster((parts, _, c) => hostedRetentionOf(parts).read(c)),
+
+    planRetention: onCluster((parts, p: { change: RetentionChange }, c) =>
+      hostedRetentionOf(parts).plan(p.change, c),
+    ),
+
+    writeRetention: asActivity(
+      (parts, p: { plan: RetentionPlan }, c) => writeRetention(parts, p.plan, c),
+      ({ plan }) => ({ kind: 'retention', subject: plan.change.kind }),
+    ),
+  };
+}
+
+function noRecoveryError(title: string): Error {
+  return coreErrors.unsupported({ message: `${title} has no guided recovery.` });
+}

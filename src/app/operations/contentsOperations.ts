@@ -1,0 +1,301 @@
+import { randomInt } from 'node:crypto';
+import { join } from 'node:path';
+import { compareContents, countDifferences, totalDifferences } from '../../core/contents/compare';
+import { contentsErrors, pathNotFoundError } from '../../core/contents/errors';
+import { ObjectHistory } from '../../core/contents/history';
+import { readLiveContents } from '../../core/contents/liveContents';
+import { openContentsReader } from '../../core/contents/openReader';
+import { searchContents } from '../../core/contents/search';
+import type { SearchQuery } from '../../core/contents/search';
+import { searchFiles } from '../../core/contents/searchFiles';
+import { shareContents } from '../../core/contents/share';
+import { defined } from '../../core/util/defined';
+import { coreErrors, fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
+import type { ErrorInfo } from '../../core/errors';
+import type { Differences } from '../../core/model';
+import { toPolicyBackup } from '../../core/policy/policyBackup';
+import type {
+  Contents,
+  ContentsListQuery,
+  ContentsQuery,
+  DecryptionSecrets,
+  RunContext,
+  EncryptedTempFile,
+} from '../../core/ports';
+import { isCompleteBackup } from '../../core/retention/guards';
+import { openFolderVault } from '../../vault/folderVault';
+import { formatOfSource, openSource } from '../createClusterParts';
+import type { SourceRef } from '../createClusterParts';
+import { createPlainBytesReader } from '../decryptedBytes';
+import { readToEnd } from '../readToEnd';
+import type { Runtime } from './runtime';
+import { saveObjects } from './saveObjects';
+import { createTempFileSet } from '../state/encryptedTempFile';
+import { vaultOptions } from '../vaultOptions';
+
+/** The history includes no content of objects larger than this. */
+const MAX_TEXT_BYTES = 1 << 20;
+
+interface PathParams {
+  session: number;
+  path: string;
+}
+type FolderParams = ContentsQuery & { session: number; folder: string };
+type SearchParams = SearchQuery & { session: number; text: string };
+
+interface Session {
+  contents: Contents;
+  close: () => void;
+}
+
+/**
+ * Operations that browse backups and clusters. A session reads its source once, and lasts until it is closed or its
+ * process ends.
+ */
+export function createContentsOperations({ options, onCluster }: Runtime) {
+  const sessions = new Map<number, Session>();
+  // Starts at random, so that a session ID of an ended process does not refer to another backup in the next.
+  let lastSession = randomInt(2 ** 40);
+  const sessionContents = (id: number): Contents => {
+    const session = sessions.get(id);
+    if (session !== undefined) return session.contents;
+    throw coreErrors.unknownBackup({
+      message: 'These contents are no longer open.',
+      next: 'Open them again.',
+    });
+  };
+  const openSession = async (
+    read: (openTempFile: () => EncryptedTempFile) => Promise<Contents>,
+  ): Promise<Session> => {
+    const { openTempFile, close } = createTempFileSet(join(options.state, 'scratch'));
+    try {
+      return { contents: await read(openTempFile), close };
+    } catch (error) {
+      close();
+      throw error;
+    }
+  };
+  const openBackup = (
+    source: SourceRef,
+    decryption: DecryptionSecrets,
+    context: RunContext,
+    damaged = false,
+  ) =>
+    openSession(async (openTempFile) => {
+      const stored = await openSource(source, context.log);
+      const plain = createPlainBytesReader(stored, source, decryption, openTempFile, context);
+      const reader = await openContentsReader(await formatOfSource(stored), openTempFile(), plain);
+      const { error } = await readToEnd(stored, decryption, reader, context);
+      if (error !== undefined && !damaged) throw fromErrorInfo(error);
+      return reader.contents();
+    });
+  const registerSession = (session: Session): number => {
+    sessions.set(++lastSession, session);
+    return lastSession;
+  };
+  return {
+    /**
+     * @param p.damaged also opens a damaged backup, as far as it can be read
+     * @returns the session ID for further calls
+     * @throws the damage of a backup, `core.unsupported`, `contents.noScratch`, and the errors of `inspect`
+     */
+    contentsOpen: async (
+      {
+        source,
+        decryption,
+        damaged,
+      }: { source: SourceRef; decryption: DecryptionSecrets; damaged?: boolean },
+      context: RunContext,
+    ) => registerSession(await openBackup(source, decryption, context, damaged)),
+
+    /** Opens a session for the current contents of a cluster. */
+    contentsOpenLive: onCluster(async (parts, _, context) =>
+      registerSession(
+        await openSession((openTempFile) => readLiveContents(parts, openTempFile, context)),
+      ),
+    ),
+
+    // eslint-disable-next-line @typescript-eslint/require-await -- what it throws has to reject
+    async contentsList({ session, path, ...query }: ContentsListQuery & PathParams, _: RunContext) {
+      return sessionContents(session).list(path, query);
+    },
+
+    /** Reads one object. @param secrets shows secrets unmasked @throws `contents.notThere` */
+    async contentsRead(
+      { session, path, secrets }: PathParams & { secrets: boolean },
+      _: RunContext,
+    ) {
+      const object = sessionContents(session).find(path);
+      if (object === undefined) throw pathNotFoundError(path);
+      return { kind: object.kind, ...(await object.content(secrets)) };
+    },
+
+    /** @returns `files`: the bytes that `contentsFindInFiles` would search; absent if there are no files */
+    async contentsFind({ session, text, ...query }: SearchParams, { signal }: RunContext) {
+      const contents = sessionContents(session);
+      const found = await searchContents(contents, text, query, signal);
+      return { ...found, ...defined({ files: contents.files?.size }) };
+    },
+
+    /** Searches the content of files, which reads the backup again. */
+    async contentsFindInFiles({ session, text, ...query }: SearchParams, context: RunContext) {
+      return searchFiles(sessionContents(session), text, query, context);
+    },
+
+    /** Returns the differences between two sessions. `notCompared` is as in `compare`. */
+    async contentsCompare(
+      p: ContentsQuery & { before: number; after: number },
+      { signal }: RunContext,
+    ) {
+      const { before, after, ...query } = p;
+      return compareContents(sessionContents(before), sessionContents(after), query, signal);
+    },
+
+    /** Returns all objects below a folder as text. @param p.secrets shows secrets unmasked */
+    async contentsShare(p: FolderParams & { secrets: boolean }, { signal }: RunContext) {
+      const { session, folder, ...query } = p;
+      return shareContents(sessionContents(session), folder, query, signal);
+    },
+
+    /**
+     * Saves an object, or all objects below a folder, as files in a local folder. Nothing is overwritten.
+     *
+     * @returns `left`: the objects that were not saved, and why
+     */
+    async contentsSave(
+      { session, path, into }: PathParams & { into: string },
+      context: RunContext,
+    ) {
+      const result = await saveObjects(sessionContents(session), path, into, context);
+      if (result.saved + result.left.length === 0) throw pathNotFoundError(path);
+      return result;
+    },
+
+    /**
+     * Returns all objects below a folder in the import format of the system's own tool.
+     *
+     * @throws `core.unsupported` if the tool can't import an object
+     */
+    async contentsExport(p: FolderParams, { signal }: RunContext) {
+      const { session, folder, from = folder, limit } = p;
+      const exported: object[] = [];
+      for await (const object of sessionContents(session).walk(from)) {
+        throwIfCancelled(signal);
+        if (!object.path.startsWith(folder)) break;
+        if (exported.length === limit) return { exported, next: object.path };
+        if (object.exported === undefined) {
+          throw coreErrors.unsupported({
+            message: `The system's own tool can't import a ${object.kind}.`,
+            next: 'Choose a folder of keys, or print each object separately.',
+          });
+        }
+        exported.push(object.exported());
+      }
+      return { exported };
+    },
+
+    /**
+     * Returns the versions of one object across all backups of a cluster in a vault, oldest first.
+     *
+     * @param p.cluster the name of the cluster's folder in the vault
+     * @param p.texts includes the content of each version
+     * @returns `unread`: the IDs of backups that could not be read, with their errors
+     */
+    async contentsHistory(
+      p: {
+        vault: string;
+        cluster: string;
+        path: string;
+        texts: boolean;
+        decryption: DecryptionSecrets;
+      },
+      context: RunContext,
+    ) {
+      const { vault, cluster, path, texts, decryption } = p;
+      const folder = openFolderVault(vaultOptions(vault, context.log));
+      const present = (await folder.list(cluster)).filter(({ state }) => state === 'present');
+      const backups = present.sort((a, b) => (a.manifest.created < b.manifest.created ? -1 : 1));
+      const history = new ObjectHistory();
+      const unread: { id: string; error: ErrorInfo }[] = [];
+      for (const [done, backup] of backups.entries()) {
+        const { id, created, file } = backup.manifest;
+        context.progress({ phase: `Reading ${file}`, done, total: backups.length });
+        const quiet = { ...context, progress: () => undefined };
+        try {
+          const source = { kind: 'backup', vault, id } as const;
+          const { contents, close } = await openBackup(source, decryption, quiet);
+          try {
+            const object = contents.find(path);
+            const occurrence = {
+              id,
+              created,
+              isComplete: isCompleteBackup(toPolicyBackup(backup)),
+              object,
+            };
+            const version = history.add(occurrence);
+            if (texts && version && object && object.size <= MAX_TEXT_BYTES) {
+              version.content = await object.content(false);
+            }
+          } finally {
+            close();
+          }
+        } catch (error) {
+          throwIfCancelled(context.signal);
+          unread.push({ id, error: toErrorInfo(error) });
+        }
+      }
+      if (history.versions.length > 0) return { versions: history.versions, unread };
+      // The cause may be that no backup could be read, for example with a wrong passphrase.
+      const [first] = unread;
+      if (first !== undefined) throw fromErrorInfo(first.error);
+      throw contentsErrors.notThere({
+        message: `No backup of "${cluster}" contains ${JSON.stringify(path)}.`,
+        next: 'To find the path, run "cluster-backup find".',
+      });
+    },
+
+    /**
+     * Counts the differences between each backup and the next in the list. Each backup is read once.
+     *
+     * @param p.ids newest first
+     * @returns one entry fewer than `ids`; undefined if one of the two backups could not be read
+     */
+    async contentsChanges(
+      p: { vault: string; ids: readonly string[]; decryption: DecryptionSecrets },
+      context: RunContext,
+    ) {
+      const { vault, ids, decryption } = p;
+      const changes: (Differences | undefined)[] = [];
+      let after: Session | undefined;
+      try {
+        for (const [at, id] of ids.entries()) {
+          const source = { kind: 'backup', vault, id } as const;
+          const before = await openBackup(source, decryption, context).catch((error: unknown) => {
+            throwIfCancelled(context.signal);
+            context.log.debug(`${id} was not compared: ${toErrorInfo(error).message}`);
+          });
+          if (at > 0) {
+            changes.push(
+              before && after
+                ? totalDifferences(
+                    await countDifferences(before.contents, after.contents, context.signal),
+                  )
+                : undefined,
+            );
+          }
+          after?.close();
+          after = before ?? undefined;
+        }
+      } finally {
+        after?.close();
+      }
+      return changes;
+    },
+
+    contentsClose({ session }: { session: number }, _: RunContext) {
+      sessions.get(session)?.close();
+      sessions.delete(session);
+      return Promise.resolve();
+    },
+  };
+}

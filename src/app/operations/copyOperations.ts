@@ -1,0 +1,74 @@
+import { locationText } from '../../core/copies/copyAddress';
+import { throwIfCancelled, toErrorInfo } from '../../core/errors';
+import { copyBackups } from '../../core/operations/copy/copyBackups';
+import type { CopyParts } from '../../core/operations/copy/updateLocation';
+import type { RunContext } from '../../core/ports';
+import { listCopies } from '../../vault/copies/copyVault';
+import { copyErrors } from '../../vault/copies/errors';
+import { withCopyTimeouts } from '../../vault/copies/timeouts';
+import { openFolderVault } from '../../vault/folderVault';
+import { openCopyLocation, openVault } from '../openVault';
+import type { Runtime, ActivityParams } from './runtime';
+import type { VaultLocation } from './policyOperations';
+import { vaultOptions } from '../vaultOptions';
+
+interface CopyParams
+  extends ActivityParams, VaultLocation, Pick<CopyParts, 'targets' | 'policy' | 'onReport'> {
+  /** A policy started the operation. */
+  scheduled?: boolean | undefined;
+}
+
+export function createCopyOperations({ record }: Runtime) {
+  return {
+    /** Runs the core's `copyBackups`. Returns undefined if another process is already copying. */
+    copyBackups: ({ activityId, vault, scheduled, ...parts }: CopyParams, context: RunContext) =>
+      record(
+        { kind: 'copy', id: activityId, cluster: parts.cluster, scheduled },
+        context,
+        (c) =>
+          copyBackups(
+            {
+              vault: openFolderVault(vaultOptions(vault, c.log)),
+              ...parts,
+              open: async (to) => {
+                if (to !== vault)
+                  return withCopyTimeouts(await openCopyLocation(to), locationText(to));
+                throw copyErrors.badAddress({
+                  message: `${to} is the vault itself. Use another location for copies.`,
+                });
+              },
+              list: (store, { to: address, folders }, { signal }) =>
+                listCopies(store, { address, folders, signal }),
+            },
+            c,
+          ),
+        undefined,
+        (reports) => reports?.find(({ error }) => error !== undefined)?.error,
+      ),
+
+    /**
+     * Lists a cluster's backups at the first readable location, for when the vault is lost.
+     *
+     * @returns undefined if no location can be read; the reasons are logged
+     */
+    async firstCopies(
+      { cluster, locations }: { cluster: string; locations: readonly string[] },
+      { log, signal }: Pick<RunContext, 'log' | 'signal'>,
+    ) {
+      let empty;
+      for (const at of locations) {
+        try {
+          const found = { at, backups: await (await openVault(at, log)).list(cluster) };
+          if (found.backups.length > 0) return found;
+          empty ??= found;
+        } catch (error) {
+          throwIfCancelled(signal);
+          log.warn(
+            `Copies at ${locationText(at)} were not searched: ${toErrorInfo(error).message}`,
+          );
+        }
+      }
+      return empty;
+    },
+  };
+}

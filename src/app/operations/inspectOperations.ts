@@ -1,0 +1,119 @@
+import { basename } from 'node:path';
+import { defined } from '../../core/util/defined';
+import { coreErrors, isClusterBackupError } from '../../core/errors';
+import { openPlain } from '../../core/operations/storedSource';
+import type { StoredSource } from '../../core/operations/storedSource';
+import { assertMatchesManifest } from '../../core/operations/verify/verifySource';
+import type {
+  DecryptionSecrets,
+  InspectedFile,
+  Inspector,
+  KeysQuery,
+  RunContext,
+  SnapshotChecker,
+  TextForm,
+  TextsReader,
+} from '../../core/ports';
+import { FileKindChecker } from '../../systems/formatDetection';
+import { formatById, formatOfFile, defaultFormatId } from '../../systems/formats';
+import { damagedNotice, verifiedNotice } from '../../systems/shared/sheetParts';
+import { loadEncryptor, openSourceWithManifest } from '../createClusterParts';
+import type { SourceRef } from '../createClusterParts';
+import { readToEnd } from '../readToEnd';
+
+interface ReadRequest {
+  source: SourceRef;
+  decryption: DecryptionSecrets;
+}
+
+interface InspectRequest extends ReadRequest {
+  /** How to add up the keys. */
+  keys?: KeysQuery | undefined;
+  /** Set by the page: its editor's format, for a file whose bytes and name don't identify one. */
+  editorFormat?: string;
+}
+
+/** Operations that read a backup once. They throw `core.needsPassphrase`, `core.needsKey` and `openpgp.wrongPassphrase`. */
+export const inspectOperations = { inspect, backupText };
+export type InspectOperations = typeof inspectOperations;
+
+function assumedFormat({ backup, name }: StoredSource, fallback = defaultFormatId) {
+  return formatById(backup?.manifest.format ?? formatOfFile(name) ?? fallback);
+}
+
+/** Describes a backup; damage is part of the result. @throws `core.unsupported` if keys are requested and it has none */
+async function inspect(request: InspectRequest, context: RunContext): Promise<InspectedFile> {
+  const { source, decryption, keys, editorFormat } = request;
+  const forPage = editorFormat !== undefined;
+  const stored = await openSourceWithManifest(source, context.log);
+  const { name, backup } = stored;
+  const plainPath = source.kind === 'file' ? source.path : undefined;
+  const path = plainPath ?? backup?.path ?? name;
+  let format = await assumedFormat(stored, editorFormat);
+  type Reader = SnapshotChecker & Partial<Inspector>;
+  const reader = new FileKindChecker<Reader>(format, basename(path), (detected, kind) => {
+    format = detected;
+    if (keys !== undefined && !format.keyed) {
+      throw coreErrors.unsupported({ message: `${name} has no keys (${format.title}).` });
+    }
+    return format.inspector?.({ kind, path: plainPath, forPage }, keys) ?? format.checker();
+  });
+  const result = await readToEnd(stored, decryption, reader, context);
+  const { encryption, verification, error } = result;
+  const report = await reader.partial();
+  const read = { manifest: backup?.manifest, error, now: context.clock.now() };
+  const description = (await reader.reader()).describe?.(read) ?? {
+    browsable: format.reader !== undefined,
+    sheet: {
+      title: format.title,
+      verdict: error
+        ? damagedNotice(error)
+        : verifiedNotice('All data was read, and the backup is intact.'),
+      figures: Object.entries(report.counts).map(([noun, count]) => [count, noun] as const),
+    },
+  };
+  description.notRestorable ??= error && 'Only an intact backup can be restored.';
+  // The size of standard input is known only now.
+  const { size } = stored;
+  const common = { product: reader.kind, encryption, storedBytes: size, verification, report };
+  const document = forPage ? {} : { ...common, ...description.document };
+  return { ...description, ...result, path, size, backup, document };
+}
+
+/**
+ * The text of one object, for which only the beginning of the backup may be read; without an ID, all of a backup that is one text.
+ *
+ * @returns no `text` if the backup has no such object
+ * @throws the damage, if it comes before the texts
+ */
+async function backupText(
+  { source, decryption, id, as }: ReadRequest & { id?: string | undefined; as: TextForm },
+  context: RunContext,
+): Promise<{ text?: string; created?: string }> {
+  const stored = await openSourceWithManifest(source, context.log);
+  const { name } = stored;
+  const reader = new FileKindChecker<TextsReader>(await assumedFormat(stored), name, (format) => {
+    if (format.texts !== undefined) return format.texts();
+    throw coreErrors.unsupported({ message: `${name} has no texts to show (${format.title}).` });
+  });
+  const plain = await openPlain(stored, await loadEncryptor(), decryption, context, 'Reading');
+  const hasAll = () => reader.chosen?.hasAll === true;
+  try {
+    for await (const chunk of plain.stream as AsyncIterable<Buffer>) {
+      await reader.push(chunk);
+      if (hasAll()) break;
+    }
+    if (!hasAll()) {
+      await reader.finish();
+      assertMatchesManifest(stored, plain.storedSha256(), plain.storedBytes());
+    }
+  } catch (error) {
+    // The part before the damage is still shown, if it is useful.
+    const { created, hasAll: has } = reader.chosen ?? {};
+    if (!isClusterBackupError(error) || has === undefined || created === undefined) throw error;
+  } finally {
+    plain.stream.destroy();
+  }
+  const texts = await reader.reader();
+  return defined({ text: texts.text(id, as), created: texts.created });
+}

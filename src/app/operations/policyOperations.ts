@@ -1,0 +1,186 @@
+import type { VaultRetention } from '../../core/config/policy';
+import { defined } from '../../core/util/defined';
+import { toErrorInfo } from '../../core/errors';
+import type { Backup } from '../../core/model';
+import { backupStorageOf } from '../../core/operations/clusterParts';
+import type { BackupStorage } from '../../core/operations/clusterParts';
+import {
+  isStoppedByGuard,
+  planPrune,
+  prune,
+  pruneStoppedError,
+} from '../../core/operations/prune/prune';
+import type { PrunePlan, PruneResult, RecordPrune } from '../../core/operations/prune/prune';
+import {
+  listPolicyBackups,
+  scheduledBackup,
+  scheduledVerification,
+} from '../../core/operations/scheduledRuns';
+import type { VerificationRun, ScheduledRun, RecordRun } from '../../core/operations/scheduledRuns';
+import { throttleSource } from '../../core/operations/streams';
+import { verifyUnattended } from '../../core/operations/verify/verifyBackup';
+import type { CheckResult } from '../../core/operations/verify/verifyBackup';
+import type { DecryptionSecrets, RunContext } from '../../core/ports';
+import type { RetentionStop } from '../../core/retention/guards';
+import { formatIntervalText } from '../../core/retention/interval';
+import { openFolderVault } from '../../vault/folderVault';
+import { loadEncryptor, formatOfSource, openSource, withClusterParts } from '../createClusterParts';
+import type { ResolvedCluster } from '../config/resolvedCluster';
+import type { Runtime, ActivityParams } from './runtime';
+import { vaultOptions } from '../vaultOptions';
+
+/** A cluster's folder in a vault. Using it needs no connection and no secret. */
+export interface VaultLocation {
+  /** Absolute folder of the vault. */
+  vault: string;
+  /** The cluster's name. */
+  cluster: string;
+}
+
+/**
+ * Where a policy's backups are: a cluster's folder in a vault, or wherever the policy's mode stores them, which may
+ * need a connection to the cluster.
+ */
+export type PolicyLocation =
+  VaultLocation | { cluster: ResolvedCluster; mode?: string | undefined };
+
+type PruneParams = ActivityParams &
+  PolicyLocation & {
+    policy: VaultRetention;
+    plan?: PrunePlan | undefined;
+    known?: RetentionStop['code'] | undefined;
+  };
+
+interface CheckParams
+  extends ActivityParams, VaultLocation, Pick<VerificationRun, 'id' | 'schedule'> {
+  decryption: DecryptionSecrets;
+  /** Bytes per second. */
+  rate?: number | undefined;
+}
+
+/** Operations that apply a policy, for a user or for the agent. */
+export function createPolicyOperations({ options, record, onCluster, threaded }: Runtime) {
+  const vaultOf = ({ vault }: Pick<VaultLocation, 'vault'>, { log }: RunContext) =>
+    openFolderVault(vaultOptions(vault, log));
+
+  function onSide<T>(
+    location: PolicyLocation,
+    context: RunContext,
+    run: (side: BackupStorage) => Promise<T>,
+  ) {
+    if ('vault' in location)
+      return run({ vault: vaultOf(location, context), cluster: location.cluster });
+    return withClusterParts(location.cluster, options, context.log, (parts) =>
+      run(backupStorageOf(parts, location.mode)),
+    );
+  }
+
+  const plan = (p: PolicyLocation & { policy: VaultRetention }, context: RunContext) =>
+    onSide(p, context, (side) => planPrune({ ...side, policy: p.policy }, context));
+
+  return {
+    /** What a policy would delete now, and why. */
+    planPrune: plan,
+
+    /**
+     * Deletes what the policy does not keep; with `plan`, only backups in that plan. An activity is recorded only if a
+     * backup is deleted or pruning is blocked.
+     *
+     * @param p `known`: the code that blocked pruning before, which is not recorded again
+     */
+    async prune({ activityId, ...p }: PruneParams, context: RunContext): Promise<PruneResult> {
+      const currentPlan = await plan(p, context);
+      const deleteCount = currentPlan.items.filter(({ keep }) => !keep).length;
+      const { stopped } = currentPlan;
+      if (deleteCount === 0 && (!isStoppedByGuard(currentPlan) || stopped?.code === p.known)) {
+        return { removed: [], frees: 0, ...defined({ stopped }) };
+      }
+      const { policy, plan: shownPlan } = p;
+      const activity = {
+        kind: 'prune' as const,
+        id: activityId,
+        cluster: p.cluster,
+        subject:
+          deleteCount === 1 ? '1 backup' : `${deleteCount === 0 ? 'no' : deleteCount} backups`,
+        // A plan means that a user started this.
+        scheduled: shownPlan === undefined,
+      };
+      const failure = ({ stopped: by }: PruneResult) => by && toErrorInfo(pruneStoppedError(by));
+      const recorded: RecordPrune = (c, run) => record(activity, c, run, undefined, failure);
+      return onSide(p, context, (side) =>
+        prune({ ...side, policy, plan: shownPlan }, context, recorded),
+      );
+    },
+
+    /** Pins or unpins a backup. */
+    pin: (p: VaultLocation & { id: string; pin: boolean }, context: RunContext) =>
+      vaultOf(p, context).update(p.id, ({ pin: _, ...manifest }) =>
+        p.pin ? { ...manifest, pin: true } : manifest,
+      ),
+
+    /**
+     * Makes a scheduled backup, into the vault or on the platform, and returns its ID. If it finds under the cluster's
+     * lock that one was started in the meantime, it returns undefined and records no activity.
+     */
+    scheduledBackup: onCluster(
+      (parts, run: ActivityParams & ScheduledRun & { cluster: ResolvedCluster }, context) => {
+        const { activityId: id, cluster } = run;
+        const subject = formatIntervalText(run.schedule);
+        const about = { kind: 'backup', id, cluster, subject, scheduled: true } as const;
+        const recorded: RecordRun = (c, make) => record(about, c, make, (made) => made.id);
+        return scheduledBackup(threaded(parts), run, recorded, context);
+      },
+    ),
+
+    /**
+     * Lists the backups that a policy applies to. With a cluster, its mode decides between vault and platform. With a
+     * vault, no secret is needed.
+     */
+    policyBackups: (p: PolicyLocation, context: RunContext) =>
+      onSide(p, context, (side) => listPolicyBackups(side, context)),
+
+    /**
+     * Verifies a backup at a limited rate and saves the result in its manifest. If the private key is not on this
+     * machine, only the checksum of the stored file is verified. Returns undefined if another process is already
+     * verifying.
+     */
+    async scheduledCheck({ activityId, decryption, rate, ...p }: CheckParams, context: RunContext) {
+      const check = async (backup: Backup, c: RunContext) => {
+        const ref = { kind: 'backup', vault: p.vault, id: p.id } as const;
+        const unthrottled = { ...(await openSource(ref, c.log)), backup };
+        const activity = {
+          kind: 'verify' as const,
+          id: activityId,
+          cluster: p.cluster,
+          subject: unthrottled.name,
+          scheduled: true,
+        };
+        return record(
+          activity,
+          c,
+          async (inner): Promise<CheckResult> => {
+            const stored =
+              rate === undefined
+                ? unthrottled
+                : { ...unthrottled, ...throttleSource(unthrottled, rate, inner.signal) };
+            const vault = vaultOf(p, inner);
+            const parts = {
+              encryptor: await loadEncryptor(),
+              decryption,
+              format: await formatOfSource(unthrottled),
+            };
+            return verifyUnattended({ ...stored, backup }, { ...threaded(parts), vault }, inner);
+          },
+          () => p.id,
+          ({ error }) => error,
+        );
+      };
+      const result = await scheduledVerification(
+        { ...p, vault: vaultOf(p, context) },
+        check,
+        context,
+      );
+      return result?.verification;
+    },
+  };
+}

@@ -1,0 +1,104 @@
+import { mkdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { throwIfCancelled, toErrorInfo } from '../../core/errors';
+import type { Contents, RunContext, ContentsObject } from '../../core/ports';
+import { open, rm } from '../../vault/fs/retryingFs';
+
+/** Characters that are invalid in a file name, or have a special meaning in one. */
+const INVALID_NAME_CHARACTERS = process.platform === 'win32' ? /[<>:"|?*\\]|[. ]$/g : /\\/g;
+/** Tar entry types that are not created, because they point to something outside the backup. */
+const UNSUPPORTED_KINDS = new Set(['symlink', 'character', 'block', 'fifo']);
+
+/**
+ * Saves the object at a path, or all objects below it, into a folder. Names start at the last part of the path, and
+ * only the owner can read the files. Owners and modes from the backup are ignored, and no links are created. An object
+ * with the same name as a folder gets its kind as an extension: the definition of the volume `data` becomes
+ * `data.volume`.
+ */
+export async function saveObjects(
+  contents: Contents,
+  path: string,
+  into: string,
+  { signal, progress }: RunContext,
+): Promise<{ saved: number; left: { path: string; reason: string }[] }> {
+  const folder = path === '' || path.endsWith('/') ? path : `${path}/`;
+  const top = path.replace(/\/$/, '').lastIndexOf('/') + 1;
+  const skipped: { path: string; reason: string }[] = [];
+  let saved = 0;
+  const save = async (object: ContentsObject): Promise<void> => {
+    throwIfCancelled(signal);
+    progress({ phase: `Writing ${object.path}`, done: saved });
+    try {
+      const isFolder = object.kind === 'directory';
+      const name = object.path.slice(
+        top,
+        isFolder ? object.path.replace(/\/$/, '').length : undefined,
+      );
+      const names = name.split('/').map(safeFileName);
+      const isLikeFolder =
+        !isFolder && contents.list(`${object.path}/`, { limit: 1 }).entries.length > 0;
+      const to = join(into, ...names) + (isLikeFolder ? `.${object.kind}` : '');
+      if (UNSUPPORTED_KINDS.has(object.kind)) {
+        skipped.push({ path: object.path, reason: `a ${object.kind} can't be exported` });
+        return;
+      }
+      await mkdir(isFolder ? to : dirname(to), { recursive: true, mode: 0o700 });
+      if (!isFolder) await writeObject(to, object, signal);
+      saved++;
+    } catch (error) {
+      throwIfCancelled(signal);
+      skipped.push({ path: object.path, reason: failureReasonOf(error) });
+    }
+  };
+  const only = path.endsWith('/') ? undefined : contents.find(path);
+  if (only !== undefined) await save(only);
+  for await (const object of contents.walk(folder)) {
+    if (!object.path.startsWith(folder)) break;
+    await save(object);
+  }
+  return { saved, left: skipped };
+}
+
+/**
+ * Escapes one path segment so that it can't leave its folder. A segment is empty between two slashes, or after the
+ * last.
+ */
+function safeFileName(part: string): string {
+  const name = part.replace(INVALID_NAME_CHARACTERS, percentEncode);
+  return /^\.{0,2}$/.test(name) ? name.replaceAll('.', '%2E') || '%2F' : name;
+}
+
+function percentEncode(character: string): string {
+  return `%${character.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`;
+}
+
+async function writeObject(
+  path: string,
+  object: ContentsObject,
+  signal: AbortSignal,
+): Promise<void> {
+  const file = await open(path, 'wx', 0o600);
+  try {
+    if (object.stream === undefined) await file.writeFile((await object.content(true)).bytes);
+    else {
+      await object.stream(async (block) => {
+        throwIfCancelled(signal);
+        await file.writeFile(block);
+      });
+    }
+    await file.close();
+  } catch (error) {
+    // Leave no partial file behind.
+    await file.close().catch(() => undefined);
+    await rm(path, { force: true });
+    throw error;
+  }
+}
+
+function failureReasonOf(error: unknown): string {
+  const { code } = error as NodeJS.ErrnoException;
+  if (code === 'EEXIST' || code === 'EISDIR' || code === 'ENOTDIR') {
+    return 'a file or folder with this name already exists';
+  }
+  return toErrorInfo(error).message;
+}

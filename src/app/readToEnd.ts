@@ -1,0 +1,54 @@
+import { isClusterBackupError, throwIfCancelled, toErrorInfo } from '../core/errors';
+import type { ErrorInfo } from '../core/errors';
+import type { Verification } from '../core/model';
+import { openPlain } from '../core/operations/storedSource';
+import type { PlainSource, StoredSource } from '../core/operations/storedSource';
+import { assertMatchesManifest } from '../core/operations/verify/verifySource';
+import type { DecryptionSecrets, RunContext, SnapshotChecker } from '../core/ports';
+import { VERSION } from '../core/version';
+import { loadEncryptor } from './createClusterParts';
+
+/** The result of reading a backup to its end. */
+export interface ReadToEndResult {
+  encryption: PlainSource['encryption'];
+  verification: Verification;
+  /** The damage, if the backup is damaged. */
+  error?: ErrorInfo;
+}
+
+/**
+ * Streams a whole backup through a checker, which keeps its findings. Damage is returned, not thrown.
+ *
+ * @throws `core.needsPassphrase`, `core.needsKey`, `openpgp.*` except `openpgp.damaged`, and file system errors
+ */
+export async function readToEnd(
+  stored: StoredSource,
+  decryption: DecryptionSecrets,
+  checker: SnapshotChecker,
+  context: RunContext,
+): Promise<ReadToEndResult> {
+  const plain = await openPlain(stored, await loadEncryptor(), decryption, context, 'Reading');
+  let error: ErrorInfo | undefined;
+  try {
+    for await (const chunk of plain.stream as AsyncIterable<Uint8Array>) {
+      throwIfCancelled(context.signal);
+      await checker.push(chunk);
+    }
+    await checker.finish();
+    assertMatchesManifest(stored, plain.storedSha256(), plain.storedBytes());
+  } catch (problem) {
+    throwIfCancelled(context.signal);
+    const isDamage =
+      isClusterBackupError(problem) && /^(snapshot|verify)\.|^openpgp\.damaged$/.test(problem.code);
+    if (!isDamage) throw problem;
+    error = toErrorInfo(problem);
+  } finally {
+    plain.stream.destroy();
+    checker.destroy();
+  }
+  const { encryption } = plain;
+  const by = { at: context.clock.now().toISOString(), by: VERSION };
+  if (error === undefined) return { encryption, verification: { ...by, result: 'ok' } };
+  const { code, message } = error;
+  return { encryption, verification: { ...by, result: 'damaged', code, message }, error };
+}

@@ -1,0 +1,125 @@
+import { resolve } from 'node:path';
+import type { Command } from 'commander';
+import type { ErrorInfo } from '../../../core/errors';
+import { expandHome } from '../../../core/util/home';
+import { pathProblem } from '../../../core/config/folderProblem';
+import { locationText, parseCopyAddress, withoutLogin } from '../../../core/copies/copyAddress';
+import { whyNotCopied } from '../../../core/policy/hostedPolicy';
+import { locationRemarks } from '../../../core/copies/copyText';
+import type { CopyReport } from '../../../core/operations/copy/updateLocation';
+import { counted, listText } from '../../../text/figures';
+import { cliErrors } from '../../cliErrors';
+import { requireCluster, assertAllClustersValid } from '../../configuration';
+import { copyBusyText, copyToLocations } from '../../copyToLocations';
+import type { WithCli } from '../../cli';
+import type { Terminal } from '../../terminal/terminal';
+
+interface Options {
+  to?: string;
+}
+
+export function copyCommand(program: Command, withCli: WithCli): void {
+  program
+    .command('copy')
+    .description(
+      'copy backups to the locations in "copies" of the configuration, and delete expired copies',
+    )
+    .argument('[cluster]', 'copy only the backups of this cluster')
+    .option(
+      '--to <address>',
+      'copy to this location instead: s3://BUCKET/PREFIX, rclone:REMOTE:PATH or a folder',
+    )
+    .action(
+      withCli<Options>(async (cli, [name], { to }) => {
+        const configuration = await cli.configuration();
+        const clusters =
+          name === undefined ? configuration.clusters : [requireCluster(configuration, name)];
+        const explicitTargets =
+          to === undefined ? undefined : [{ to: parseLocationOption(cli, to) }];
+        const jobs = clusters
+          .map((config) => ({ config, targets: explicitTargets ?? config.policy?.copies ?? [] }))
+          .filter(({ targets }) => targets.length > 0);
+        if (jobs.length === 0) {
+          if (name === undefined) assertAllClustersValid(cli.out, configuration);
+          throw cliErrors.usage({
+            message: 'No location for copies is configured.',
+            next: 'Add "copies" to the configuration, e.g. ["s3://bucket/prefix"], or use --to.',
+          });
+        }
+        const reports = await copyToLocations(cli, jobs, ({ config }, location, report) => {
+          if (report === undefined) cli.out.note(copyBusyText(config.name, location));
+          else cli.out.text(copyReportText(config.name, report));
+        });
+        const systems = await cli.services.systems();
+        for (const { config } of jobs) {
+          const definition = systems.find(({ id }) => id === config.system);
+          const reason = definition && whyNotCopied(definition, config.policy?.mode);
+          if (reason !== undefined) cli.out.note(`${config.name}: ${reason}`);
+        }
+        const results = jobs
+          .map(({ config }, at) => ({ cluster: config.name, copies: reports[at] ?? [] }))
+          .filter(({ copies }) => copies.length > 0);
+        cli.out.document({ results: results.map(copyDocument) });
+        const failed = results.flatMap(({ cluster, copies }) =>
+          copies.flatMap((one) =>
+            one.error === undefined ? [] : `${cluster} to ${locationText(one.to)}`,
+          ),
+        );
+        if (failed.length > 0) {
+          throw cliErrors.someFailed({
+            message: `Some backups were not copied: ${listText(failed)}.`,
+          });
+        }
+        if (name === undefined) assertAllClustersValid(cli.out, configuration);
+      }),
+    );
+}
+
+/**
+ * Validates a typed location for copies, and makes a folder absolute.
+ *
+ * @throws `cli.usage`
+ */
+export function parseLocationOption(
+  { terminal }: { terminal: Pick<Terminal, 'cwd'> },
+  text: string,
+): string {
+  const address = parseCopyAddress(text);
+  const isFolder = typeof address === 'object' && address.kind === 'folder';
+  const problem = isFolder ? pathProblem(address.path) : address;
+  if (typeof problem === 'string') {
+    throw cliErrors.usage({
+      message: `${JSON.stringify(withoutLogin(text))} is not a valid location for copies.`,
+      next: `${problem}.`,
+    });
+  }
+  return isFolder ? resolve(terminal.cwd, expandHome(address.path)) : text;
+}
+
+/** Removes the details of errors, which are only for the log. */
+function copyDocument({ cluster, copies }: { cluster: string; copies: CopyReport[] }) {
+  const withoutDetail = ({ detail: _, ...error }: ErrorInfo) => error;
+  const reports = copies.map(({ error, unreadable, notRemoved, ...report }) => ({
+    ...report,
+    ...(unreadable && {
+      unreadable: unreadable.map((one) => ({ ...one, error: withoutDetail(one.error) })),
+    }),
+    ...(notRemoved && { notRemoved: { ...notRemoved, error: withoutDetail(notRemoved.error) } }),
+    ...(error && { error: withoutDetail(error) }),
+  }));
+  return { cluster, copies: reports };
+}
+
+function copyReportText(cluster: string, report: CopyReport): string {
+  const { to, copied, removed, error } = report;
+  const outcomes = [
+    copied.length > 0 || removed.length === 0
+      ? `${counted(copied.length, 'backup')} copied`
+      : undefined,
+    removed.length > 0 ? `${counted(removed.length, 'copy', 'copies')} deleted` : undefined,
+    error === undefined ? undefined : `FAILED: ${error.message} Next: ${error.next}`,
+  ];
+  const summary = outcomes.filter((one) => one !== undefined).join(', ');
+  const remarks = locationRemarks(report).map((remark) => `  ${remark}\n`);
+  return `${cluster} to ${locationText(to)}: ${summary}\n${remarks.join('')}`;
+}

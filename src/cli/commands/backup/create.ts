@@ -1,0 +1,290 @@
+import { Option } from 'commander';
+import type { Command } from 'commander';
+import { needsBackupPlan, canChooseServer } from '../../../core/backupQuestions';
+import { defined } from '../../../core/util/defined';
+import { toErrorInfo } from '../../../core/errors';
+import type { BackupScope, ItemSelector, BackupChoices } from '../../../core/model';
+import { backupBlockerError, assertValidLabel } from '../../../core/operations/backup/backup';
+import { whyNotCopied } from '../../../core/policy/hostedPolicy';
+import type { BackupModeInfo, BackupPlan, SystemDefinition } from '../../../core/ports';
+import { destructiveLines } from '../../../core/restoreChoices';
+import { listText } from '../../../text/figures';
+import { askPlanQuestions } from '../../terminal/planQuestions';
+import { backupPlanSheet, planNotices } from '../../../sheets/planLines';
+import { printNewBackup } from '../../terminal/backupOutput';
+import {
+  collectPairs,
+  assertAnswersMatchPlan,
+  collectSelectors,
+  collectValues,
+} from '../../options/restoreChoices';
+import type { Cli, WithCli } from '../../cli';
+import { cliErrors } from '../../cliErrors';
+import { requireCluster, invalidConfigError } from '../../configuration';
+import { containerVaultWarning } from '../../doctor/containerVault';
+import { cancelledAfterBackupsError, copyNewBackups } from '../../copyNewBackups';
+import type { NewBackup } from '../../copyNewBackups';
+import { confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
+import { resolveClusterSecrets } from '../../secrets';
+import { backedUpTitle, newHostedSheet } from '../../../sheets/result';
+
+interface Options {
+  label?: string;
+  mode?: string;
+  part?: string[];
+  noPart?: string[];
+  only?: ItemSelector[];
+  on?: string;
+  answer?: [name: string, value: string][];
+  newVault?: boolean;
+  newPassphrase?: boolean;
+  dryRun?: boolean;
+  yes?: boolean;
+  all?: boolean;
+}
+
+export function createCommand(program: Command, withCli: WithCli): void {
+  const noPart = new Option('--no-part <id>', 'leave out this part; repeatable');
+  // This is a separate option. Because of its name, commander would treat it as the negation of --part.
+  noPart.negate = false;
+  program
+    .command('create')
+    .description('back up a cluster')
+    .argument('[cluster]', 'name of a cluster of the configuration')
+    .option('--all', 'back up all clusters of the configuration, one after the other')
+    .option('--label <label>', '3 to 25 characters of A-Za-z0-9_.-')
+    .option('--mode <mode>', 'backup mode, e.g. consistent or stale (default: the safest)')
+    .option('--part <id>', 'also back up this part, e.g. raft; repeatable', collectValues)
+    .addOption(noPart.argParser(collectValues))
+    .option(
+      '--only <kind:name>',
+      'back up only this object and its dependencies, or stack:NAME; repeatable',
+      collectSelectors,
+    )
+    .option('--on <name>', 'server or environment to back up, if there is a choice')
+    .option('--answer <key=value>', 'answer to a question in the plan; repeatable', collectPairs)
+    .option(
+      '--new-vault',
+      'create a new vault here, although an earlier one is missing (its disk may not be mounted)',
+    )
+    .option(
+      '--new-passphrase',
+      'encrypt with this passphrase, although it does not open the newest backup',
+    )
+    .option('--dry-run', 'show what the backup would do to the cluster, then exit')
+    .option('--yes', 'do not ask for confirmation if the backup deletes or stops something')
+    .action(
+      withCli<Options>(async (cli, [name], options) => {
+        const { all = false } = options;
+        if (all === (name !== undefined)) {
+          throw cliErrors.usage({
+            message: all ? 'Use either a cluster or --all, not both.' : 'No cluster was named.',
+            next: 'Name a cluster, or add --all.',
+          });
+        }
+        if (name === undefined) return backUpAllClusters(cli, options);
+        const made = await backUpCluster(cli, name, options);
+        if (made !== undefined) await copyNewBackups(cli, [made]);
+      }),
+    );
+}
+
+/**
+ * Backs up each cluster independently, so that one failure does not stop the others. Copying starts after all backups
+ * are made and reported.
+ */
+async function backUpAllClusters(cli: Cli, options: Options): Promise<void> {
+  const { clusters, problems, file, hint } = await cli.configuration();
+  if (clusters.length + problems.length === 0) {
+    throw cliErrors.usage({ message: `There are no clusters in ${file}.`, next: hint });
+  }
+  const results: object[] = [];
+  const newBackups: NewBackup[] = [];
+  const isCancelled = () => cli.context.signal.aborted;
+  const failed: string[] = problems.flatMap(({ cluster }) => cluster ?? []);
+  for (const problem of problems) cli.out.error(toErrorInfo(invalidConfigError(file, problem)));
+  for (const { name } of clusters) {
+    if (isCancelled()) throw await cancelledAfterBackupsError(cli, newBackups);
+    const documents: object[] = [];
+    // Collects the JSON documents, because only one is printed, at the end.
+    const out = Object.create(cli.out, {
+      document: { value: (document: object) => documents.push(document) },
+    }) as Cli['out'];
+    try {
+      const backup = await backUpCluster({ ...cli, out }, name, options);
+      if (backup !== undefined) newBackups.push(backup);
+      results.push({ cluster: name, ...documents[0] });
+    } catch (error) {
+      if (isCancelled()) throw await cancelledAfterBackupsError(cli, newBackups);
+      const { detail: _, ...errorInfo } = toErrorInfo(error);
+      cli.out.clearProgress();
+      cli.out.error(toErrorInfo(error));
+      failed.push(name);
+      results.push({ cluster: name, error: errorInfo });
+    }
+  }
+  cli.out.document({ results });
+  await copyNewBackups(cli, newBackups);
+  if (failed.length === 0) return;
+  throw cliErrors.someFailed({
+    message: `These clusters were not backed up: ${listText(failed)}.`,
+  });
+}
+
+/** @returns undefined for a dry run */
+async function backUpCluster(
+  cli: Cli,
+  name: string,
+  options: Options,
+): Promise<NewBackup | undefined> {
+  const { label, mode, on, answer, newVault, dryRun, yes } = options;
+  const { context } = cli;
+  const config = requireCluster(await cli.configuration(), name);
+  const system = (await cli.services.systems()).find(({ id }) => id === config.system);
+  // Validates the options before prompting for a secret.
+  assertValidLabel(label, system);
+  const modes = system?.capabilities.modes ?? [];
+  const chosenMode = mode === undefined ? modes[0] : modes.find(({ id }) => id === mode);
+  const scope = backupScope(system, options);
+  if (on !== undefined) assertOnOptionAllowed(system, chosenMode);
+  const answers = answer === undefined ? undefined : Object.fromEntries(answer);
+  const isPlanned = system !== undefined && needsBackupPlan(system.capabilities, mode);
+  if (answers !== undefined && !isPlanned) {
+    assertAnswersMatchPlan('backup', { answers }, []);
+  }
+  const cluster = await resolveClusterSecrets(cli, config);
+  const { encryption } = cluster;
+  // A typed passphrase was already tested at the prompt.
+  const knownPassphrase =
+    options.newPassphrase === true ||
+    (encryption.kind === 'passphrase' &&
+      [...cli.typedSecrets.values()].includes(encryption.passphrase));
+  const operations = await cli.operations();
+  const choices: BackupChoices = defined({ mode, scope, on, answers });
+  if (dryRun || isPlanned) {
+    let plan = await operations.planBackup({ cluster, ...choices }, context);
+    assertAnswersMatchPlan('backup', { answers: answers ?? {} }, plan.items);
+    if (!dryRun && !yes) {
+      const answered = await askPlanQuestions(cli, plan, answers ?? {}, (all) =>
+        operations.planBackup({ cluster, ...choices, answers: all }, context),
+      );
+      if (answered.plan !== plan) choices.answers = answered.answers;
+      ({ plan } = answered);
+    }
+    printBackupPlan(cli, name, plan, dryRun);
+    if (dryRun) return undefined;
+    await confirmDestructiveBackup(cli, name, plan, yes);
+  }
+  const { backup, hosted } = await operations.backup(
+    { cluster, label, newVault, knownPassphrase, origin: { kind: 'manual' }, ...choices },
+    context,
+  );
+  if (backup === undefined) {
+    const { fetch: downloads, covers } = system?.capabilities.hosted ?? {};
+    const title = backedUpTitle(`"${name}"`);
+    cli.out.document({ hosted });
+    if (cli.out.options.quiet) cli.out.text(`${hosted.id}\n`);
+    else cli.out.result(newHostedSheet(title, hosted, { cluster: name, downloads, covers }));
+    const notCopied = system && whyNotCopied(system, mode);
+    if (notCopied !== undefined && (config.policy?.copies ?? []).length > 0) {
+      cli.out.note(notCopied);
+    }
+    return { config, id: hosted.id, isHosted: true };
+  }
+  printNewBackup(cli, backedUpTitle(`"${name}"`, system?.capabilities), backup, config.vault);
+  const containerWarning = await containerVaultWarning(cli.terminal, config);
+  if (containerWarning !== undefined)
+    cli.out.alert(`${containerWarning.message} ${containerWarning.next}`);
+  return { config, id: backup.manifest.id, isHosted: false };
+}
+
+/** @throws `cli.usage` if this mode does not allow choosing a server or environment */
+function assertOnOptionAllowed(
+  system: SystemDefinition | undefined,
+  mode: BackupModeInfo | undefined,
+) {
+  const takenOn = system?.capabilities.takenOn;
+  // An unknown mode is reported later.
+  if (takenOn !== undefined && mode === undefined) return;
+  if (system !== undefined && mode !== undefined && canChooseServer(system.capabilities, mode.id))
+    return;
+  const modeText = takenOn === undefined || mode === undefined ? '' : ` in mode "${mode.id}"`;
+  throw cliErrors.usage({
+    message: `You can't choose a server or environment for a backup of ${system?.title ?? 'this system'}${modeText}.`,
+    next: 'Remove --on.',
+  });
+}
+
+/**
+ * Asks for confirmation if the backup deletes or stops something, e.g. an older backup to make room.
+ *
+ * @throws `cli.confirmationNeeded`, `cli.notConfirmed`
+ */
+async function confirmDestructiveBackup(
+  cli: Cli,
+  name: string,
+  { items }: BackupPlan,
+  yes: boolean | undefined,
+): Promise<void> {
+  const losses = destructiveLines(items).map(({ title }) => `${title}.`);
+  if (losses.length === 0) return;
+  assertCanConfirm(cli, yes, `What this backup deletes or stops (${losses.join(' ')})`);
+  const question = `${losses.join(' ')} Type the cluster's name to continue: `;
+  await confirmByTyping(cli, yes, question, name);
+}
+
+/**
+ * Prints the plan: as the result of a dry run, or as a note before the backup.
+ *
+ * @throws `cli.backupBlocked`
+ */
+function printBackupPlan(
+  cli: Cli,
+  name: string,
+  plan: BackupPlan,
+  dryRun: boolean | undefined,
+): void {
+  const { out } = cli;
+  if (dryRun) {
+    out.document({ plan });
+    out.sheet(backupPlanSheet(name, plan));
+  } else if (plan.items.length > 0) {
+    out.clearProgress();
+    out.note(out.sheetText({ notices: planNotices(plan.items) }).trimEnd());
+  }
+  const blocked = backupBlockerError(name, plan);
+  if (blocked !== undefined) throw cliErrors.backupBlocked(blocked);
+}
+
+/** Returns the default parts, plus those of --part, minus those of --no-part. */
+function backupScope(
+  system: SystemDefinition | undefined,
+  { part = [], noPart = [], only }: Pick<Options, 'part' | 'noPart' | 'only'>,
+): BackupScope | undefined {
+  if (part.length + noPart.length === 0 && only === undefined) return undefined;
+  const parts = system?.capabilities.parts;
+  if (parts === undefined) {
+    throw cliErrors.usage({
+      message: `${system?.title ?? 'This system'} can only be backed up completely.`,
+      next: 'Remove --part, --no-part and --only.',
+    });
+  }
+  const knownParts = parts.map(({ id }) => id);
+  const unknownPart = [...part, ...noPart].find((id) => !knownParts.includes(id));
+  if (unknownPart !== undefined) {
+    throw cliErrors.usage({
+      message: `There is no part "${unknownPart}".`,
+      next: `Use one of: ${knownParts.join(', ')}.`,
+    });
+  }
+  const selectedParts = parts
+    .filter(({ id, byDefault }) => (byDefault || part.includes(id)) && !noPart.includes(id))
+    .map(({ id }) => id);
+  if (selectedParts.length === 0) {
+    throw cliErrors.usage({
+      message: 'All parts are left out, so there is nothing to back up.',
+      next: 'Keep at least one part.',
+    });
+  }
+  return defined({ parts: part.length + noPart.length === 0 ? undefined : selectedParts, only });
+}

@@ -1,0 +1,105 @@
+import { createHash } from 'node:crypto';
+import { existsSync, statSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import type { Writable } from 'node:stream';
+import type { Command } from 'commander';
+import { throwIfCancelled } from '../../../core/errors';
+import { assertMatchesManifest } from '../../../core/operations/verify/verifySource';
+import { vaultError } from '../../../vault/errors';
+import { findBackup } from '../../lookup/vaultBackups';
+import type { FoundBackup } from '../../lookup/vaultBackups';
+import { backupDocument } from '../../terminal/backupOutput';
+import { counted } from '../../../text/figures';
+import type { Cli, WithCli } from '../../cli';
+import { cliErrors, EXIT } from '../../cliErrors';
+import { openContents } from '../../lookup/openContents';
+import { sourceDocument, withDecryptionOptions } from '../../lookup/source';
+import type { DecryptionOptions } from '../../lookup/source';
+
+/** The target that means standard output. */
+const STDOUT = '-';
+
+interface Options extends DecryptionOptions {
+  only?: string;
+}
+
+export function exportCommand(program: Command, withCli: WithCli): void {
+  withDecryptionOptions(
+    program
+      .command('export')
+      .description('copy a backup file, or part of its contents, out of the vault')
+      .argument('<backup>', 'ID, at least 6 characters of its start or end, or file name')
+      .argument('<target>', 'folder or file to export to, or - for standard output')
+      .option('--only <path>', 'export only this file or folder of the backup, as shown by "ls"'),
+  ).action(
+    withCli<Options>(async (cli, [text = '', target = ''], options) => {
+      if (options.only !== undefined) {
+        await exportObjects(cli, text, resolve(cli.terminal.cwd, target), {
+          ...options,
+          only: options.only,
+        });
+        return;
+      }
+      const found = await findBackup(cli, text);
+      if (target === STDOUT) {
+        await exportToStdout(cli, found);
+        return;
+      }
+      const { id, file } = found.backup.manifest;
+      const path = resolve(cli.terminal.cwd, target);
+      const isFolder = statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
+      const to = isFolder ? join(path, file) : path;
+      if (existsSync(to)) {
+        throw cliErrors.fileExists({ message: `${to} already exists.` });
+      }
+      await (await cli.operations()).exportBackup({ vault: found.vault, id, to }, cli.context);
+      cli.out.document({ backup: backupDocument(found), exported: to });
+      cli.out.text(`${to}\n`);
+    }),
+  );
+}
+
+/** Streams the stored bytes and verifies them on the way. The reader learns of damage from the exit code. */
+async function exportToStdout(cli: Cli, { vault, backup }: FoundBackup): Promise<void> {
+  const stored = await (await cli.services.openVault(vault, cli.context.log)).read(backup);
+  const hash = createHash('sha256');
+  let bytes = 0;
+  for await (const chunk of stored as AsyncIterable<Uint8Array>) {
+    throwIfCancelled(cli.context.signal);
+    hash.update(chunk);
+    bytes += chunk.length;
+    await writeChunk(cli.terminal.stdout, chunk);
+  }
+  assertMatchesManifest({ name: backup.manifest.file, backup }, hash.digest('hex'), bytes);
+}
+
+/** Node does not report a full disk behind standard output unless the write has a callback. */
+function writeChunk(out: Writable, chunk: Uint8Array): Promise<void> {
+  return new Promise((resolve, reject) => {
+    out.write(chunk, (error) => {
+      if (error) reject(vaultError(error, 'Writing the backup', 'standard output', 'write'));
+      else resolve();
+    });
+  });
+}
+
+async function exportObjects(
+  cli: Cli,
+  text: string,
+  into: string,
+  options: DecryptionOptions & { only: string },
+): Promise<void> {
+  const { source, operations, session } = await openContents(cli, text, options);
+  const request = { session, path: options.only, into };
+  const { saved, left: skipped } = await operations.contentsSave(request, cli.context);
+  cli.out.document({
+    source: sourceDocument(source),
+    path: options.only,
+    exported: into,
+    saved,
+    left: skipped,
+  });
+  for (const { path, reason } of skipped) cli.out.warn(`${path} was left out: ${reason}.`);
+  cli.out.text(`${counted(saved, 'file')} written to ${into}\n`);
+  if (skipped.length > 0) cli.outcome.exit = EXIT.incomplete;
+}

@@ -1,0 +1,193 @@
+import { Option } from 'commander';
+import type { Command } from 'commander';
+import { defined } from '../../../core/util/defined';
+import { coreErrors } from '../../../core/errors';
+import { labelProblem } from '../../../core/model';
+import type { HostedBackup, HostedState } from '../../../core/model';
+import { collectPairs, collectValues } from '../../options/restoreChoices';
+import type { Cli, WithCli } from '../../cli';
+import { assertCanConfirm, promptLine } from '../../terminal/prompt';
+import { resolveHostedCluster, findHostedInCluster } from '../../lookup/hostedBackups';
+import type { FoundHosted, GroupOptions } from '../../lookup/hostedBackups';
+import { HOSTED_STATES, hostedProblems, hostedSheet, hostedTable } from '../../../sheets/hosted';
+import { readSecretVariable } from '../../secrets';
+import { printNewBackup } from '../../terminal/backupOutput';
+import { confirmAndDeleteBackup } from './delete';
+import { restoreHostedBackup } from '../restore/restore';
+import type { RestoreOptions } from '../restore/restore';
+
+interface ListOptions extends GroupOptions {
+  label?: string;
+  state?: HostedState;
+  wide?: boolean;
+}
+
+interface DownloadOptions extends GroupOptions {
+  label?: string;
+  passphraseEnv?: string;
+}
+
+const GROUP_HELP = 'only backups of this group, if the platform has groups, e.g. an environment';
+const ID_HELP = 'ID, at least 6 characters of its start, or name of the backup; or GROUP/ID';
+
+/**
+ * Adds `hosted`, for the backups on the platform of a named cluster. `list`, `show`, `restore` and `delete` also find
+ * these backups.
+ */
+export function hostedCommand(program: Command, withCli: WithCli): void {
+  const hosted = program
+    .command('hosted')
+    .description('list, restore, delete and download backups that are stored on the platform');
+  const command = (name: string, description: string) =>
+    hosted
+      .command(name, { hidden: name === 'fetch' })
+      .description(description)
+      .argument('<cluster>', 'name of a cluster of the configuration')
+      .option('--group <name>', GROUP_HELP);
+  const commandWithPlan = (name: string, description: string) =>
+    command(name, description)
+      .argument('<id>', ID_HELP)
+      .option('--dry-run', 'show the plan, then exit')
+      .option('--yes', 'do not ask for confirmation');
+  const states = Object.keys(HOSTED_STATES);
+
+  command('list', 'list the backups on the platform, newest first')
+    .option('--label <prefix>', 'only backups whose label or name starts with this text')
+    .addOption(new Option('--state <state>', 'only backups in this state').choices(states))
+    .option('--wide', 'show all columns')
+    .action(withCli(printHostedBackups));
+  command('show', 'show the details of a backup')
+    .argument('<id>', ID_HELP)
+    .action(
+      withCli<GroupOptions>(async (cli, [name = '', text = ''], options) => {
+        printHostedBackup(cli, await findHostedInCluster(cli, name, text, undefined, options));
+      }),
+    );
+  commandWithPlan('restore', 'restore a backup on the platform')
+    .option('--no-safety-backup', 'do not make a safety backup first')
+    .option('--answer <key=value>', 'answer to a question in the plan; repeatable', collectPairs)
+    .option('--accept <code>', 'continue despite this blocker; repeatable', collectValues)
+    .action(
+      withCli<GroupOptions & RestoreOptions>(async (cli, [name = '', text = ''], options) => {
+        if (!options.dryRun) assertCanConfirm(cli, options.yes, 'A restore');
+        await restoreHostedBackup(
+          cli,
+          await findHostedInCluster(cli, name, text, 'restore', options),
+          options,
+        );
+      }),
+    );
+  commandWithPlan('delete', 'permanently delete a backup from the platform').action(
+    withCli<GroupOptions & RestoreOptions>(async (cli, [name = '', text = ''], options) => {
+      if (!options.dryRun) assertCanConfirm(cli, options.yes, 'Deleting a backup');
+      await confirmAndDeleteBackup(
+        cli,
+        await findHostedInCluster(cli, name, text, 'remove', options),
+        options,
+      );
+    }),
+  );
+  // "fetch" is the released name, which scripts use.
+  for (const name of ['download', 'fetch']) {
+    command(name, 'download a backup to the vault, if the platform allows it')
+      .argument('<id>', ID_HELP)
+      .option('--label <label>', '3 to 25 characters of A-Za-z0-9_.-')
+      .option(
+        '--passphrase-env <name>',
+        'environment variable with the passphrase of the backup, if it differs from the one in the configuration',
+      )
+      .action(withCli(downloadHostedBackup));
+  }
+}
+
+async function printHostedBackups(
+  cli: Cli,
+  [name = '']: readonly (string | undefined)[],
+  options: ListOptions,
+) {
+  const { out } = cli;
+  const { label = '', group, state, wide } = options;
+  const { cluster, capabilities } = await resolveHostedCluster(cli, name, options);
+  const operations = await cli.operations();
+  const { backups: all, warnings } = await operations.listHosted({ cluster }, cli.context);
+  const backups = all
+    .filter((backup) => backup.name.startsWith(label))
+    .filter((backup) => group === undefined || backup.group === group)
+    .filter((backup) => state === undefined || backup.state === state);
+  out.document({ cluster: name, hosted: backups, warnings });
+  if (out.options.quiet) out.text(backups.map(({ id }) => `${id}\n`).join(''));
+  else if (backups.length > 0) {
+    out.sheet({
+      tables: [hostedTable(backups, { ...capabilities, wide }, cli.services.clock.now())],
+    });
+  } else out.note(all.length > 0 ? `None of the ${all.length} backups matches.` : 'No backups.');
+  for (const warning of warnings) out.warn(warning);
+  for (const note of backups.flatMap(unusableReasons)) out.note(note);
+}
+
+/** Returns the reasons why a backup can't be used, which the table has no column for. */
+function unusableReasons(backup: HostedBackup): string[] {
+  const { name, state, error, fetch, restore } = backup;
+  const problems = hostedProblems(backup);
+  if (error !== undefined || state !== 'ready') return problems;
+  return [
+    ...problems,
+    ...(typeof restore === 'string' ? [`${name} can't be restored: ${restore}`] : []),
+    ...(typeof fetch === 'string' ? [`${name} can't be downloaded to the vault: ${fetch}`] : []),
+  ];
+}
+
+/** Prints everything that a platform reports about a backup. */
+export function printHostedBackup(cli: Cli, { config, system, hosted }: FoundHosted): void {
+  const { title, noRehearsalAdvice } = system;
+  const now = cli.services.clock.now();
+  cli.out.document({ cluster: config.name, hosted });
+  const sheet = hostedSheet({ entry: { definition: system, config }, hosted }, now);
+  cli.out.sheet({ ...sheet, title: hosted.name }, now);
+  if (noRehearsalAdvice !== undefined && system.capabilities.storage === 'hosted') {
+    cli.out.note(`A restore of ${title} can't be rehearsed. ${noRehearsalAdvice}`);
+  }
+}
+
+async function downloadHostedBackup(
+  cli: Cli,
+  args: readonly (string | undefined)[],
+  options: DownloadOptions,
+) {
+  const [name = '', text = ''] = args;
+  const { label, passphraseEnv: variable } = options;
+  const problem = labelProblem(label ?? '');
+  if (problem !== undefined) {
+    throw coreErrors.badLabel({ message: `The label "${label ?? ''}" can't be used: ${problem}` });
+  }
+  const givenPassphrase =
+    variable === undefined ? undefined : readSecretVariable(cli, variable, '--passphrase-env');
+  const { config, cluster, hosted } = await findHostedInCluster(cli, name, text, 'fetch', options);
+  const isMissing =
+    hosted.encrypted && (givenPassphrase ?? cluster.decryption.passphrase) === undefined;
+  const passphrase = isMissing ? await askPassphrase(cli, hosted.name) : givenPassphrase;
+  const decryption = passphrase === undefined ? undefined : { passphrase };
+  const params = { cluster, id: hosted.id, ...defined({ label, decryption }) };
+  const backup = await (await cli.operations()).fetchHosted(params, cli.context);
+  printNewBackup(cli, `Downloaded "${hosted.name}" to the vault`, backup, config.vault);
+  if (givenPassphrase !== undefined && hosted.encrypted) {
+    cli.out.note(
+      'Keep the passphrase of this backup: it differs from the one in the configuration.',
+    );
+  }
+}
+
+async function askPassphrase(cli: Cli, name: string): Promise<string> {
+  cli.out.clearProgress();
+  const options = { hidden: true, signal: cli.context.signal };
+  const typed =
+    cli.interactive && (await promptLine(cli.terminal, `Passphrase of ${name}: `, options));
+  if (!typed) {
+    throw coreErrors.needsPassphrase({
+      message: `${name} is encrypted, and no passphrase was given.`,
+      next: 'Put the passphrase into an environment variable and name it with --passphrase-env.',
+    });
+  }
+  cli.out.maskSecret(typed);
+  return typed;
+}

@@ -1,0 +1,34 @@
+import type { Command } from 'commander';
+import { coreErrors } from '../../../core/errors';
+import { labelProblem } from '../../../core/model';
+import { findBackup } from '../../lookup/vaultBackups';
+import { backupDocument } from '../../terminal/backupOutput';
+import type { WithCli } from '../../cli';
+
+export function labelCommand(program: Command, withCli: WithCli): void {
+  program
+    .command('label')
+    .description('change the label of a backup; "" removes it')
+    .argument('<backup>', 'ID, at least 6 characters of its start or end, or file name')
+    .argument('<label>', '3 to 25 characters of A-Za-z0-9_.-')
+    .action(
+      withCli<object>(async (cli, [text = '', label = '']) => {
+        const problem = labelProblem(label);
+        if (problem !== undefined) {
+          throw coreErrors.badLabel({ message: `The label "${label}" can't be used: ${problem}` });
+        }
+        const found = await findBackup(cli, text);
+        const vault = await cli.services.openVault(found.vault, cli.context.log);
+        const backup = await vault.update(
+          found.backup.manifest.id,
+          ({ label: _old, ...manifest }) => (label === '' ? manifest : { ...manifest, label }),
+        );
+        cli.out.document({ backup: backupDocument({ backup, vault: found.vault }) });
+        cli.out.text(
+          label === ''
+            ? `${backup.manifest.id} no longer has a label.\n`
+            : `${backup.manifest.id} now has the label "${label}".\n`,
+        );
+      }),
+    );
+}

@@ -1,0 +1,175 @@
+import type { Command } from 'commander';
+import {
+  coreErrors,
+  fromErrorInfo,
+  isClusterBackupError,
+  throwIfCancelled,
+} from '../../../core/errors';
+import type { ErrorInfo } from '../../../core/errors';
+import type { ClusterConfig } from '../../../core/config/parse';
+import { toPolicyBackup } from '../../../core/policy/policyBackup';
+import { isUnwritable } from '../../../core/operations/optionalWrite';
+import { nextToVerify } from '../../../core/schedule/verificationDue';
+import type { VerifySchedule } from '../../../core/schedule/verificationDue';
+import type { Verification } from '../../../core/model';
+import type { Cli, WithCli } from '../../cli';
+import { cliErrors } from '../../cliErrors';
+import { selectClustersWithPolicy } from '../../lookup/clustersWithPolicy';
+import { resolveDecryptionSecrets } from '../../secrets';
+import { counted } from '../../../text/figures';
+import {
+  resolveSource,
+  resolveSourceDecryption,
+  SOURCE_HELP,
+  sourceDocument,
+  withDecryptionOptions,
+} from '../../lookup/source';
+import type { DecryptionOptions } from '../../lookup/source';
+import { verificationSheet, verifyResultSheet } from '../../../sheets/result';
+import { warningsOf } from '../../../sheets/row';
+
+interface Options extends DecryptionOptions {
+  due?: boolean;
+  all?: boolean;
+}
+
+export function verifyCommand(program: Command, withCli: WithCli): void {
+  withDecryptionOptions(
+    program
+      .command('verify')
+      .description('verify a backup: read all of it, and check checksums and records')
+      .argument('[source]', `${SOURCE_HELP}; with --due, the name of a cluster`)
+      .option('--due', 'verify the backups that are due according to the policy')
+      .option('--all', 'with --due: for all clusters that have a policy'),
+  ).action(
+    withCli<Options>(async (cli, [text], options) => {
+      const { due, all } = options;
+      if (due) return verifyDueBackups(cli, text, all === true);
+      if (text === undefined || all) {
+        throw cliErrors.usage({
+          message: all ? '--all can only be used with --due.' : 'No backup was named.',
+          next: 'Name a backup or a file, or add --due and a cluster.',
+        });
+      }
+      const source = await resolveSource(cli, text);
+      const decryption = await resolveSourceDecryption(cli, source, options);
+      const operations = await cli.operations();
+      const result = await operations.verify({ source: source.ref, decryption }, cli.context);
+      const { verification, report, encryption, storedSha256, storedBytes, error } = result;
+      cli.out.document({
+        source: sourceDocument(source),
+        verification,
+        encryption,
+        storedBytes,
+        // A damaged file is only read in part, so its hash is omitted.
+        ...(error === undefined && { storedSha256 }),
+        report,
+      });
+      const sheet = verifyResultSheet(
+        source.name,
+        result,
+        source.backup?.backup.manifest.incomplete,
+      );
+      for (const warning of warningsOf(sheet)) cli.out.warn(warning);
+      cli.out.result(sheet);
+      if (error !== undefined) throw fromErrorInfo(error);
+    }),
+  );
+}
+
+interface VerifiedBackup {
+  cluster: string;
+  id: string;
+  file: string;
+  verification: Verification;
+}
+
+/** The read rate if the policy sets none. */
+const DEFAULT_MB_PER_SECOND = 50;
+
+/**
+ * Verifies what the agent would: all backups that are due according to the policy, least recently verified first.
+ *
+ * @throws the first damage found, after all backups have been read
+ */
+async function verifyDueBackups(cli: Cli, name: string | undefined, all: boolean): Promise<void> {
+  const clusters = (await selectClustersWithPolicy(cli, name, { all })).filter(
+    ({ policy }) => policy?.verify !== undefined,
+  );
+  if (clusters.length === 0) {
+    throw cliErrors.usage({
+      message: 'No policy has a schedule for verifying backups.',
+      next: 'Add "verify" to the policy, e.g. { "every": "30d" }.',
+    });
+  }
+  const checked: VerifiedBackup[] = [];
+  let damage: ErrorInfo | undefined;
+  for (const cluster of clusters) {
+    const { verify } = cluster.policy ?? {};
+    if (verify === undefined) continue;
+    for await (const one of verifyDueOfCluster(cli, cluster, verify)) {
+      checked.push(one);
+      cli.out.result(verificationSheet(one.file, one.verification));
+      if (one.verification.result !== 'ok') damage ??= toDamageError(one);
+    }
+  }
+  cli.out.document({ checked });
+  if (checked.length === 0) cli.out.note('No backups are due for verification.');
+  else cli.out.note(`${counted(checked.length, 'backup')} verified.`);
+  if (damage !== undefined) throw fromErrorInfo(damage);
+}
+
+async function* verifyDueOfCluster(
+  cli: Cli,
+  { name, vault: folder, ...config }: ClusterConfig,
+  schedule: VerifySchedule,
+): AsyncGenerator<VerifiedBackup> {
+  const operations = await cli.operations();
+  const vault = await cli.services.openVault(folder, cli.context.log);
+  const decryption = await availableDecryption(cli, { name, vault: folder, ...config });
+  // A backup that was left to another process, or can't be read, is not tried again in this run.
+  const tried = new Set<string>();
+  for (;;) {
+    throwIfCancelled(cli.context.signal);
+    const backups = (await vault.list(name)).filter(({ manifest }) => !tried.has(manifest.id));
+    const next = nextToVerify(schedule, backups.map(toPolicyBackup), cli.services.clock.now());
+    const manifest = backups.find((one) => one.manifest.id === next?.id)?.manifest;
+    if (manifest === undefined) return;
+    const { id, file } = manifest;
+    tried.add(id);
+    const rate = (schedule.rate ?? DEFAULT_MB_PER_SECOND) * 1_000_000;
+    const target = { vault: folder, cluster: name };
+    const verification = await operations
+      .scheduledCheck({ ...target, id, decryption, rate, schedule }, cli.context)
+      .catch(async (error: unknown) => {
+        if (!isUnwritable(error)) throw error;
+        // A read-only vault can still be verified. The result is shown, but not recorded.
+        const source = { kind: 'backup', vault: folder, id } as const;
+        return (await operations.verify({ source, decryption }, cli.context)).verification;
+      });
+    if (verification === undefined)
+      cli.out.note(`${file} was skipped: another process is verifying backups.`);
+    else yield { cluster: name, id, file, verification };
+  }
+}
+
+/** If the decryption secrets are missing, the stored bytes are still verified. */
+async function availableDecryption(cli: Cli, cluster: ClusterConfig) {
+  try {
+    return await resolveDecryptionSecrets(cli, cluster);
+  } catch (error) {
+    if (!isClusterBackupError(error) || error.code !== 'config.secretMissing') throw error;
+    cli.out.warn(`${error.message} Only the checksum of the stored file is verified.`);
+    return {};
+  }
+}
+
+function toDamageError({ file, verification }: VerifiedBackup): ErrorInfo {
+  const { code, message } = verification;
+  const info = coreErrors.notRestorable({
+    message: `${file}: ${message ?? 'the backup is damaged.'}`,
+    next: 'Use another backup, and check the disk or share.',
+  });
+  const { category, next } = info;
+  return { code: code ?? info.code, category, message: info.message, next };
+}

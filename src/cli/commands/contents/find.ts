@@ -1,0 +1,55 @@
+import { Option } from 'commander';
+import type { Command } from 'commander';
+import { comparePaths } from '../../../core/contents/pathIndex';
+import type { SearchMatch } from '../../../core/contents/search';
+import { skippedFilesText } from '../../../text/figures';
+import { readAllPages, openContents } from '../../lookup/openContents';
+import type { WithCli } from '../../cli';
+import { sourceDocument, SOURCE_HELP, withDecryptionOptions } from '../../lookup/source';
+import type { DecryptionOptions } from '../../lookup/source';
+
+interface Options extends DecryptionOptions {
+  by?: SearchMatch['by'];
+  showSecrets?: boolean;
+}
+
+export function findCommand(program: Command, withCli: WithCli): void {
+  withDecryptionOptions(
+    program
+      .command('find')
+      .description('search a backup for text in paths and values')
+      .argument('<source>', SOURCE_HELP)
+      .argument('<text>', 'text to find; case is ignored in paths, but not in values')
+      .addOption(
+        new Option('--by <where>', 'search only paths, or only values').choices(['path', 'value']),
+      )
+      .option('--show-secrets', 'also search tokens and passwords'),
+  ).action(
+    withCli<Options>(async (cli, [text = '', searchText = ''], options) => {
+      const { source, operations, session } = await openContents(cli, text, options);
+      const { by, showSecrets: secrets = false } = options;
+      const request = { session, text: searchText, by, secrets };
+      const backupHas = { files: false };
+      const inObjects = await readAllPages(async (query) => {
+        const page = await operations.contentsFind({ ...request, ...query }, cli.context);
+        backupHas.files = page.files !== undefined && by !== 'path';
+        return { ...page, items: page.found };
+      });
+      // No paging, because each page would read the whole backup again.
+      const unpagedRequest = { ...request, limit: Infinity };
+      const { found: inFiles, left: skipped } = backupHas.files
+        ? await operations.contentsFindInFiles(unpagedRequest, cli.context)
+        : { found: [], left: { binary: 0, large: 0 } };
+      const found = [...inObjects, ...inFiles].sort((a, b) => comparePaths(a.path, b.path));
+      cli.out.document({
+        source: sourceDocument(source),
+        found,
+        ...(backupHas.files && { left: skipped }),
+      });
+      cli.out.text(found.map(({ path }) => `${path}\n`).join(''));
+      if (found.length === 0) cli.out.note(`No matches in ${source.name}.`);
+      const skippedText = skippedFilesText(skipped);
+      if (skippedText !== '') cli.out.note(`Not searched: ${skippedText}.`);
+    }),
+  );
+}

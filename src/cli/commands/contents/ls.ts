@@ -1,0 +1,45 @@
+import type { Command } from 'commander';
+import { pathNotFoundError } from '../../../core/contents/errors';
+import type { ContentsEntry } from '../../../core/ports';
+import { bytesText, counted } from '../../../text/figures';
+import { readAllPages, openContents } from '../../lookup/openContents';
+import type { WithCli } from '../../cli';
+import { sourceDocument, SOURCE_HELP, withDecryptionOptions } from '../../lookup/source';
+import type { DecryptionOptions } from '../../lookup/source';
+import { formatTable } from '../../../text/terminal';
+
+export function lsCommand(program: Command, withCli: WithCli): void {
+  withDecryptionOptions(
+    program
+      .command('ls')
+      .description('list the contents of a backup, folder by folder')
+      .argument('<source>', SOURCE_HELP)
+      .argument('[path]', 'folder to list, e.g. kv/app/ (default: the top folder)'),
+  ).action(
+    withCli<DecryptionOptions>(async (cli, [text = '', path = ''], options) => {
+      const { source, operations, session } = await openContents(cli, text, options);
+      const entries = await readAllPages(async (query) => {
+        const page = await operations.contentsList({ session, path, ...query }, cli.context);
+        return { ...page, items: page.entries };
+      });
+      if (entries.length === 0 && path !== '') throw pathNotFoundError(path);
+      cli.out.document({ source: sourceDocument(source), path, entries });
+      cli.out.text(
+        entries.length === 0
+          ? `${source.name} is empty.\n`
+          : formatTable(
+              [{ title: 'PATH' }, { title: 'KIND' }, { title: 'HOLDS' }],
+              entries.map(entryRow),
+            ),
+      );
+    }),
+  );
+}
+
+function entryRow({ path, kind, size = 0, things: objectCount }: ContentsEntry): string[] {
+  return [
+    path,
+    kind,
+    objectCount === undefined ? bytesText(size) : counted(objectCount, 'entry', 'entries'),
+  ];
+}

@@ -1,0 +1,41 @@
+import type { Command } from 'commander';
+import { findBackup } from '../../lookup/vaultBackups';
+import type { FoundBackup } from '../../lookup/vaultBackups';
+import { backupDocument } from '../../terminal/backupOutput';
+import type { BackupDocument } from '../../terminal/backupOutput';
+import type { WithCli } from '../../cli';
+
+const BACKUPS_HELP = 'IDs, at least 6 characters of their start or end, or file names';
+
+export function pinCommand(program: Command, withCli: WithCli): void {
+  program
+    .command('pin')
+    .description('pin backups, so that no policy deletes them')
+    .argument('<backup...>', BACKUPS_HELP)
+    .action(pinAction(withCli, true));
+}
+
+export function unpinCommand(program: Command, withCli: WithCli): void {
+  program
+    .command('unpin')
+    .description('unpin backups, so that the policy can delete them')
+    .argument('<backup...>', BACKUPS_HELP)
+    .action(pinAction(withCli, false));
+}
+
+function pinAction(withCli: WithCli, pin: boolean): ReturnType<WithCli> {
+  return withCli<object>(async (cli, [texts]) => {
+    // Finds all backups before changing any.
+    const found: FoundBackup[] = [];
+    for (const text of [texts ?? []].flat()) found.push(await findBackup(cli, text));
+    const operations = await cli.operations();
+    const backups: BackupDocument[] = [];
+    for (const { vault, backup } of found) {
+      const { id, cluster } = backup.manifest;
+      const changed = await operations.pin({ vault, cluster, id, pin }, cli.context);
+      backups.push(backupDocument({ backup: changed, vault }));
+      cli.out.text(`${id} is ${pin ? 'pinned: no policy will delete it' : 'no longer pinned'}.\n`);
+    }
+    cli.out.document({ backups });
+  });
+}

@@ -1,0 +1,134 @@
+import type { Command } from 'commander';
+import { defined } from '../../../core/util/defined';
+import type { Operations } from '../../../app/operations';
+import type { PolicyLocation } from '../../../app/operations/policyOperations';
+import type { ClusterConfig } from '../../../core/config/parse';
+import { locationText } from '../../../core/copies/copyAddress';
+import { isStoppedByGuard, pruneStoppedError } from '../../../core/operations/prune/prune';
+import { forecastCopies } from '../../../core/policy/copyForecast';
+import type { CopyForecast } from '../../../core/policy/copyForecast';
+import { policyKey } from '../../../core/policy/effectivePolicy';
+import { isHostedMode } from '../../../core/policy/hostedPolicy';
+import type { VaultRetention } from '../../../core/config/policy';
+import { policyProblems } from '../../../core/retention/settings';
+import { pruneResultText, pruneSummary, pruneTable, itemsToDelete } from '../../../sheets/prune';
+import { copiesText, counted } from '../../../text/figures';
+import type { Cli, WithCli } from '../../cli';
+import { cliErrors } from '../../cliErrors';
+import { selectClustersWithPolicy } from '../../lookup/clustersWithPolicy';
+import { confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
+import { resolveClusterSecrets } from '../../secrets';
+import { utcTimeText } from '../../../text/terminal';
+import {
+  applyPolicyOptions,
+  hasPolicyOptions,
+  withPolicyOptions,
+} from '../../options/policyOptions';
+import type { PolicyOptions } from '../../options/policyOptions';
+
+interface Options extends PolicyOptions {
+  all?: boolean;
+  dryRun?: boolean;
+  yes?: boolean;
+}
+
+export function pruneCommand(program: Command, withCli: WithCli): void {
+  const command = program
+    .command('prune')
+    .description('delete the backups that the policy no longer keeps, and show the reason for each')
+    .argument('[cluster]', 'name of a cluster of the configuration')
+    .option('--all', 'prune all clusters that have a policy')
+    .option('--dry-run', 'show what would be deleted and what would be kept, then exit')
+    .option('--yes', 'do not ask for confirmation');
+  withPolicyOptions(command, 'vault').action(
+    withCli<Options>(async (cli, [name], options) => {
+      const { dryRun, yes } = options;
+      assertPolicyOptionsAreDryRun(options);
+      if (!dryRun) assertCanConfirm(cli, yes, 'Deleting backups');
+      const clusters = await selectClustersWithPolicy(cli, name, {
+        all: options.all === true,
+        without: hasPolicyOptions(options),
+      });
+      const prunes = [];
+      for (const cluster of clusters) prunes.push(await pruneCluster(cli, cluster, options));
+      cli.out.document({ prunes });
+      const stopped = prunes.find(({ plan }) => isStoppedByGuard(plan))?.plan.stopped;
+      if (stopped !== undefined) throw pruneStoppedError(stopped);
+    }),
+  );
+}
+
+/** @throws `cli.usage` if policy options are given without --dry-run */
+function assertPolicyOptionsAreDryRun(options: Options): void {
+  if (!hasPolicyOptions(options) || options.dryRun) return;
+  throw cliErrors.usage({
+    message: 'A policy that is not in the configuration can only be used for a dry run.',
+    next: 'Add --dry-run, or write the policy into the configuration.',
+  });
+}
+
+async function pruneCluster(cli: Cli, cluster: ClusterConfig, options: Options) {
+  const operations = await cli.operations();
+  const policy = effectiveRetention(cluster, options);
+  const target = await resolvePruneTarget(cli, cluster);
+  const plan = await operations.planPrune({ ...target, policy }, cli.context);
+  const copies = await forecastClusterCopies(cli, operations, cluster, { place: target, policy });
+  const summary = pruneSummary(plan, utcTimeText);
+  const forecasts = copies?.map((one) =>
+    copiesText({ ...one, place: locationText(one.to) }, 'year'),
+  );
+  cli.out.sheet({
+    tables: [pruneTable(plan, utcTimeText)],
+    notices: [summary, ...(forecasts ?? [])].map((title) => ({ tone: 'info', title })),
+  });
+  const planResult = { vault: cluster.vault, plan, copies };
+  const count = itemsToDelete(plan).length;
+  if (options.dryRun || count === 0) return planResult;
+  const question = `${summary} Type ${count} to delete ${counted(count, 'backup')} permanently: `;
+  await confirmByTyping(cli, options.yes, question, String(count));
+  const result = await operations.prune({ ...target, policy: plan.policy, plan }, cli.context);
+  cli.out.text(`${pruneResultText(plan.cluster, result)}\n`);
+  return { ...planResult, ...result };
+}
+
+/** Forecasts the copies at each configured location for the next year. */
+async function forecastClusterCopies(
+  { services, context }: Cli,
+  operations: Operations,
+  { name, vault, policy: configured }: ClusterConfig,
+  { place: target, policy }: { place: PolicyLocation; policy: VaultRetention },
+): Promise<CopyForecast[] | undefined> {
+  const copies = configured?.copies ?? [];
+  if (copies.length === 0 || !('vault' in target)) return undefined;
+  const backups = await operations.policyBackups(target, context);
+  const from = services.clock.now();
+  const until = new Date(from);
+  until.setUTCFullYear(from.getUTCFullYear() + 1);
+  const key = policyKey({ vault, name });
+  return forecastCopies(copies, { ...configured, ...policy }, backups, { from, until, key });
+}
+
+/** Secrets are only resolved for backups on a platform. */
+async function resolvePruneTarget(cli: Cli, cluster: ClusterConfig): Promise<PolicyLocation> {
+  const definition = (await cli.services.systems()).find(({ id }) => id === cluster.system);
+  const mode = cluster.policy?.mode;
+  if (definition === undefined || !isHostedMode({ definition }, mode)) {
+    return { vault: cluster.vault, cluster: cluster.name };
+  }
+  return { cluster: await resolveClusterSecrets(cli, cluster), mode };
+}
+
+/** @throws `cli.usage` if the resulting policy has a blocker */
+function effectiveRetention(
+  { policy = {} }: ClusterConfig,
+  options: PolicyOptions,
+): VaultRetention {
+  const { schedules = [], manualCount, maxBackups, timeZone, smallerBy } = policy;
+  const counts = defined({ manualCount, maxBackups });
+  const merged = applyPolicyOptions({ schedules, ...counts }, options);
+  const problem = policyProblems(merged, 'vault').find(({ severity }) => severity === 'blocker');
+  if (problem !== undefined) {
+    throw cliErrors.usage({ message: problem.text, next: 'Correct the policy options.' });
+  }
+  return { ...merged, ...defined({ timeZone, smallerBy }) };
+}

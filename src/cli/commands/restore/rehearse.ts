@@ -1,0 +1,178 @@
+import type { Command } from 'commander';
+import type { ResolvedCluster } from '../../../app/config/resolvedCluster';
+import { coreErrors, isCancellation, toErrorInfo } from '../../../core/errors';
+import type { HostedRef } from '../../../core/model';
+import type { Cli, WithCli } from '../../cli';
+import { cliErrors } from '../../cliErrors';
+import { listBackups } from '../../lookup/vaultBackups';
+import { findHostedBackup, resolveHostedCluster, hostedRefOf } from '../../lookup/hostedBackups';
+import { restoreSheet } from '../../../sheets/restore';
+import { promptLine, confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
+import {
+  backupSource,
+  resolveSource,
+  findClusterOfSource,
+  resolveSourceDecryption,
+  withDecryptionOptions,
+} from '../../lookup/source';
+import type { ResolvedSource, DecryptionOptions } from '../../lookup/source';
+import { assertRestorePossible } from './restore';
+
+interface RehearseOptions extends DecryptionOptions {
+  dryRun?: boolean;
+  yes?: boolean;
+  remove?: string;
+}
+
+export function rehearseCommand(program: Command, withCli: WithCli): void {
+  const command = program
+    .command('rehearse')
+    .description('test a restore: restore a backup into a temporary system and compare the result')
+    .argument('<backup>', 'a backup, or a cluster to use its newest backup')
+    .option('--dry-run', 'for backups on a platform: show the plan, then exit')
+    .option(
+      '--yes',
+      'for backups on a platform: do not ask, and remove the new environment afterwards',
+    )
+    .option(
+      '--remove <environment>',
+      'remove an environment that an earlier rehearsal left behind',
+    );
+  withDecryptionOptions(command).action(
+    withCli<RehearseOptions>(async (cli, [text = ''], options) => {
+      const source = await findRehearsalSource(cli, text);
+      if ('cluster' in source) {
+        await rehearseOnPlatform(cli, source, options);
+        return;
+      }
+      const decryption = await resolveSourceDecryption(cli, source, options);
+      const operations = await cli.operations();
+      const cluster = await findClusterOfSource(cli, source);
+      const rehearsal = await operations.rehearse(
+        { source: source.ref, decryption, cluster },
+        cli.context,
+      );
+      const { result, seconds = 0, message = '', restored = {} } = rehearsal;
+      cli.out.document({ backup: source.backup?.backup.manifest.id, rehearsal });
+      if (result === 'ok') {
+        const objects = Object.entries(restored).map(([kind, count]) => `${kind} ${count}`);
+        const objectsText = objects.length === 0 ? '' : `: ${objects.join(', ')}`;
+        cli.out.text(`OK  ${source.name}: restored and compared in ${seconds} s${objectsText}.\n`);
+        if (message !== '') cli.out.alert(message);
+        return;
+      }
+      cli.out.text(`FAILED  ${source.name}\n`);
+      throw coreErrors.notRestorable({
+        message: `The restore rehearsal of ${source.name} failed: ${message}`,
+        next: 'Make a new backup and rehearse again. Until then, use another backup for restores.',
+      });
+    }),
+  );
+}
+
+/** A backup on a platform. Without `ref`, the default backup for rehearsals is used. */
+interface HostedSource {
+  name: string;
+  cluster: ResolvedCluster;
+  ref?: HostedRef;
+}
+
+/** Returns the named backup, or the newest backup of the named cluster, from a vault or a platform. */
+async function findRehearsalSource(cli: Cli, text: string): Promise<ResolvedSource | HostedSource> {
+  const { clusters } = await cli.configuration();
+  const config = clusters.find(({ name }) => name === text);
+  if (config !== undefined) {
+    const systems = await cli.services.systems();
+    const system = systems.find(({ id }) => id === config.system);
+    if (system?.capabilities.storage !== 'hosted') return findNewestBackup(cli, text);
+    return { name: text, cluster: (await resolveHostedCluster(cli, text, {})).cluster };
+  }
+  try {
+    return await resolveSource(cli, text);
+  } catch (error) {
+    const found =
+      toErrorInfo(error).code === 'config.unreadable'
+        ? await findHostedBackup(cli, text)
+        : undefined;
+    if (found === undefined) throw error;
+    return { name: found.config.name, cluster: found.cluster, ref: hostedRefOf(found.hosted) };
+  }
+}
+
+async function findNewestBackup(cli: Cli, name: string): Promise<ResolvedSource> {
+  const { found, failures } = await listBackups(cli, { cluster: name, adopt: true });
+  const undamaged = found.filter(
+    ({ backup }) => backup.manifest.verification?.result !== 'damaged',
+  );
+  // A safety backup may be of a cluster that was still empty.
+  const newest =
+    undamaged.find(({ backup }) => backup.manifest.origin.kind !== 'safety') ?? undamaged[0];
+  if (newest !== undefined) return backupSource(newest);
+  if (failures.length > 0) throw failures[0];
+  throw cliErrors.usage({
+    message: `There is no backup of "${name}" to rehearse.`,
+    next: `Run "cluster-backup create ${name}".`,
+  });
+}
+
+/**
+ * Rehearses on a platform, which is only done by hand: plans, confirms, restores into a new environment, and offers to
+ * remove it.
+ */
+async function rehearseOnPlatform(
+  cli: Cli,
+  { name, cluster, ref }: HostedSource,
+  { dryRun, yes, remove }: RehearseOptions,
+): Promise<void> {
+  const { out, context } = cli;
+  const operations = await cli.operations();
+  if (remove !== undefined) {
+    await operations.removeRehearsal({ cluster, place: remove }, context);
+    out.document({ removed: remove });
+    out.text(`Removed ${remove}.\n`);
+    return;
+  }
+  if (!dryRun) assertCanConfirm(cli, yes, 'A rehearsal on a platform');
+  const plan = await operations.planHostedRehearsal({ cluster, ref }, context);
+  const { rehearsedIn: environment, source: backup } = plan;
+  out.sheet(restoreSheet(plan), cli.services.clock.now());
+  if (dryRun || !plan.possible) {
+    out.document({ plan, place: environment, rehearsed: false });
+    assertRestorePossible(plan);
+    return;
+  }
+  const question = `${backup} will be restored into the new environment ${environment}, which may cost money. Type the cluster's name to confirm: `;
+  await confirmByTyping(cli, yes, question, name);
+  const costWarning = `It may cost money until you remove it: cluster-backup rehearse ${name} --remove ${environment}`;
+  /** Also offered after a failed restore, because the user may want to inspect the environment first. */
+  const offerRemoval = async (): Promise<boolean> => {
+    const removalQuestion = `You can inspect ${environment} now. Remove it? [y/N] `;
+    const answer = yes
+      ? 'y'
+      : await promptLine(cli.terminal, removalQuestion, { hidden: false, signal: context.signal });
+    const shouldRemove = /^y(es)?$/i.test(answer?.trim() ?? '');
+    if (shouldRemove) await operations.removeRehearsal({ cluster, place: environment }, context);
+    else out.alert(`${environment} was not removed. ${costWarning}`);
+    return shouldRemove;
+  };
+  const source = { kind: 'hosted' as const, id: plan.backup.id };
+  const start = performance.now();
+  try {
+    await operations.restore({ source, cluster, plan }, context);
+  } catch (error) {
+    if (isCancellation(error)) out.alert(`${environment} may still exist. ${costWarning}`);
+    else {
+      out.text(`FAILED  ${backup}\n`);
+      await offerRemoval().catch((removalError: unknown) => {
+        out.alert(
+          `${environment} was not removed: ${toErrorInfo(removalError).message} ${costWarning}`,
+        );
+      });
+    }
+    throw error;
+  }
+  const seconds = Math.round((performance.now() - start) / 100) / 10;
+  out.text(`OK  ${backup}: restored into ${environment} in ${seconds} s.\n`);
+  const removed = await offerRemoval();
+  out.document({ plan, place: environment, rehearsed: true, seconds, removed });
+}

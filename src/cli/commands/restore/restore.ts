@@ -1,0 +1,318 @@
+import type { Command } from 'commander';
+import type { SourceRef } from '../../../app/createClusterParts';
+import type { ResolvedCluster } from '../../../app/config/resolvedCluster';
+import { STDIN } from '../../../app/stdin';
+import { coreErrors, toErrorInfo } from '../../../core/errors';
+import { NO_SAFETY_BACKUP_CODE } from '../../../core/operations/restore/planRestore';
+import type { RestoreResult } from '../../../core/operations/restore/itemisedRestore';
+import { defined } from '../../../core/util/defined';
+import type { AnyPlan } from '../../../core/plan';
+import type { DecryptionSecrets } from '../../../core/ports';
+import { countActions } from '../../../core/restoreChoices';
+import { statusCountsText } from '../../../sheets/restoreChanges';
+import {
+  isAlreadyRestored,
+  restoreConfirmation,
+  restoredNotice,
+  restoreSheet,
+  restoreResultSheet,
+} from '../../../sheets/restore';
+import { askPlanQuestions } from '../../terminal/planQuestions';
+import {
+  toRestoreChoices,
+  assertChoicesMatchPlan,
+  withChoiceOptions,
+} from '../../options/restoreChoices';
+import type { ChoiceOptions } from '../../options/restoreChoices';
+import type { Cli, WithCli } from '../../cli';
+import { cliErrors } from '../../cliErrors';
+import { requireCluster } from '../../configuration';
+import { confirmByTyping, assertCanConfirm, promptLine } from '../../terminal/prompt';
+import { findHostedInCluster, hostedRefOf } from '../../lookup/hostedBackups';
+import type { FoundHosted } from '../../lookup/hostedBackups';
+import { hostedProblems } from '../../../sheets/hosted';
+import { readSecretValues, withSecretValueOptions } from '../../options/secretValues';
+import type { SecretValueOptions } from '../../options/secretValues';
+import { readSecretVariable, resolveClusterSecrets } from '../../secrets';
+import {
+  resolveSource,
+  resolveSourceDecryption,
+  SOURCE_HELP,
+  sourceDocument,
+  withDecryptionOptions,
+} from '../../lookup/source';
+import type { DecryptionOptions, SourceDocument } from '../../lookup/source';
+import { counted, firstNames } from '../../../text/figures';
+
+/** The options that all restores have. */
+export interface RestoreOptions extends ChoiceOptions {
+  dryRun?: boolean;
+  yes?: boolean;
+  safetyBackup: boolean;
+}
+
+interface Options extends RestoreOptions, DecryptionOptions, SecretValueOptions {
+  to: string;
+  checkTokenEnv?: string;
+}
+
+/** What to restore into which cluster, and how the source appears in the `--json` output. */
+interface RestoreRequest {
+  source: SourceRef;
+  cluster: ResolvedCluster;
+  decryption?: DecryptionSecrets;
+  payloads?: Record<string, string>;
+  document?: { source: SourceDocument };
+  /** The token for the check after the restore, if the backup replaces the cluster's tokens. */
+  checkToken?: string | undefined;
+}
+
+export function restoreCommand(program: Command, withCli: WithCli): void {
+  const command = program
+    .command('restore')
+    .description('restore a backup, completely or in part')
+    .argument('<source>', SOURCE_HELP)
+    .requiredOption('--to <cluster>', 'cluster to restore into')
+    .option('--dry-run', 'show the plan, then exit')
+    .option('--yes', 'do not ask for confirmation')
+    .option('--no-safety-backup', 'do not make a safety backup first')
+    .option(
+      '--check-token-env <name>',
+      'environment variable with the token to check the restore with, if the restore replaces the tokens',
+    );
+  withDecryptionOptions(withSecretValueOptions(withChoiceOptions(command))).action(
+    withCli<Options>(async (cli, [text = ''], options) => {
+      if (!options.dryRun) assertCanConfirm(cli, options.yes, 'A restore');
+      const checkToken =
+        options.checkTokenEnv === undefined
+          ? undefined
+          : readSecretVariable(cli, options.checkTokenEnv, '--check-token-env');
+      const config = requireCluster(
+        await cli.configuration().catch((error: unknown) => {
+          throw withConfigExample(error, options.to);
+        }),
+        options.to,
+      );
+      const system = (await cli.services.systems()).find(({ id }) => id === config.system);
+      if (system?.capabilities.storage === 'hosted') {
+        assertNoVaultOptions(system.title, options);
+        await restoreHostedBackup(
+          cli,
+          await findHostedInCluster(cli, options.to, text, 'restore'),
+          options,
+        );
+        return;
+      }
+      if (text === STDIN && options.secret?.some(([, file]) => file === STDIN) === true) {
+        throw cliErrors.usage({
+          message: 'Standard input can’t give both the backup and a secret.',
+          next: 'Use a file for one of them.',
+        });
+      }
+      const canAsk = !options.dryRun && !options.yes;
+      const secretValues = await readSecretValues(cli, options, { canAsk });
+      const source = await resolveSource(cli, text);
+      const decryption = await resolveSourceDecryption(cli, source, options);
+      const target = {
+        source: source.ref,
+        cluster: await resolveClusterSecrets(cli, config),
+        decryption,
+        ...(Object.keys(secretValues).length > 0 && { payloads: secretValues }),
+        document: { source: sourceDocument(source) },
+        checkToken,
+      };
+      await confirmAndRestore(cli, target, options);
+    }),
+  );
+}
+
+/** Adds an example to the error for a missing configuration. A new machine needs only that one line. */
+function withConfigExample(error: unknown, name: string): unknown {
+  const { code, message, next } = toErrorInfo(error);
+  if (code !== 'cli.noConfiguration') return error;
+  const example = `{"clusters":{${JSON.stringify(name)}:{"system":"TYPE", …}}}`;
+  return cliErrors.noConfiguration({
+    message,
+    next: `${next} On a new machine, write ${example} with the cluster's address into a file recovery.jsonc, and add --config recovery.jsonc. docs/disaster-recovery.md has the line for each cluster type.`,
+  });
+}
+
+/** Restores a backup on its platform. */
+export function restoreHostedBackup(
+  cli: Cli,
+  { cluster, hosted }: FoundHosted,
+  options: RestoreOptions,
+): Promise<void> {
+  return confirmAndRestore(
+    cli,
+    { source: { kind: 'hosted', ...hostedRefOf(hosted) }, cluster },
+    options,
+  );
+}
+
+/** Plans a restore, asks for confirmation, and runs it. */
+async function confirmAndRestore(
+  cli: Cli,
+  { document, checkToken, ...target }: RestoreRequest,
+  options: RestoreOptions,
+): Promise<void> {
+  const { out, context, services } = cli;
+  const { dryRun, yes, safetyBackup } = options;
+  const operations = await cli.operations();
+  const choices = toRestoreChoices(options);
+  const { answers = {} } = choices;
+  const planWith = (given: Readonly<Record<string, string>>) => {
+    const all = Object.keys(given).length === 0 ? choices : { ...choices, answers: given };
+    const choiceParams = Object.keys(all).length === 0 ? {} : { choices: all };
+    return operations.planRestore({ ...target, ...choiceParams, safetyBackup }, context);
+  };
+  const initialPlan = await planWith(answers);
+  assertChoicesMatchPlan(choices, Object.keys(target.payloads ?? {}), initialPlan);
+  const canAsk = !dryRun && !yes;
+  const { plan } = canAsk
+    ? await askPlanQuestions(cli, initialPlan, answers, planWith)
+    : { plan: initialPlan };
+  out.sheet(restoreSheet(plan), services.clock.now());
+  const baseDocument = { ...document, plan };
+  if (dryRun || !plan.possible) {
+    out.document({ ...baseDocument, restored: false });
+    if (!isAlreadyRestored(plan)) assertRestorePossible(plan);
+    assertChosenRestorable(plan);
+    return;
+  }
+  if (yes) assertRoomForSafetyBackup(plan);
+  const checkSecrets = await askCheckSecrets(cli, plan, checkToken, yes);
+  const { question, losses } = restoreConfirmation(plan);
+  const prompt = `${losses.join(' ')} ${question} Type the cluster's name to confirm: `;
+  await confirmByTyping(cli, yes, prompt, plan.cluster);
+  let result: RestoreResult;
+  try {
+    result = await operations.restore({ ...target, plan, checkSecrets }, context);
+  } catch (error) {
+    const { changes } = toErrorInfo(error);
+    if (changes !== undefined) {
+      out.document({ ...baseDocument, restored: false, changes });
+      out.text('\n');
+      out.sheet(restoreResultSheet(plan, changes));
+    }
+    throw error;
+  }
+  out.document({ ...baseDocument, restored: true, ...result });
+  out.text('\n');
+  const verdict = restoredNotice(plan, result);
+  out.sheet({ ...restoreResultSheet(plan, result.changes, result.checks), verdict });
+  warnOfSkippedObjects(cli, plan);
+  for (const problem of result.hosted ? hostedProblems(result.hosted) : []) out.warn(problem);
+}
+
+/** The options that have no effect if a platform restores its own backups. */
+const VAULT_ONLY_OPTIONS = {
+  only: '--only',
+  except: '--except',
+  conflict: '--conflict',
+  conflictOf: '--conflict-of',
+  rename: '--rename',
+  initSwarm: '--init-swarm',
+  secret: '--secret',
+  secretEnv: '--secret-env',
+  passphraseEnv: '--passphrase-env',
+  privateKey: '--private-key',
+  checkTokenEnv: '--check-token-env',
+} as const satisfies Partial<Record<keyof Options, string>>;
+
+/** @throws `cli.usage` */
+function assertNoVaultOptions(system: string, options: Options): void {
+  const names = Object.keys(VAULT_ONLY_OPTIONS) as (keyof typeof VAULT_ONLY_OPTIONS)[];
+  const given = names.find((name) => options[name] !== undefined);
+  if (given === undefined) return;
+  throw cliErrors.usage({
+    message: `${system} restores its backups itself: ${VAULT_ONLY_OPTIONS[given]} has no effect on it.`,
+    next: 'Remove this option.',
+  });
+}
+
+/**
+ * With --yes, refuses a restore whose safety backup does not fit. Only --no-safety-backup agrees to losing the current
+ * state.
+ */
+function assertRoomForSafetyBackup({ cluster, items }: AnyPlan): void {
+  const noRoom = items.find(({ code }) => code === NO_SAFETY_BACKUP_CODE);
+  if (noRoom === undefined) return;
+  throw coreErrors.notRestorable({
+    message: `${noRoom.title}: ${noRoom.detail ?? ''} Nothing was changed in "${cluster}".`,
+    next: 'Free up space for the vault. To restore without a safety backup, add --no-safety-backup.',
+  });
+}
+
+/** Warns about chosen objects that were not restored. */
+function warnOfSkippedObjects(cli: Cli, { changes = [] }: AnyPlan): void {
+  const { conflict, cannot } = countActions(changes);
+  if (conflict > 0) {
+    cli.out.warn(
+      `Not restored because of a conflict: ${counted(conflict, 'object')}. To change that, use --conflict.`,
+    );
+  }
+  if (cannot > 0) {
+    cli.out.warn(
+      `Not restored because of a blocker: ${counted(cannot, 'object')}. For the reason, see the plan.`,
+    );
+  }
+}
+
+/** Gets the token for the check after a restore that replaces the tokens. Without one, the current token is tried. */
+async function askCheckSecrets(
+  cli: Cli,
+  plan: AnyPlan,
+  given: string | undefined,
+  yes: boolean | undefined,
+): Promise<Record<string, string> | undefined> {
+  const { asksForSecret } = plan;
+  if (asksForSecret === undefined) return undefined;
+  const { field, reason } = asksForSecret;
+  let value = given;
+  if (value === undefined && !yes) {
+    cli.out.clearProgress();
+    value = await promptLine(
+      cli.terminal,
+      `${reason}. Enter the ${field} to check the restore with (empty: the current ${field}): `,
+      { hidden: true, signal: cli.context.signal },
+    );
+    if (value) cli.out.maskSecret(value);
+  } else if (value === undefined) {
+    cli.out.warn(
+      `${reason}. The check after the restore uses the current ${field}. To use another one, add --check-token-env.`,
+    );
+  }
+  return value ? { [field]: value } : undefined;
+}
+
+/**
+ * A restore that leaves out chosen objects fails, so its dry run fails too.
+ *
+ * @throws `core.notRestorable`
+ */
+function assertChosenRestorable({ cluster, source, changes = [] }: AnyPlan): void {
+  const missing = changes.filter(({ chosen, action }) => chosen && action === 'cannot');
+  if (missing.length === 0) return;
+  const names = missing.map(({ id }) => id);
+  throw coreErrors.notRestorable({
+    message: `${counted(missing.length, 'chosen object')} can't be restored to "${cluster}" from ${source}: ${firstNames(names, 5)}.`,
+    next: 'The plan shows the reason for each object. Resolve it, or leave the object out with --except.',
+  });
+}
+
+export function assertRestorePossible(plan: AnyPlan): void {
+  if (plan.possible) return;
+  const [first, ...more] = plan.items.filter((i) => i.severity === 'blocker');
+  const reason =
+    first?.title ??
+    `none of the chosen objects can be restored (${statusCountsText(plan.changes ?? [])})`;
+  const next = first
+    ? first.detail
+    : 'For the reason and your options for each object, see the plan.';
+  const rest = more.length === 0 ? '' : ` (and ${more.length} more)`;
+  throw coreErrors.notRestorable({
+    message: `Cluster "${plan.cluster}" can't be restored from ${plan.source}: ${reason}${rest}.`,
+    ...defined({ next }),
+  });
+}

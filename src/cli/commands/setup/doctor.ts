@@ -1,0 +1,70 @@
+import type { Command } from 'commander';
+import type { ClusterConfig } from '../../../core/config/parse';
+import { counted } from '../../../text/figures';
+import { queryClusterStatuses } from '../../lookup/clusterStatuses';
+import { checkCluster } from '../../doctor/checkCluster';
+import type { Check } from '../../doctor/check';
+import type { Cli, WithCli } from '../../cli';
+import { cliErrors } from '../../cliErrors';
+import { invalidConfigError, configuredVaults } from '../../configuration';
+import { checkVault } from '../../doctor/checkVault';
+import { printable } from '../../../text/escape';
+import { parsePositiveInteger } from './activities';
+import { findDamage } from '../../doctor/checkRestore';
+
+interface Options {
+  timeout: number;
+}
+
+const STATE_LABELS = { ok: 'ok  ', warning: 'WARN', bad: 'BAD ' } as const;
+
+export function doctorCommand(program: Command, withCli: WithCli): void {
+  program
+    .command('doctor')
+    .description(
+      'check the configuration, vaults, connections, backups and copies, and suggest fixes',
+    )
+    .option('--timeout <seconds>', 'how long to wait for each cluster', parsePositiveInteger, 10)
+    .action(
+      withCli<Options>(async (cli, _, { timeout }) => {
+        const { clusters } = await cli.configuration();
+        const statusResults = queryClusterStatuses(cli, clusters, timeout);
+        const checks = await checkConfiguration(cli);
+        for (const cluster of clusters) checks.push(...(await findDamage(cli, cluster)));
+        for (const vault of configuredVaults(await cli.configuration())) {
+          checks.push(...(await checkVault(cli, vault.folder, vault.clusters)));
+        }
+        for (const [at, statusResult] of (await statusResults).entries()) {
+          checks.push(...(await checkCluster(cli, clusters[at] as ClusterConfig, statusResult)));
+        }
+        cli.out.document({ checks });
+        cli.out.text(checks.map(checkText).join(''));
+        const bad = checks.filter(({ state }) => state === 'bad').length;
+        if (bad > 0) {
+          throw cliErrors.unwell({
+            message: `${bad} of ${counted(checks.length, 'check')} found a problem.`,
+          });
+        }
+      }),
+    );
+}
+
+function checkText({ of, what, state, message, next }: Check): string {
+  const subject = of === what ? of : `${of}, ${what}`;
+  const advice = next === undefined || next === '' ? '' : `      Next: ${printable(next)}\n`;
+  return `${STATE_LABELS[state]}  ${printable(subject)}: ${printable(message)}\n${advice}`;
+}
+
+async function checkConfiguration(cli: Cli): Promise<Check[]> {
+  const { file, clusters, problems, hint } = await cli.configuration();
+  const what = 'configuration' as const;
+  const broken = problems.map((problem): Check => {
+    const { message, next } = invalidConfigError(file, problem);
+    return { of: problem.cluster ?? what, what, state: 'bad', message, next };
+  });
+  if (broken.length > 0) return broken;
+  const message = `${file} has ${counted(clusters.length, 'cluster')}.`;
+  return clusters.length > 0
+    ? [{ of: what, what, state: 'ok', message }]
+    : [{ of: what, what, state: 'warning', message, next: hint }];
+}

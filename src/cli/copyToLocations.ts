@@ -1,0 +1,96 @@
+import { locationText } from '../core/copies/copyAddress';
+import { coreErrors, toErrorInfo } from '../core/errors';
+import type { ClusterConfig } from '../core/config/parse';
+import type { ErrorInfo } from '../core/errors';
+import { sharedProgress } from '../core/operations/copy/copyBackups';
+import type { CopyReport } from '../core/operations/copy/updateLocation';
+import type { CopyTarget } from '../core/config/policy';
+import type { Operations } from '../app/operations';
+import type { RunContext } from '../core/ports';
+import type { Cli } from './cli';
+
+/** A cluster whose backups are to be copied, and the locations to copy them to. */
+export interface CopyJob {
+  config: ClusterConfig;
+  targets: readonly CopyTarget[];
+}
+
+/** @param report undefined if another process is copying to that location */
+type ResultListener<J> = (
+  job: J,
+  to: string,
+  report: CopyReport | undefined,
+) => Promise<void> | void;
+
+/**
+ * Copies the missing backups of clusters to all locations in parallel, and to each location one cluster at a time. A
+ * location that does not respond delays no other.
+ *
+ * @param onResult called with each result as soon as it is known
+ * @returns the results of each job, in the order of its locations
+ * @throws `core.cancelled`
+ */
+export async function copyToLocations<J extends CopyJob>(
+  cli: Cli,
+  jobs: readonly J[],
+  onResult: ResultListener<J>,
+): Promise<CopyReport[][]> {
+  const { context } = cli;
+  const operations = await cli.operations();
+  const results = jobs.map((job) => ({ job, reports: new Map<string, CopyReport>() }));
+  const locations = new Set(jobs.flatMap(({ targets }) => targets.map(({ to }) => to)));
+  const progress = sharedProgress(locations.size, context.progress);
+  const copying = [...locations].map(async (to) => {
+    const locationContext = { ...context, progress: progress() };
+    let unreachableError: ErrorInfo | undefined;
+    for (const { job, reports } of results) {
+      const target = job.targets.find((one) => one.to === to);
+      if (target === undefined) continue;
+      // An unreachable location is not tried again, because each attempt could take minutes.
+      const report =
+        unreachableError === undefined
+          ? await copyToLocation(operations, job, target, locationContext)
+          : { to, copied: [], removed: [], error: unreachableError };
+      if (context.signal.aborted) return;
+      if (report !== undefined) reports.set(to, report);
+      if (report?.error?.code === 'copies.unreachable') unreachableError = report.error;
+      await onResult(job, to, report);
+    }
+  });
+  // Waits even after a cancellation, because each copy has to clean up and release its locks.
+  await Promise.all(copying);
+  cli.out.clearProgress();
+  if (context.signal.aborted) {
+    throw coreErrors.cancelled({
+      message: 'Cancelled. Finished copies are kept.',
+      next: 'To continue copying, run "cluster-backup copy".',
+    });
+  }
+  return results.map(({ job, reports }) => job.targets.flatMap(({ to }) => reports.get(to) ?? []));
+}
+
+export function copyBusyText(cluster: string, to: string): string {
+  return `Another process is copying backups of "${cluster}" to ${locationText(to)}.`;
+}
+
+/** Never throws. */
+async function copyToLocation(
+  operations: Operations,
+  { config: { name, vault, policy }, targets }: CopyJob,
+  target: CopyTarget,
+  context: RunContext,
+): Promise<CopyReport | undefined> {
+  try {
+    const reports = await operations.copyBackups(
+      {
+        ...{ vault, cluster: name, targets: [target] },
+        // Backups are copied only once to a location given with --to: no policy deletes them there.
+        ...(targets === policy?.copies && { policy }),
+      },
+      context,
+    );
+    return reports?.[0];
+  } catch (error) {
+    return { to: target.to, copied: [], removed: [], error: toErrorInfo(error) };
+  }
+}

@@ -1,0 +1,34 @@
+import type { RunnerKind } from '../../vault/runners';
+
+/** The result of one check of `doctor`, as in the `--json` output. Fields may be added, never changed. */
+export interface Check {
+  /** `configuration`, or the name of a cluster or the folder of a vault. */
+  of: string;
+  what:
+    | 'configuration'
+    | 'vault'
+    | 'connection'
+    | 'encryption'
+    | 'backups'
+    | 'copies'
+    | 'rehearsal'
+    | 'sheet'
+    | 'restore'
+    | 'space'
+    | 'schedules'
+    | 'leftovers';
+  state: 'ok' | 'warning' | 'bad';
+  message: string;
+  next?: string | undefined;
+  /** `restore`: the ID of the newest backup that can be restored here. */
+  backup?: string | undefined;
+  /** When that backup was made, or the last rehearsal ran: ISO 8601. */
+  at?: string | undefined;
+  /** How long the last rehearsal took. */
+  seconds?: number | undefined;
+  freeBytes?: number | undefined;
+  /** What runs the schedules; left out if that is not known. */
+  runner?: RunnerKind | 'none' | undefined;
+}
+
+export type CheckFinding = Omit<Check, 'of' | 'what'>;

@@ -1,0 +1,100 @@
+import { toErrorInfo } from '../../core/errors';
+import type { ClusterConfig } from '../../core/config/parse';
+import { locationText } from '../../core/copies/copyAddress';
+import { whyNotCopied } from '../../core/policy/hostedPolicy';
+import { isFullyRestorable, isPresentAndIntact } from '../../core/recovery/recoverySheet';
+import { ageText, counted } from '../../text/figures';
+import type { Check } from './check';
+import type { Cli } from '../cli';
+import type { Backup } from '../../core/model';
+import type { Vault } from '../../core/ports';
+
+/** Checks that each location has the newest backup, using the same access as for copying. */
+export async function checkCopies(
+  cli: Cli,
+  { name, vault, policy, system }: ClusterConfig,
+): Promise<Check[]> {
+  const locations = policy?.copies ?? [];
+  const check = { of: name, what: 'copies' as const };
+  const { context, services } = cli;
+  if (locations.length === 0) return [];
+  const backups = await services
+    .openVault(vault, context.log)
+    .then((one) => one.list(name))
+    // `checkVault` reports this error.
+    .catch((): Backup[] => []);
+  const newest = backups.find(isPresentAndIntact);
+  const definition = (await services.systems()).find(({ id }) => id === system);
+  const notCopiedReason = definition && whyNotCopied(definition, policy?.mode);
+  if (newest === undefined && notCopiedReason !== undefined) {
+    return [{ ...check, state: 'warning', message: 'There are no copies.', next: notCopiedReason }];
+  }
+  return Promise.all(
+    locations.map(async ({ to }): Promise<Check> => {
+      const location = locationText(to);
+      try {
+        const { copyStatusAt } = await import('../../app/openVault');
+        const copyStatus = await copyStatusAt(to, name, newest, context.signal);
+        if (newest === undefined) {
+          const copy = (await withCopyVault(cli, to, (copies) => copies.list(name))).find(
+            isFullyRestorable,
+          );
+          if (copy !== undefined) {
+            const { id, created } = copy.manifest;
+            const message = `${location} has the backup ${id}, made ${ageText(created, services.clock.now())}, which is not available in the vault.`;
+            return { ...check, state: 'ok', message };
+          }
+          return {
+            ...check,
+            state: 'warning',
+            message: `${location} responds, but has no complete backup, and there is nothing to copy.`,
+            next: `Run "cluster-backup create ${name}".`,
+          };
+        }
+        if (copyStatus === 'missing') {
+          const message = `${location} responds, but does not have the newest backup.`;
+          const next = `Run "cluster-backup copy ${name}", or start the agent.`;
+          return { ...check, state: 'warning', message, next };
+        }
+        if (copyStatus !== 'present') {
+          const message = `${location} has the newest backup, but its copy can't be read: ${copyStatus.message}`;
+          return { ...check, state: 'warning', message, next: copyStatus.next };
+        }
+        const unreadable = backups.filter(({ manifest: { copies = [] } }) =>
+          copies.some((copy) => copy.at === to && copy.unreadable !== undefined),
+        ).length;
+        const message = `${location} has the newest backup.`;
+        if (unreadable === 0) return { ...check, state: 'ok', message };
+        return {
+          ...check,
+          state: 'warning',
+          message: `${message} ${counted(unreadable, 'other copy', 'other copies')} there can't be read.`,
+          next: `To see why, run "cluster-backup copy ${name}".`,
+        };
+      } catch (error) {
+        const { message, next } = toErrorInfo(error);
+        return {
+          ...check,
+          state: 'bad',
+          message: `The copies at ${location} are not known: ${message}`,
+          next,
+        };
+      }
+    }),
+  );
+}
+
+/** Reads the copies at a location without the vault. */
+export async function withCopyVault<T>(
+  cli: Cli,
+  to: string,
+  read: (copies: Vault) => Promise<T>,
+): Promise<T> {
+  const { openCopiesAsVault } = await import('../../vault/copies/copyVault');
+  const store = await (await import('../../app/openVault')).openCopyLocation(to);
+  try {
+    return await read(openCopiesAsVault(store, to, cli.context.log));
+  } finally {
+    store.close();
+  }
+}

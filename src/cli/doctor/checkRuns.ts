@@ -1,0 +1,106 @@
+import { dirname, join } from 'node:path';
+import type { ClusterConfig } from '../../core/config/parse';
+import { policyKey } from '../../core/policy/effectivePolicy';
+import type { PolicyBackup } from '../../core/policy/policyBackup';
+import { backupDueOf } from '../../core/schedule/backupDue';
+import { ageText, counted } from '../../text/figures';
+import type { CheckFinding } from './check';
+import type { Cli } from '../cli';
+import { resolveClusterSecrets } from '../secrets';
+
+const RUNNER_NAMES = { agent: 'the agent', editor: 'the editor', once: '"agent --once"' };
+
+/** Checks that something runs the schedules, on any machine that shares the vault. */
+export async function checkSchedules(
+  cli: Cli,
+  cluster: ClusterConfig,
+  backupList: Promise<PolicyBackup[]>,
+): Promise<CheckFinding[]> {
+  const { vault, name, policy } = cluster;
+  if (policy?.schedules === undefined) return [];
+  const backups = await backupList;
+  const now = cli.services.clock.now();
+  const runners = await (await import('../../vault/runners')).readRunners(join(vault, name), now);
+  const scheduled = backups.filter((one) => one.scheduled);
+  const isOnTime = (candidates: PolicyBackup[]) =>
+    candidates.length > 0 &&
+    backupDueOf(policy, policyKey(cluster), candidates, now)?.missedSince === undefined;
+  // Cron counts as active for as long as a backup made at its last run would be on time.
+  const isRecent = (created: number) =>
+    isOnTime(backups.slice(0, 1).map((one) => ({ ...one, created })));
+  const active = runners.find(
+    ({ kind, at, isRunning }) => isRunning || (kind === 'once' && isRecent(at)),
+  );
+  const last = active ?? runners[0];
+  const runnerText = last
+    ? `${RUNNER_NAMES[last.kind]} on ${last.host}, last seen ${ageText(last.at, now)}`
+    : '';
+  if (active)
+    return [
+      { state: 'ok', message: `The schedules are run by ${runnerText}.`, runner: active.kind },
+    ];
+  const next =
+    'Run "cluster-backup agent". To keep it running, install the service that "cluster-backup agent unit systemd" prints.';
+  // A runner can make backups for up to a minute after it last recorded itself in the vault.
+  if (isOnTime(scheduled.filter(({ created }) => created > (last?.at ?? 0) + 120_000))) {
+    const message =
+      'It is not known what runs the schedules: the backups are on time, but the vault has no record of what makes them. Earlier releases write no such record.';
+    return [
+      { state: 'warning', message, next: `Update the agent, if there is one. Otherwise: ${next}` },
+    ];
+  }
+  const message = `Nothing runs the schedules.${last ? ` They were run by ${runnerText}.` : ''}`;
+  return [{ state: 'warning', message, next, runner: 'none' }];
+}
+
+/** Checks what interrupted runs have left in the cluster. Changes nothing. */
+export async function checkInterruptedRuns(
+  cli: Cli,
+  cluster: ClusterConfig,
+  isReachable: boolean,
+): Promise<CheckFinding> {
+  if (!isReachable) {
+    const message =
+      "It is not known whether a crash left something in the cluster, because the cluster can't be reached.";
+    return { state: 'warning', message, next: 'Fix the connection first.' };
+  }
+  const { services, context, terminal } = cli;
+  const { withClusterParts } = await import('../../app/createClusterParts');
+  const { activities, state } = await services.folders();
+  const options = {
+    activities,
+    state,
+    by: await services.owner(),
+    from: dirname(cluster.file),
+    env: terminal.env,
+  };
+  const resolvedCluster = await resolveClusterSecrets(cli, cluster, { ask: false });
+  const leftovers = await withClusterParts(
+    resolvedCluster,
+    options,
+    context.log,
+    async ({ adapter }) => (await adapter.interrupted?.()) ?? [],
+  );
+  if (leftovers.length === 0) return { state: 'ok', message: 'No interrupted run was found.' };
+  const message = `An interrupted run left: ${leftovers.join('; ')}`;
+  return { state: 'bad', message, next: `Run "cluster-backup resume ${cluster.name}".` };
+}
+
+/** Checks what interrupted runs have left in the vault. Changes nothing. */
+export async function checkUnfinishedFiles({
+  vault,
+  name,
+}: ClusterConfig): Promise<CheckFinding[]> {
+  const files = await (
+    await import('../../vault/crashCleanup')
+  ).listUnfinishedFiles(join(vault, name));
+  if (files.length === 0) return [];
+  const message = `A crash left ${counted(files.length, 'unfinished file')} in the vault.`;
+  return [
+    {
+      state: 'warning',
+      message,
+      next: `Run "cluster-backup create ${name}": each backup cleans up first.`,
+    },
+  ];
+}

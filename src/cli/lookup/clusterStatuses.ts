@@ -1,0 +1,124 @@
+import pLimit from 'p-limit';
+import type { LimitFunction } from 'p-limit';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { ClusterConfig } from '../../core/config/parse';
+import { throwIfCancelled, toErrorInfo } from '../../core/errors';
+import type { ErrorInfo } from '../../core/errors';
+import type { ClusterStatus } from '../../core/model';
+import type { Cli } from '../cli';
+import { cliErrors } from '../cliErrors';
+import { resolveClusterSecrets } from '../secrets';
+
+/** How many clusters are queried at once, as long as servers respond. */
+const INITIAL_CONCURRENCY = 32;
+/**
+ * If no server responds for this long, more clusters are queried at once. Waiting for a dead cluster costs only a
+ * socket.
+ */
+const IDLE_MS = 250;
+/**
+ * A timeout is split into this many sleeps, so that time in which a busy machine could not read responses does not
+ * count.
+ */
+const SLEEP_STEPS = 20;
+
+/**
+ * The channels that report each HTTP response: undici's, used for most systems (its docs/api/DiagnosticsChannel.md),
+ * and that of Node's own client, used for Docker (nodejs.org/api/diagnostics_channel.html, "Built-in Channels").
+ */
+const RESPONSE_CHANNELS = ['undici:request:headers', 'http.client.response.finish'];
+
+/** A cluster's status, or the error that prevented reading it. */
+export interface StatusResult {
+  status?: ClusterStatus;
+  error?: Omit<ErrorInfo, 'detail'>;
+}
+
+/**
+ * Queries the status of clusters: a limited number at once while servers respond, and more while none does. The results
+ * are in the order of the clusters.
+ *
+ * @param timeoutSeconds for each cluster, counted from the start of its query
+ * @throws `core.cancelled`
+ */
+export async function queryClusterStatuses(
+  cli: Cli,
+  clusters: readonly ClusterConfig[],
+  timeoutSeconds: number,
+): Promise<StatusResult[]> {
+  const limit = pLimit(INITIAL_CONCURRENCY);
+  const total = clusters.length;
+  let done = 0;
+  const reportProgress = () =>
+    cli.context.progress({ phase: 'Checking the clusters', done, total });
+  reportProgress();
+  const finished = new AbortController();
+  void raiseConcurrencyWhenIdle(limit, finished.signal);
+  try {
+    return await limit.map(clusters, async (cluster) => {
+      const result = await queryClusterStatus(cli, cluster, timeoutSeconds);
+      done += 1;
+      reportProgress();
+      return result;
+    });
+  } finally {
+    finished.abort();
+  }
+}
+
+/** Doubles the concurrency whenever no server has responded for a while. */
+async function raiseConcurrencyWhenIdle(
+  limit: LimitFunction,
+  finished: AbortSignal,
+): Promise<void> {
+  let responses = 0;
+  const count = () => void (responses += 1);
+  for (const channel of RESPONSE_CHANNELS) subscribe(channel, count);
+  while (!finished.aborted) {
+    const before = responses;
+    await sleepInSteps(IDLE_MS, finished);
+    if (responses === before) limit.concurrency *= 2;
+  }
+  for (const channel of RESPONSE_CHANNELS) unsubscribe(channel, count);
+}
+
+async function sleepInSteps(milliseconds: number, finished: AbortSignal): Promise<void> {
+  for (let step = 0; step < SLEEP_STEPS && !finished.aborted; step += 1) {
+    await delay(milliseconds / SLEEP_STEPS, undefined, { signal: finished }).catch(() => undefined);
+  }
+}
+
+async function queryClusterStatus(
+  cli: Cli,
+  cluster: ClusterConfig,
+  timeoutSeconds: number,
+): Promise<StatusResult> {
+  const { context } = cli;
+  throwIfCancelled(context.signal);
+  const timeout = new AbortController();
+  const answered = new AbortController();
+  const failOnTimeout = async (): Promise<never> => {
+    await sleepInSteps(timeoutSeconds * 1000, answered.signal);
+    timeout.abort();
+    const message = `Cluster "${cluster.name}" did not respond within ${timeoutSeconds} s.`;
+    throw cliErrors.noAnswer({ message });
+  };
+  const signal = AbortSignal.any([context.signal, timeout.signal]);
+  try {
+    const resolvedCluster = await resolveClusterSecrets(cli, cluster, { ask: false });
+    const operations = await cli.operations();
+    const request = operations.status(
+      { cluster: resolvedCluster },
+      { ...context, progress: () => undefined, signal },
+    );
+    return { status: await Promise.race([request, failOnTimeout()]) };
+  } catch (error) {
+    throwIfCancelled(context.signal);
+    const { detail, ...info } = toErrorInfo(error);
+    if (detail !== undefined) context.log.debug(detail);
+    return { error: info };
+  } finally {
+    answered.abort();
+  }
+}

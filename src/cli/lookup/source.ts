@@ -1,0 +1,267 @@
+import { realpath, stat } from 'node:fs/promises';
+import { basename, dirname, isAbsolute, relative, resolve } from 'node:path';
+import type { Command } from 'commander';
+import { defined } from '../../core/util/defined';
+import type { SourceRef } from '../../app/createClusterParts';
+import { readKeyFile } from '../../app/config/resolvedCluster';
+import { STDIN } from '../../app/stdin';
+import { configErrors } from '../../core/config/configErrors';
+import { isRemote, parseCopyAddress, splitAddress } from '../../core/copies/copyAddress';
+import type { ClusterConfig } from '../../core/config/parse';
+import { coreErrors } from '../../core/errors';
+import type { DecryptionSecrets } from '../../core/ports';
+import { listBackups, tryFindBackup } from './vaultBackups';
+import type { FoundBackup } from './vaultBackups';
+import type { Cli } from '../cli';
+import { cliErrors } from '../cliErrors';
+import { configuredVaults } from '../configuration';
+import { hostedHint } from './hostedBackups';
+import { promptLine } from '../terminal/prompt';
+import { readSecretVariable, resolveDecryptionSecrets } from '../secrets';
+import type { EncryptionKind } from '../services';
+
+/** The backup or file that a FILE|BACKUP argument refers to. */
+export interface ResolvedSource {
+  ref: SourceRef;
+  /** The backup's file name, or the path as given. */
+  name: string;
+  /** The absolute path of the file. */
+  path: string;
+  backup?: FoundBackup;
+}
+
+/** The options for opening encrypted backups. */
+export interface DecryptionOptions {
+  passphraseEnv?: string;
+  privateKey?: string;
+}
+
+/**
+ * Resolves a FILE|BACKUP argument. `-` is standard input. A text with a path separator is a file. Any other text is a
+ * backup, or else a file in the current folder. A name that matches both is refused, because restoring the wrong one
+ * can't be undone. A path to a file in a vault resolves to that backup, with its manifest.
+ *
+ * @throws `core.unknownBackup`, `cli.ambiguousBackup`, `cli.ambiguousSource`, `config.unreadable`
+ */
+export async function resolveSource(cli: Cli, text: string): Promise<ResolvedSource> {
+  if (text === STDIN)
+    return { ref: { kind: 'file', path: STDIN }, name: 'standard input', path: STDIN };
+  if (isRemote(text)) return findCopySource(cli, text);
+  const path = resolve(cli.terminal.cwd, text);
+  const isPath = /[/\\]/.test(text);
+  const realPath = await realFilePath(path);
+  if (isPath) {
+    if (realPath === undefined) {
+      const copyAddress = parseCopyAddress(text);
+      throw configErrors.unreadable({
+        message: `The file ${text} can't be read.`,
+        next: `Check that the file exists and that you may read it.${typeof copyAddress === 'string' ? ` If it is a copy at another location: ${copyAddress}.` : ''}`,
+      });
+    }
+    const backupAtPath = await findBackupAtPath(cli, realPath);
+    return backupAtPath === undefined ? fileSource(text, path) : backupSource(backupAtPath);
+  }
+  let found: FoundBackup | undefined;
+  try {
+    found = await tryFindBackup(cli, text, { adopt: realPath === undefined });
+  } catch (error) {
+    // Without a configuration there is no vault, so the text can only be a file.
+    if (realPath === undefined || !isNoConfigurationError(error)) throw error;
+  }
+  if (realPath === undefined) {
+    if (found !== undefined) return backupSource(found);
+    const hint = await hostedHint(cli);
+    throw configErrors.unreadable({
+      message: `There is no backup or file "${text}".`,
+      next: [
+        'To see the backups, run "cluster-backup list". Use the ID or file name of a backup, or the path of a file.',
+        ...(hint === undefined ? [] : [hint]),
+      ].join(' '),
+    });
+  }
+  if (found === undefined) return fileSource(text, path);
+  if ((await realFilePath(found.backup.path)) === realPath) return backupSource(found);
+  throw cliErrors.ambiguousSource({
+    message: `"${text}" matches a file in this folder and also backup ${found.backup.manifest.id} of ${found.vault}.`,
+  });
+}
+
+/**
+ * Gets the secrets that open a source: from `--passphrase-env`, else from the configuration of its cluster, else from a
+ * prompt.
+ *
+ * @throws `config.secretMissing`, `cli.variableMissing`, `config.unreadable`
+ */
+export async function resolveSourceDecryption(
+  cli: Cli,
+  source: ResolvedSource,
+  options: DecryptionOptions,
+): Promise<DecryptionSecrets> {
+  const givenPassphrase =
+    options.passphraseEnv === undefined
+      ? undefined
+      : readSecretVariable(cli, options.passphraseEnv, '--passphrase-env');
+  const kind =
+    source.backup?.backup.manifest.encryption.kind ??
+    (source.path === STDIN
+      ? encryptionKindFromOptions(options)
+      : await cli.services.detectEncryption(source.path));
+  if (kind === 'none') return {};
+  if (options.privateKey !== undefined) {
+    const key = await readKeyFile(resolve(cli.terminal.cwd, options.privateKey));
+    return { privateKeys: [key], ...defined({ keyPassphrase: givenPassphrase }) };
+  }
+  if (kind === 'passphrase' && givenPassphrase !== undefined)
+    return { passphrase: givenPassphrase };
+  const cluster = await findClusterOfSource(cli, source);
+  const configured = cluster === undefined ? {} : await resolveDecryptionSecrets(cli, cluster);
+  if (kind === 'openpgp') {
+    if (configured.privateKeys === undefined && givenPassphrase === undefined)
+      throw missingKeyError(source);
+    // gpg can encrypt for a key and a passphrase at once.
+    return givenPassphrase === undefined
+      ? configured
+      : { ...configured, passphrase: givenPassphrase, keyPassphrase: givenPassphrase };
+  }
+  if (configured.passphrase !== undefined) return configured;
+  const passphrase = cli.interactive
+    ? await promptLine(cli.terminal, `Passphrase of ${source.name}: `, {
+        hidden: true,
+        signal: cli.context.signal,
+      })
+    : undefined;
+  if (!passphrase) {
+    throw coreErrors.needsPassphrase({
+      message: `${source.name} is encrypted, and no passphrase was given.`,
+      next: 'Put the passphrase into an environment variable and name it with --passphrase-env.',
+    });
+  }
+  cli.out.maskSecret(passphrase);
+  return { passphrase };
+}
+
+/** Standard input can only be read once, so its encryption is inferred from the options until it is opened. */
+function encryptionKindFromOptions({
+  privateKey,
+  passphraseEnv,
+}: DecryptionOptions): EncryptionKind {
+  if (privateKey !== undefined) return 'openpgp';
+  return passphraseEnv === undefined ? 'none' : 'passphrase';
+}
+
+/** @throws `core.unknownBackup`, or the error of an unreadable location */
+async function findCopySource(cli: Cli, text: string): Promise<ResolvedSource> {
+  const { address, cluster, file } = splitAddress(text) ?? { address: text, cluster: '', file: '' };
+  const vault = await cli.services.openVault(address, cli.context.log);
+  const backup =
+    cluster === '' ? undefined : (await vault.list(cluster)).find(({ path }) => path === text);
+  if (backup !== undefined) return backupSource({ vault: address, backup });
+  throw coreErrors.unknownBackup({
+    message: `There is no copy of a backup ${file === '' ? 'at' : 'named'} ${text}.`,
+    next: 'To see the copies and their addresses, run "cluster-backup list --at ADDRESS".',
+  });
+}
+
+function missingKeyError(source: ResolvedSource) {
+  return coreErrors.needsKey({
+    message: `${source.name} is encrypted for OpenPGP keys, and no private key was given.`,
+    next: 'Add --private-key with the private key file of a recipient.',
+  });
+}
+
+function fileSource(name: string, path: string): ResolvedSource {
+  return { ref: { kind: 'file', path }, name, path };
+}
+
+export function backupSource(found: FoundBackup): ResolvedSource {
+  const { backup, vault } = found;
+  return {
+    ref: { kind: 'backup', vault, id: backup.manifest.id },
+    name: backup.manifest.file,
+    path: backup.path,
+    backup: found,
+  };
+}
+
+/** Finds the backup that is stored at this path. A missing configuration is not an error, because a file needs none. */
+async function findBackupAtPath(cli: Cli, realPath: string): Promise<FoundBackup | undefined> {
+  try {
+    const { found } = await listBackups(cli, { adopt: false });
+    for (const candidate of found) {
+      if (candidate.backup.manifest.file !== basename(realPath)) continue;
+      if ((await realFilePath(candidate.backup.path)) === realPath) return candidate;
+    }
+  } catch (error) {
+    if (!isUsageError(error)) throw error;
+    cli.context.log.info(`The configuration was not used: ${error.message}`);
+  }
+  return undefined;
+}
+
+/** Finds a source's cluster in the configuration: by its manifest, or by the cluster folder that contains the file. */
+export async function findClusterOfSource(
+  cli: Cli,
+  source: ResolvedSource,
+): Promise<ClusterConfig | undefined> {
+  try {
+    const vaults = configuredVaults(await cli.configuration());
+    const { backup } = source;
+    if (backup !== undefined) {
+      const { cluster } = backup.backup.manifest;
+      // A copy is in none of the vaults.
+      const { clusters } =
+        vaults.find((v) => v.folder === backup.vault) ?? (await cli.configuration());
+      return clusters.find((c) => c.name === cluster);
+    }
+    const realPath = (await realFilePath(source.path)) ?? source.path;
+    for (const { folder, clusters } of vaults) {
+      const relativePath = relative(await realpath(folder).catch(() => folder), realPath);
+      if (relativePath.startsWith('..') || isAbsolute(relativePath)) continue;
+      return clusters.find((c) => c.name === dirname(relativePath));
+    }
+  } catch (error) {
+    if (!isUsageError(error)) throw error;
+  }
+  return undefined;
+}
+
+/** Returns the real path of a regular file, or undefined if there is no such file. */
+async function realFilePath(path: string): Promise<string | undefined> {
+  try {
+    return (await stat(path)).isFile() ? await realpath(path) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function isNoConfigurationError(error: unknown): boolean {
+  return error instanceof Error && 'code' in error && error.code === 'cli.noConfiguration';
+}
+
+function isUsageError(error: unknown): error is Error {
+  return error instanceof Error && 'category' in error && error.category === 'usage';
+}
+
+export const SOURCE_HELP =
+  'a backup (ID, at least 6 characters of its start or end, or file name), the path of a file, or - for standard input';
+
+/** Adds the options for commands that may open encrypted backups. */
+export function withDecryptionOptions(command: Command): Command {
+  return command
+    .option('--passphrase-env <name>', 'environment variable with the passphrase')
+    .option(
+      '--private-key <file>',
+      'file with the OpenPGP private key; --passphrase-env is then the passphrase of the key',
+    );
+}
+
+/** A source in the `--json` output. Fields may be added, never changed. */
+export interface SourceDocument {
+  name: string;
+  path: string;
+  backupId?: string;
+}
+
+export function sourceDocument({ name, path, backup }: ResolvedSource): SourceDocument {
+  return { name, path, ...defined({ backupId: backup?.backup.manifest.id }) };
+}

@@ -1,0 +1,70 @@
+import { CommanderError } from 'commander';
+import { toErrorInfo } from '../core/errors';
+import { createCli } from './cli';
+import type { Cli } from './cli';
+import { cliErrors, exitCodeOf, EXIT } from './cliErrors';
+import { Output } from './terminal/output';
+import { createProgram } from './program';
+import type { Services } from './services';
+import type { Terminal } from './terminal/terminal';
+
+/**
+ * Runs one invocation of the command line, and returns its exit code. This is the only place that prints errors.
+ *
+ * @param argv without program and script
+ * @param signal aborted when the user cancels
+ */
+export async function runCli(
+  argv: readonly string[],
+  terminal: Terminal,
+  services: Services,
+  signal: AbortSignal,
+): Promise<number> {
+  let cli: Cli | undefined;
+  const program = createProgram({
+    cli: (global) => (cli = createCli(terminal, services, global, signal)),
+    writeOut: (text) => void terminal.stdout.write(text),
+    writeErr: (text) => {
+      if (!outputOptions(argv).json) terminal.stderr.write(text);
+    },
+  });
+  try {
+    await program.parseAsync(argv, { from: 'user' });
+    return cli?.outcome.exit ?? EXIT.done;
+  } catch (error) {
+    const code = exitCodeOf(error);
+    if (code === EXIT.done) return code;
+    // If parsing failed, there are no options, so the output options are taken directly from argv.
+    const out = cli?.out ?? new Output(terminal, outputOptions(argv));
+    out.clearProgress();
+    out.error(toErrorInfo(error instanceof CommanderError ? usageError(error, argv) : error));
+    return code;
+  } finally {
+    cli?.out.clearProgress();
+  }
+}
+
+function usageError(error: CommanderError, argv: readonly string[]) {
+  const command = argv.find((a) => !a.startsWith('-'));
+  const noCommand = error.code === 'commander.help';
+  const isKnownCommand =
+    !noCommand && error.code !== 'commander.unknownCommand' && command !== undefined;
+  return cliErrors.usage({
+    message: noCommand
+      ? 'No command was given.'
+      : toSentence(error.message.replace(/^error: /, '')),
+    next: `Run "cluster-backup ${isKnownCommand ? `${command} ` : ''}--help".`,
+  });
+}
+
+function toSentence(text: string): string {
+  const flat = text.replace(/\s*\n\s*/g, ' ').trim();
+  const upper = flat.charAt(0).toUpperCase() + flat.slice(1);
+  return /[.?!)]$/.test(upper) ? upper : `${upper}.`;
+}
+
+function outputOptions(argv: readonly string[]) {
+  const end = argv.indexOf('--');
+  const options = new Set(end < 0 ? argv : argv.slice(0, end));
+  return { json: options.has('--json'), quiet: false, verbose: false };
+}

@@ -1,0 +1,187 @@
+import { defined } from '../../core/util/defined';
+import type { ErrorInfo } from '../../core/errors';
+import type { Log, ProgressUpdate } from '../../core/ports';
+import { redact } from '../../core/util/redact';
+import type { Terminal } from './terminal';
+import { TerminalProgress } from './terminalProgress';
+import { printable } from '../../text/escape';
+import type { Sheet } from '../../core/sheet';
+import { renderResult, renderSheet } from './renderSheet';
+
+export interface OutputOptions {
+  /** Prints one JSON document to stdout, and JSON lines to stderr. */
+  json: boolean;
+  /** Prints only results and errors. */
+  quiet: boolean;
+  /** Also prints the log and the details of errors. */
+  verbose: boolean;
+}
+
+/**
+ * Prints all output of a command. Results go to stdout, everything else to stderr. Secrets that were used are masked in
+ * both.
+ */
+export class Output {
+  private readonly secrets = new Set<string>();
+  private readonly progressBar: TerminalProgress | undefined;
+  private readonly colour: boolean;
+
+  constructor(
+    private readonly terminal: Terminal,
+    readonly options: OutputOptions,
+  ) {
+    const { env, isTerminal } = terminal;
+    const isCapableTerminal = isTerminal.stderr && env.TERM !== 'dumb';
+    this.colour = isCapableTerminal && !env.NO_COLOR && !options.json;
+    if (isCapableTerminal && !options.json && !options.quiet) {
+      this.progressBar = new TerminalProgress({
+        write: (text) => void terminal.stderr.write(text),
+        columns: () => terminal.columns(),
+        now: () => performance.now(),
+      });
+    }
+  }
+
+  /** Masks this value in all later output. */
+  maskSecret(secret: string): void {
+    this.secrets.add(secret);
+  }
+
+  /** Prints a result as text. Does nothing with --json. */
+  text(text: string): void {
+    if (!this.options.json) this.write(this.terminal.stdout, printable(this.mask(text)));
+  }
+
+  /** Prints a sheet or a part of one. Does nothing with --json. */
+  sheet(sheet: Partial<Sheet>, now = new Date()): void {
+    if (!this.options.json) this.text(this.sheetText(sheet, now));
+  }
+
+  /** Prints a command's result as one line, and its remarks. Does nothing with --json. */
+  result(sheet: Sheet): void {
+    const { lines, remarks } = renderResult(sheet);
+    this.text(`${lines.join('\n')}\n`);
+    for (const remark of remarks) this.note(remark);
+  }
+
+  /** Renders a sheet at the terminal's width. Secrets are masked first, because wrapping could split them. */
+  sheetText(sheet: Partial<Sheet>, now = new Date()): string {
+    const width = this.terminal.isTerminal.stdout ? this.terminal.columns() : Infinity;
+    const masked = this.secrets.size === 0 ? sheet : (JSON.parse(this.maskedJson(sheet)) as Sheet);
+    return renderSheet(masked, { width, now });
+  }
+
+  /** Prints a result unchanged, without masking. */
+  raw(text: string | Uint8Array): void {
+    this.write(this.terminal.stdout, text);
+  }
+
+  /** Prints a result as JSON. Does nothing without --json. */
+  document(value: unknown): void {
+    if (this.options.json) this.write(this.terminal.stdout, `${this.maskedJson(value)}\n`);
+  }
+
+  private maskedJson(value: unknown): string {
+    return JSON.stringify(value, (_, v: unknown) => (typeof v === 'string' ? this.mask(v) : v), 2);
+  }
+
+  /** Prints a side note to stderr. Does nothing with --json or --quiet. */
+  note(text: string): void {
+    if (this.options.json || this.options.quiet) return;
+    this.write(this.terminal.stderr, `${printable(this.mask(text))}\n`);
+  }
+
+  warn(message: string): void {
+    if (!this.options.quiet) this.alert(message);
+  }
+
+  /** Prints a warning even with --quiet, because it affects how far the result can be trusted. */
+  alert(message: string): void {
+    if (this.options.json) this.writeJsonLine({ type: 'warning', message: this.mask(message) });
+    else this.message('Warning:', 33, message);
+  }
+
+  /** Prints a timestamped line, for a command whose main output is a log, such as the agent. */
+  logEntry(at: Date, level: keyof Log, message: string): void {
+    const { json, quiet, verbose } = this.options;
+    if (level === 'debug' ? !verbose : level === 'info' && quiet) return;
+    const time = at.toISOString();
+    if (json) this.writeJsonLine({ type: 'log', at: time, level, message: this.mask(message) });
+    else {
+      const flat = this.sanitize(message).replace(/\s*\n\s*/g, ' ');
+      this.write(this.terminal.stderr, `${time} ${level.padEnd(5)} ${flat}\n`);
+    }
+  }
+
+  /** Prints an error's message, its code in brackets, and what to do next. */
+  error(info: ErrorInfo): void {
+    const detail = this.options.verbose ? info.detail : undefined;
+    if (this.options.json) {
+      const { code, category } = info;
+      const message = this.mask(info.message);
+      const next = this.mask(info.next);
+      this.writeJsonLine({
+        type: 'error',
+        code,
+        category,
+        message,
+        next,
+        ...defined({ detail: detail && this.mask(detail) }),
+      });
+      return;
+    }
+    this.message('Error:', 31, `${info.message} [${info.code}]`);
+    if (info.next !== '') this.write(this.terminal.stderr, `Next: ${this.sanitize(info.next)}\n`);
+    if (detail !== undefined) this.write(this.terminal.stderr, `${this.sanitize(detail)}\n`);
+  }
+
+  readonly progress = (update: ProgressUpdate): void => {
+    this.progressBar?.update({ ...update, phase: this.sanitize(update.phase) });
+  };
+
+  /**
+   * The log for operations. Errors are only shown with --verbose, because the error that ends the command is printed
+   * anyway.
+   */
+  readonly log: Log = {
+    debug: (message) => this.logIfVerbose('debug', message),
+    info: (message) => this.logIfVerbose('info', message),
+    warn: (message) =>
+      this.options.verbose ? this.logIfVerbose('warn', message) : this.warn(message),
+    error: (message) => this.logIfVerbose('error', message),
+  };
+
+  /** Removes the progress line. */
+  clearProgress(): void {
+    this.progressBar?.clear();
+  }
+
+  private logIfVerbose(level: keyof Log, message: string): void {
+    if (!this.options.verbose) return;
+    const masked = this.mask(message);
+    if (this.options.json) this.writeJsonLine({ type: 'log', level, message: masked });
+    else this.write(this.terminal.stderr, `${level}: ${printable(masked)}\n`);
+  }
+
+  private message(head: string, colour: number, text: string): void {
+    const shown = this.colour ? `\x1b[${colour}m${head}\x1b[0m` : head;
+    this.write(this.terminal.stderr, `${shown} ${this.sanitize(text)}\n`);
+  }
+
+  private writeJsonLine(value: unknown): void {
+    this.write(this.terminal.stderr, `${JSON.stringify(value)}\n`);
+  }
+
+  private write(stream: Terminal['stdout'], text: string | Uint8Array): void {
+    this.progressBar?.clear();
+    stream.write(text);
+  }
+
+  private sanitize(text: string): string {
+    return printable(this.mask(text));
+  }
+
+  private mask(text: string): string {
+    return redact(text, this.secrets);
+  }
+}

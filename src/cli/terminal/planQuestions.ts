@@ -1,0 +1,44 @@
+import type { PlanLine } from '../../core/plan';
+import { firstOpenQuestion } from '../../core/backupQuestions';
+import type { Cli } from '../cli';
+import { planNotices } from '../../sheets/planLines';
+import { promptLine } from './prompt';
+
+type Answers = Readonly<Record<string, string>>;
+
+/**
+ * Prompts for the answers to a plan's blockers, and plans again after each answer. An empty answer leaves the blocker
+ * unresolved, so the plan is refused as it would be in a script.
+ */
+export async function askPlanQuestions<P extends { items: readonly PlanLine[] }>(
+  cli: Cli,
+  initialPlan: P,
+  initialAnswers: Answers,
+  replan: (answers: Answers) => Promise<P>,
+): Promise<{ plan: P; answers: Answers }> {
+  let plan = initialPlan;
+  let answers = initialAnswers;
+  while (cli.interactive) {
+    const unanswered = firstOpenQuestion(
+      plan.items.filter(({ severity }) => severity === 'blocker'),
+      answers,
+    );
+    if (unanswered === undefined) break;
+    const { title, options = [], value, answer } = unanswered.question;
+    const optionLines = options.map((option) => `  ${option.value}: ${option.label}\n`).join('');
+    const proposed = value ?? options[0]?.value;
+    const example = proposed === undefined ? '' : ` (e.g. ${proposed})`;
+    cli.out.clearProgress();
+    cli.out.note(
+      `\n${cli.out.sheetText({ notices: planNotices([unanswered.line]) })}${optionLines}`.trimEnd(),
+    );
+    const text = await promptLine(cli.terminal, `${title}${example}, or press Enter to skip: `, {
+      hidden: false,
+      signal: cli.context.signal,
+    });
+    if (!text?.trim()) break;
+    answers = { ...answers, [answer]: text.trim() };
+    plan = await replan(answers);
+  }
+  return { plan, answers };
+}

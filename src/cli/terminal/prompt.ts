@@ -1,0 +1,80 @@
+import { createInterface } from 'node:readline';
+import { Writable } from 'node:stream';
+import { coreErrors, throwIfCancelled } from '../../core/errors';
+import type { Cli } from '../cli';
+import { cliErrors } from '../cliErrors';
+import type { Terminal } from './terminal';
+import { printable } from '../../text/escape';
+
+/**
+ * Prompts for one line. Returns undefined if the input ends without an answer.
+ *
+ * @param options.hidden does not echo the answer
+ * @throws `core.cancelled` on Ctrl-C and when the signal is aborted
+ */
+export async function promptLine(
+  terminal: Terminal,
+  question: string,
+  options: { hidden: boolean; signal: AbortSignal },
+): Promise<string | undefined> {
+  const { hidden, signal } = options;
+  throwIfCancelled(signal);
+  const { stderr } = terminal;
+  // readline echoes the answer to its output, so a hidden prompt discards that output.
+  const discard = new Writable({ write: (_chunk, _encoding, done) => done() });
+  const lines = createInterface({
+    input: terminal.stdin(),
+    output: hidden ? discard : stderr,
+    terminal: true,
+    historySize: 0,
+  });
+  // Prints the question only now: until readline controls the terminal, the terminal itself echoes what is typed.
+  if (hidden) stderr.write(printable(question));
+  else {
+    lines.setPrompt(printable(question));
+    lines.prompt();
+  }
+  try {
+    return await new Promise<string | undefined>((resolve, reject) => {
+      const cancel = () => reject(coreErrors.cancelled({ message: 'Cancelled.' }));
+      signal.addEventListener('abort', cancel, { once: true });
+      lines.once('SIGINT', cancel);
+      lines.once('line', resolve);
+      lines.once('close', () => resolve(undefined));
+    });
+  } finally {
+    lines.close();
+    if (hidden) stderr.write('\n');
+  }
+}
+
+/**
+ * Requires --yes if the user can't be prompted. Call this before anything is read or changed.
+ *
+ * @throws `cli.confirmationNeeded`
+ */
+export function assertCanConfirm(cli: Cli, yes: boolean | undefined, action: string): void {
+  if (yes || cli.interactive) return;
+  throw cliErrors.confirmationNeeded({ message: `${action} needs your confirmation.` });
+}
+
+/**
+ * Asks the user to type a word, unless --yes was given.
+ *
+ * @throws `cli.notConfirmed` for any other input
+ */
+export async function confirmByTyping(
+  cli: Cli,
+  yes: boolean | undefined,
+  question: string,
+  word: string,
+): Promise<void> {
+  if (yes) return;
+  cli.out.clearProgress();
+  const answer = await promptLine(cli.terminal, question, {
+    hidden: false,
+    signal: cli.context.signal,
+  });
+  if (answer?.trim() === word) return;
+  throw cliErrors.notConfirmed({ message: `Your input was not "${word}".` });
+}

@@ -1,0 +1,115 @@
+import { errorTable } from '../errors';
+import type { Failure, ClusterNotifier } from './clusterNotifier';
+import type { AgentCluster } from './ports';
+
+/** An unreadable entry is reported only after this time, because someone may still be editing it. */
+const EDIT_GRACE_MS = 30_000;
+
+/** Tracks what blocks the agent for a cluster: its entry can't be read, or its backups can't be listed. */
+export class ClusterProblem {
+  /** Why the last listing of the backups failed. */
+  listError: Failure | undefined;
+  /** Since when the entry has been unreadable, in milliseconds since 1970. */
+  private unreadSince: number | undefined;
+
+  /** @param isOnce reports immediately, because there is no later check */
+  constructor(
+    private readonly notices: ClusterNotifier,
+    private readonly isOnce: boolean,
+  ) {}
+
+  of({ problem, unreachable }: AgentCluster): Failure | undefined {
+    return problem ?? unreachable ?? this.listError;
+  }
+
+  report(cluster: AgentCluster, now: number): void {
+    if (cluster.problem === undefined) this.unreadSince = undefined;
+    // The clock may have been set back.
+    else this.unreadSince = Math.min(this.unreadSince ?? now, now);
+    const problem = this.of(cluster);
+    const isStorageDown = (cluster.unreachable ?? this.listError) !== undefined;
+    if (problem === undefined) this.notices.unblocked();
+    else if (this.isOnce || isStorageDown || this.dueAt(now) === Infinity)
+      this.notices.blocked(problem);
+  }
+
+  /**
+   * Returns when to report an unreadable entry, in milliseconds since 1970. Infinity if there is none, or that time has
+   * passed.
+   */
+  dueAt(now: number): number {
+    const at = this.unreadSince === undefined ? -Infinity : this.unreadSince + EDIT_GRACE_MS;
+    return at > now ? at : Infinity;
+  }
+}
+
+/** Errors of the agent itself, apart from those of its backups and verifications. */
+export const agentErrors = errorTable('agent', {
+  /**
+   * A hook's program exited with a code other than 0, or was ended by a signal. If it is a `before` hook, no backup was
+   * made.
+   */
+  hookFailed: {
+    category: 'failed',
+    next: 'Check its output in the log, and run it by hand.',
+  },
+  /**
+   * A hook took longer than its `timeout` and was ended with its child processes, or a webhook did not respond in time.
+   */
+  hookTimeout: {
+    category: 'failed',
+    next: 'Find out what it is waiting for, or increase "timeout".',
+  },
+  /** A hook's program does not exist or can't be run. */
+  hookNotStarted: {
+    category: 'failed',
+    next: 'Correct the path in "command", and make sure that this user may run it. A script needs its interpreter in the first line.',
+  },
+  /**
+   * A webhook was unreachable, was not trusted, or returned a status other than 2xx. Redirects are not followed. The
+   * message shows only the origin of the address.
+   */
+  webhookFailed: {
+    category: 'failed',
+    next: 'Check the address in "webhook" and the network. For your own CA, set NODE_EXTRA_CA_CERTS=FILE in the environment.',
+  },
+  /** Another program listens on the address of `--listen`, perhaps another agent. */
+  addressInUse: {
+    category: 'failed',
+    next: 'Another agent may already be running here. Choose another address with --listen HOST:PORT, or turn it off with --no-listen.',
+  },
+  /** The address of `--listen` does not belong to this machine, or this user may not use the port. */
+  notListening: {
+    category: 'failed',
+    next: 'Choose an address of this machine with --listen HOST:PORT, or turn it off with --no-listen.',
+  },
+  /**
+   * A vault did not respond for half a minute, as with a dead share, or a vault or a platform did not list its backups
+   * within a minute. No work is started there until it responds.
+   */
+  vaultSilent: {
+    category: 'failed',
+    next: 'Check that the disk or share is mounted and responds. The agent then continues automatically.',
+  },
+  /**
+   * The program of a running agent was deleted, e.g. by an update of the extension. The agent keeps running from
+   * memory, but can't be restarted from that path.
+   */
+  programGone: {
+    category: 'failed',
+    next: 'Print the service definition again with the new version ("cluster-backup agent unit"), then restart the service.',
+  },
+  /**
+   * A scheduled backup, a prune or a verification made no progress for 15 minutes and was cancelled. If it still does
+   * not end, nothing else is started for its cluster until it does.
+   */
+  runSilent: {
+    category: 'failed',
+    next: 'Check that the cluster and the vault respond. The agent will try again.',
+  },
+  /**
+   * Work that was due for `agent --once` is not done: it failed, the cluster's entry can't be read, a secret is
+   * missing, or another run had the cluster's lock. The message names each case.
+   */
+  runsFailed: { category: 'failed', next: 'The messages above show the reason and what to do.' },
+});

@@ -1,0 +1,323 @@
+import { defined } from '../util/defined';
+import { toErrorInfo } from '../errors';
+import type { ErrorInfo } from '../errors';
+import { missingObjectsText } from '../model';
+import type { Verification } from '../model';
+import { locationsWithoutNewest } from '../policy/copyDue';
+import type { PolicyBackup } from '../policy/policyBackup';
+import { rehearsalState } from '../policy/rehearsalDue';
+import type { VerifySchedule } from '../schedule/verificationDue';
+import type { BackupDue } from '../schedule/backupDue';
+import { runBackupWithHooks, runHooksAfter, failureOf, PruneScheduler, RunHistory } from './runs';
+import { backupMetricsOf } from './clusterMetrics';
+import { NextBackup } from './nextBackup';
+import { ClusterNotifier } from './clusterNotifier';
+import type { ClusterNotice } from './clusterNotifier';
+import type { RunSlot, RunSlots } from './runSlots';
+import type { AgentCluster, AgentClusterState, AgentEvent, AgentParts } from './ports';
+import { ClusterProblem } from './clusterProblem';
+import { StallGuard } from './stallGuard';
+
+/** The minimum time between two turns, which prevents a busy loop. */
+const MIN_TURN_GAP_MS = 100;
+
+/** `soft` cancels the agent's work. `hard` also cancels what runs after that work, such as hooks. */
+export interface StopSignals {
+  soft: AbortSignal;
+  hard: AbortSignal;
+}
+
+/** What the agent provides to each runner. */
+export interface RunnerParts {
+  slots: RunSlots;
+  notify: (cluster: AgentCluster, event: AgentEvent) => void;
+  /** Only one backup is attempted, even if another becomes due. */
+  isOnce: boolean;
+  /** How long a run may make no progress. */
+  stallTimeoutMs: number;
+}
+
+/** Does the agent's work for one cluster in sequence: backups, a prune after each, and notifications. */
+export class ClusterRunner {
+  /** A turn is running, so no other may start. */
+  isBusy = false;
+  /** The backups are being listed, so `backups` may be outdated. */
+  isListing = false;
+  /** A backup is running or waiting for a slot. */
+  private isBackingUp = false;
+  /** The latest time for the next turn, in milliseconds since 1970. */
+  wakeAt = -Infinity;
+  backups: readonly PolicyBackup[] = [];
+  readonly notices: ClusterNotifier;
+  private readonly next: NextBackup;
+  private readonly prunes: PruneScheduler;
+  private readonly stallGuard: StallGuard;
+  /** Verifications have their own guard, so that a stalled one blocks nothing else. */
+  readonly verifyStallGuard: StallGuard;
+  private readonly record = new RunHistory();
+  private readonly problem: ClusterProblem;
+
+  constructor(
+    public cluster: AgentCluster,
+    private readonly parts: AgentParts,
+    private readonly agent: RunnerParts,
+  ) {
+    this.next = new NextBackup(agent.isOnce);
+    this.notices = new ClusterNotifier(cluster.name, (notice) =>
+      agent.notify(this.cluster, this.eventOf(notice)),
+    );
+    this.problem = new ClusterProblem(this.notices, agent.isOnce);
+    this.stallGuard = new StallGuard(parts.clock, agent.stallTimeoutMs);
+    this.verifyStallGuard = new StallGuard(parts.clock, agent.stallTimeoutMs);
+    this.prunes = new PruneScheduler(parts, this.notices, this.stallGuard);
+  }
+
+  /** Lists the cluster's backups and does what is due. Never throws. */
+  async turn(stops: StopSignals): Promise<void> {
+    this.isBusy = true;
+    try {
+      await this.listBackups();
+      this.problem.report(this.cluster, this.now());
+      this.isBackingUp = this.isDueNow();
+      if (this.isBackingUp || this.isPruneDue()) {
+        await this.agent.slots.take((slot) => this.runDueWork(stops, slot));
+      }
+      const due = this.due();
+      // Don't report a missed backup that is about to be made.
+      if (due?.missedSince !== undefined && !this.isDueNow())
+        this.notices.missed(due.schedule, due.missedSince);
+    } catch (error) {
+      this.parts.log.error(`${this.cluster.name}: ${toErrorInfo(error).message}`);
+    } finally {
+      this.isBackingUp = false;
+      this.isBusy = false;
+      this.wakeAt = this.nextTurn();
+    }
+  }
+
+  /** How often the backups are verified; undefined means never. */
+  get verifySchedule(): VerifySchedule | undefined {
+    return this.canWork ? this.cluster.policy.verify : undefined;
+  }
+
+  /** Whether the newest backup is missing at a location that it should be copied to. */
+  lacksCopyAt(to: string): boolean {
+    const target = this.cluster.policy.copies?.filter((copy) => copy.to === to);
+    const now = this.parts.clock.now();
+    return this.canWork && locationsWithoutNewest(target, this.backups, now).length > 0;
+  }
+
+  /** The backup whose restore is due for a rehearsal. */
+  get backupToRehearse(): PolicyBackup | undefined {
+    const state = rehearsalState(this.cluster.policy.drill, this.backups, this.parts.clock.now());
+    return this.canWork && state?.isDue === true ? state.newest : undefined;
+  }
+
+  /** Called during a turn. Reports a backup as missed if it is still running at the next scheduled time. */
+  watch(): void {
+    this.problem.report(this.cluster, this.now());
+    if (!this.isBackingUp) return;
+    const due = this.due();
+    if (due?.missedSince === undefined || due.since <= due.missedSince) return;
+    this.notices.missed(due.schedule, due.missedSince);
+  }
+
+  /** Returns when to call `watch` next, in milliseconds since 1970. */
+  watchAt(): number {
+    return Math.min(this.due()?.next.getTime() ?? Infinity, this.problem.dueAt(this.now()));
+  }
+
+  /** Applies the result of a verification without listing the vault again. */
+  applyVerification(id: string, { result, at }: Verification): void {
+    const checked = Date.parse(at);
+    const before = this.backups.find((backup) => backup.id === id);
+    this.backups = this.backups.map((b) => (b.id === id ? { ...b, check: result, checked } : b));
+    this.notices.backupsListed(this.backups);
+    if (before?.check === result) return;
+    // The new result may unblock pruning.
+    this.prunes.request();
+    this.wakeAt = this.nextTurn();
+  }
+
+  state(checking: { since: number } | undefined): AgentClusterState {
+    const { key, name } = this.cluster;
+    const check = checking && { running: { kind: 'check' as const, ...checking } };
+    const next = this.nextBackup();
+    const { failure, isBackingUp: running } = this.record;
+    const problem = this.problem.of(this.cluster);
+    const { locked } = this.prunes;
+    return {
+      key,
+      name,
+      ...check,
+      ...defined({ problem, locked }),
+      ...this.record.state(),
+      ...defined({ next }),
+      pruned: this.prunes.removed,
+      ...backupMetricsOf(this.cluster, this.backups, this.parts.clock.now(), {
+        running,
+        ...defined({ failure, problem }),
+      }),
+    };
+  }
+
+  private async listBackups(): Promise<void> {
+    const before = this.problem.listError;
+    this.isListing = true;
+    try {
+      this.backups = await this.parts.work.backups(this.cluster);
+      this.problem.listError = undefined;
+    } catch (thrown) {
+      // Keep the previous list. If a backup is due, its run reports the problem.
+      const error = failureOf(thrown);
+      this.problem.listError = error;
+      const { message, code } = error;
+      if (message === before?.message) return;
+      this.parts.log.warn(`${this.cluster.name}: its backups can't be read: ${message} [${code}]`);
+      return;
+    } finally {
+      this.isListing = false;
+    }
+    if (before !== undefined) {
+      this.parts.log.info(`${this.cluster.name}: its backups can be read again.`);
+    }
+    this.notices.backupsListed(this.backups);
+    const { copies = [] } = this.cluster.policy;
+    this.notices.copiesListed(copies.map(({ to }) => ({ to, isMissing: this.lacksCopyAt(to) })));
+    this.detectOtherBackup();
+  }
+
+  /** Clears the failure if another process has made the backup in the meantime. */
+  private detectOtherBackup(): void {
+    const due = this.due();
+    if (due === undefined) {
+      this.record.forgetFailure();
+      return;
+    }
+    const since = this.record.failedSince ?? (due.missedSince ?? due.since).getTime();
+    const now = this.now();
+    const isStartedSince = ({ scheduled, created }: PolicyBackup) =>
+      scheduled && created >= since && created <= now;
+    if (this.backups.some(isStartedSince)) this.recordSuccess(due.schedule);
+  }
+
+  private async runDueWork(stops: StopSignals, slot: RunSlot): Promise<void> {
+    // Check again, because the run may have waited for its slot.
+    const due = this.due();
+    if (due !== undefined && this.isDueNow() && !stops.soft.aborted) {
+      await this.backUp(due, stops, slot);
+    }
+    if (!this.isPruneDue() || stops.soft.aborted) return;
+    this.record.pruneBegan(this.now());
+    const hasChanged = await slot.keepDuring(this.prunes.run(this.cluster, stops.soft));
+    this.record.pruneEnded();
+    if (hasChanged) await this.listBackups();
+  }
+
+  private async backUp(due: BackupDue, { soft, hard }: StopSignals, slot: RunSlot): Promise<void> {
+    const { cluster } = this;
+    this.record.backupBegan(this.now());
+    const eventOf = (notice: ClusterNotice) => this.eventOf(notice);
+    const { id, error, after } = await runBackupWithHooks(this.parts, cluster, due, eventOf, {
+      stallGuard: this.stallGuard,
+      slot,
+      signal: soft,
+    });
+    this.isBackingUp = false;
+    this.record.backupEnded(this.now());
+    if (error !== undefined) this.recordFailure(due, error);
+    else if (!soft.aborted || id !== undefined) {
+      this.next.done(due);
+      this.recordSuccess(due.schedule, id);
+    }
+    if (error === undefined) await this.listBackups();
+    const afterEvent = id === undefined ? after : this.recordBackup(due.schedule, id, after);
+    if (afterEvent !== undefined) {
+      const notify = (event: AgentEvent) => this.agent.notify(cluster, event);
+      await slot.keepDuring(runHooksAfter(this.parts, cluster, eventOf(afterEvent), notify, hard));
+    }
+  }
+
+  /** Records a new backup, and returns the event for the `after` hooks. */
+  private recordBackup(
+    schedule: string,
+    id: string,
+    after: ClusterNotice | undefined,
+  ): ClusterNotice | undefined {
+    const incomplete = this.backups.find((backup) => backup.id === id)?.incomplete ?? [];
+    const isComplete = incomplete.length === 0;
+    this.record.made(isComplete);
+    this.prunes.request();
+    if (isComplete) {
+      this.notices.complete(schedule, id);
+      return after;
+    }
+    this.notices.incomplete(schedule, id, incomplete);
+    const text = `A backup of "${this.cluster.name}" was made (${schedule}), and is incomplete. ${missingObjectsText(incomplete)}`;
+    return { kind: 'incomplete', text, schedule, backupId: id, incomplete };
+  }
+
+  private recordFailure(due: BackupDue, info: ErrorInfo): void {
+    const { code, message, next, category } = info;
+    const error = { code, message, next };
+    const { log, random } = this.parts;
+    if (error.code === 'vault.locked') {
+      log.info(`${this.cluster.name}: ${error.message}`);
+      this.record.lockedBy(error);
+      this.next.locked(due, this.now());
+      return;
+    }
+    log.warn(`${this.cluster.name}: the backup failed: ${error.message} [${error.code}]`);
+    this.record.failed(error, due.since.getTime());
+    const { retries } = this.cluster.policy;
+    const isLast = this.next.failed(due, this.now(), { category, retries, random: random() });
+    this.notices.runFailed(due.schedule, error, isLast);
+  }
+
+  private recordSuccess(schedule: string, id?: string): void {
+    this.record.forgetFailure();
+    this.notices.backedUp(schedule, id);
+  }
+
+  private due(): BackupDue | undefined {
+    return this.next.due(this.cluster, this.backups, this.parts.clock.now());
+  }
+
+  private isDueNow(): boolean {
+    return this.canWork && this.next.isDue(this.due(), this.now());
+  }
+
+  private isPruneDue(): boolean {
+    return this.canWork && this.prunes.isDue(this.cluster.policy, this.now());
+  }
+
+  /** Returns when the next backup starts, in milliseconds since 1970, or undefined if none will. */
+  private nextBackup(): number | undefined {
+    return this.canWork ? this.next.at(this.due(), this.now()) : undefined;
+  }
+
+  private get canWork(): boolean {
+    return this.cluster.unread !== true;
+  }
+
+  private nextTurn(): number {
+    const now = this.now();
+    const missed = this.due()?.missedFrom?.getTime() ?? Infinity;
+    const prune = this.canWork ? this.prunes.dueAt(this.cluster.policy, now) : Infinity;
+    const next = Math.min(
+      this.nextBackup() ?? Infinity,
+      missed > now ? missed : Infinity,
+      prune,
+      this.problem.dueAt(now),
+    );
+    return Math.max(next, now + MIN_TURN_GAP_MS);
+  }
+
+  private now(): number {
+    return this.parts.clock.now().getTime();
+  }
+
+  private eventOf(notice: ClusterNotice): AgentEvent {
+    return { ...notice, cluster: this.cluster.name, at: this.parts.clock.now().toISOString() };
+  }
+}

@@ -1,0 +1,21 @@
+import type { Backup, Manifest } from '../model';
+
+/**
+ * Returns a unique file name for a copy. Imported files may share a name or be overwritten, so their copies get a part
+ * of the ID.
+ */
+export function copyName({ id, file }: Pick<Manifest, 'id' | 'file'>): string {
+  const idSuffix = id.slice(-6).toLowerCase();
+  return file.toLowerCase().includes(idSuffix) ? file : `${idSuffix}-${file}`;
+}
+
+/**
+ * Returns the folders at a location that may have copies of these backups. Files in the vault keep their names when a
+ * cluster is renamed, so they show its previous names.
+ */
+export function copyFolders(cluster: string, backups: readonly Pick<Backup, 'manifest'>[]) {
+  const previousNames = backups.flatMap(
+    ({ manifest }) => /^([A-Za-z0-9][\w-]*?)-\d{8}T\d{6}Z-/.exec(manifest.file)?.[1] ?? [],
+  );
+  return [...new Set([cluster, ...previousNames])];
+}

@@ -1,0 +1,54 @@
+import { locationText } from './copyAddress';
+import type { CopyReport, UnreadableCopy } from '../operations/copy/updateLocation';
+import type { CopyRecord } from '../operations/copy/copyRecords';
+
+const MAX_LISTED_NAMES = 5;
+
+/** Returns one message for each reason why copies at a location can't be read, with the names of the copies. */
+export function unreadableTexts(to: string, copies: readonly UnreadableCopy[]): string[] {
+  const reasons = new Map<string, string[]>();
+  for (const { name, error } of copies) {
+    const reason = `${error.message} ${error.next}`;
+    reasons.set(reason, [...(reasons.get(reason) ?? []), name]);
+  }
+  return [...reasons].map(([reason, names]) => {
+    const more = names.length - MAX_LISTED_NAMES;
+    const list =
+      names.slice(0, MAX_LISTED_NAMES).join(', ') + (more > 0 ? ` and ${more} more` : '');
+    const count = names.length === 1 ? '1 copy' : `${names.length} copies`;
+    return `${count} at ${locationText(to)} can't be read: ${list}. ${reason}`;
+  });
+}
+
+/** Returns the messages about a location other than what was copied, deleted or failed. */
+export function locationRemarks(report: CopyReport): string[] {
+  const { to, stored, rule, unreadable = [], notRemoved, error } = report;
+  const count = notRemoved?.ids.length ?? 0;
+  return [
+    ...(stored === 0 && error === undefined
+      ? ['There is nothing to copy: the vault has no intact backup of this cluster.']
+      : []),
+    ...(rule === undefined ? [] : [rule]),
+    ...(notRemoved === undefined
+      ? []
+      : [
+          `${count === 1 ? '1 expired copy was' : `${count} expired copies were`} not deleted. ${notRemoved.error.message}`,
+        ]),
+    ...unreadableTexts(to, unreadable),
+  ];
+}
+
+/**
+ * Describes whether and how a copy was verified.
+ * @param time formats an ISO time
+ */
+export function copyStateText(
+  { verified, checked, unreadable }: CopyRecord,
+  time: (iso: string) => string,
+) {
+  if (unreadable !== undefined)
+    return `NOT READABLE since ${time(unreadable.at)}: ${unreadable.message}`;
+  if (checked !== undefined) return `verified ${time(checked)}`;
+  if (verified === 'readBack') return 'verified while copying, by reading it back';
+  return verified === 'checksum' ? 'verified while copying, by checksum' : 'never verified';
+}

@@ -1,0 +1,277 @@
+import { ulid } from 'ulid';
+import { defined } from '../../util/defined';
+import { coreErrors, throwIfCancelled } from '../../errors';
+import type { ErrorOccurrence } from '../../errors';
+import { labelProblem } from '../../model';
+import type { Backup, BackupScope, Manifest, MadeBackup, BackupChoices } from '../../model';
+import { isHostedMode } from '../../policy/hostedPolicy';
+import type {
+  BackupPlan,
+  BackupSource,
+  RunContext,
+  SystemDefinition,
+  BackupRequest,
+} from '../../ports';
+import { maskSharePasswords } from '../../util/redact';
+import { VERSION } from '../../version';
+import type { ClusterParts } from '../clusterParts';
+import { hostedBackupsOf } from '../clusterParts';
+import { assertPassphraseOpensNewest } from './passphraseCheck';
+import { cleanUpKilledBackup, finishInterrupted, withClusterLock } from '../interruptedRuns';
+import { runWithLock, lockIfPossible } from '../optionalWrite';
+import { writePlain, writePreEncrypted } from './writeContent';
+
+export interface BackupOptions extends BackupChoices {
+  /** The user has just entered the passphrase or confirmed that it is new, so it need not open an earlier backup. */
+  knownPassphrase?: boolean | undefined;
+  /** Default: manual. */
+  origin?: Manifest['origin'] | undefined;
+}
+
+/**
+ * Backs up a cluster into its vault. The bytes stream once from the cluster through hashing, verification and
+ * encryption to the disk, and become a backup only if all steps succeed. In a `hosted` mode, the platform makes and
+ * stores the backup, and this waits for it to finish.
+ *
+ * @throws `core.badLabel`, `vault.locked`, `config.otherPassphrase`, the adapter's errors, `snapshot.*` if the data is
+ *   damaged
+ */
+export async function backUp(
+  parts: ClusterParts,
+  options: BackupOptions,
+  context: RunContext,
+): Promise<MadeBackup> {
+  const { vault, name } = parts;
+  const inVault = !isHostedMode(parts, toBackupRequest(parts, options).mode);
+  // A full vault does not stop a backup on the platform.
+  const lock = inVault
+    ? vault.lock(name, 'backup')
+    : lockIfPossible(vault, name, 'backup', context.log);
+  return runWithLock(await lock, context, async (c) => {
+    if (inVault) await cleanUpKilledBackup(parts, c);
+    await finishInterrupted(parts, c);
+    if (inVault && options.knownPassphrase !== true) await assertPassphraseOpensNewest(parts);
+    return backUpLocked(parts, options, c);
+  });
+}
+
+/** Like `backUp`, for a caller that already has the cluster's lock. */
+export async function backUpLocked(
+  parts: ClusterParts,
+  options: BackupOptions,
+  context: RunContext,
+): Promise<MadeBackup> {
+  const request = toBackupRequest(parts, options);
+  const { mode } = request;
+  if (isHostedMode(parts, mode))
+    return { hosted: await hostedBackupsOf(parts).create(request, context) };
+  const openSource = () => parts.adapter.backup?.(request, context);
+  return { backup: await streamToVault(parts, { ...options, mode }, openSource, context) };
+}
+
+/** Stores the stream of `openSource` in the vault. The caller has the cluster's lock. */
+async function streamToVault(
+  parts: ClusterParts,
+  options: BackupOptions,
+  openSource: () => Promise<BackupSource> | undefined,
+  context: RunContext,
+): Promise<Backup> {
+  throwIfCancelled(context.signal);
+  const id = ulid(context.clock.now().getTime());
+  const created = context.clock.now();
+  for (const { message, next } of (await parts.encryptor.warnings?.(parts.encryption)) ?? []) {
+    context.log.warn(`${message} ${next}`);
+  }
+  context.progress({ phase: 'Asking the cluster' });
+  // Not awaited: the vault and the encryption are prepared while the cluster makes its snapshot.
+  const pendingSource = openSource();
+  if (pendingSource === undefined)
+    throw coreErrors.unexpected({ message: 'Nothing was selected for the backup.' });
+  // The stream may fail before it is read. Its reader gets the error later.
+  pendingSource.then((source) => source.stream.on('error', () => undefined)).catch(() => undefined);
+  // A stalled stream would not notice the cancellation.
+  const stop = () =>
+    void pendingSource.then((source) => source.stream.destroy()).catch(() => undefined);
+  context.signal.addEventListener('abort', stop, { once: true });
+  try {
+    return await writeAndCommit(parts, { ...options, id, created }, pendingSource, context);
+  } finally {
+    context.signal.removeEventListener('abort', stop);
+    await pendingSource.then((source) => source.stream.destroy()).catch(() => undefined);
+  }
+}
+
+async function writeAndCommit(
+  parts: ClusterParts,
+  options: BackupOptions & { id: string; created: Date },
+  pendingSource: Promise<BackupSource>,
+  context: RunContext,
+): Promise<Backup> {
+  const { vault, encryption, definition } = parts;
+  const { capabilities, format } = definition;
+  // Wait for the source only if the system may encrypt the backup itself.
+  const sealed = capabilities.seals === true && (await pendingSource).sealed === true;
+  const kind = sealed ? 'passphrase' : encryption.kind;
+  const writer = await vault.create({
+    id: options.id,
+    cluster: parts.name,
+    created: options.created,
+    label: options.label,
+    ending: (format?.ending ?? '') + (kind === 'none' ? '' : '.gpg'),
+  });
+  try {
+    const { report, content, keyIds } = sealed
+      ? await writePreEncrypted(parts, await pendingSource, writer, context)
+      : await writePlain(parts, pendingSource, writer, context);
+    const source = await pendingSource;
+    source.validate?.(report);
+    context.progress({ phase: 'Syncing to disk' });
+    const finished = context.clock.now().toISOString();
+    return await writer.commit({
+      version: 1,
+      id: options.id,
+      cluster: parts.name,
+      system: { kind: definition.id, ...defined({ version: source.systemVersion }) },
+      format: report.format,
+      ...defined({ mode: options.mode }),
+      ...(options.label && { label: options.label }),
+      ...(source.origin !== undefined && { source: { ...source.origin } }),
+      ...(options.scope !== undefined && { scope: manifestScope(options.scope, definition) }),
+      origin: options.origin ?? { kind: 'manual' },
+      created: options.created.toISOString(),
+      finished,
+      sha256: { content },
+      encryption: { kind, ...(keyIds.length > 0 && { keyIds }) },
+      snapshot: report.identity,
+      counts: report.counts,
+      ...(source.notes.length > 0 && { notes: source.notes.map(maskSharePasswords) }),
+      ...(source.incomplete?.length && { incomplete: source.incomplete }),
+      ...(source.readLive?.length && { readLive: source.readLive }),
+      verification: { at: finished, by: VERSION, result: 'ok' },
+    });
+  } catch (error) {
+    await writer.abort();
+    throw error;
+  }
+}
+
+/** Sets `whole` if the scope omits nothing, because a manifest does not list the default parts. */
+function manifestScope(
+  scope: BackupScope,
+  { capabilities }: SystemDefinition,
+): NonNullable<Manifest['scope']> {
+  const { parts: chosen, only = [] } = scope;
+  const defaultParts = (capabilities.parts ?? []).filter(({ byDefault }) => byDefault);
+  const isComplete =
+    only.length === 0 && defaultParts.every(({ id }) => chosen?.includes(id) !== false);
+  return isComplete ? { ...scope, whole: true } : scope;
+}
+
+/**
+ * Validates the choices for the cluster type, and returns the request for its adapter.
+ *
+ * @throws `core.badLabel`, `core.unsupported`
+ */
+export function toBackupRequest(parts: ClusterParts, choices: BackupChoices): BackupRequest {
+  const { label, scope, on, answers } = choices;
+  assertValidLabel(label, parts.definition);
+  const { modes } = parts.definition.capabilities;
+  const mode = choices.mode ?? modes[0]?.id;
+  if (mode === undefined || !modes.some((m) => m.id === mode)) {
+    const supported = modes.map((m) => m.id).join(', ');
+    throw coreErrors.unsupported({
+      message: `${parts.definition.title} has no backup mode "${mode ?? ''}".`,
+      next: `Use one of: ${supported}.`,
+    });
+  }
+  assertValidScope(parts, scope);
+  assertRequiredEncryption(parts, scope);
+  return { mode, ...defined({ label }), scope, on, encryption: parts.encryption, answers };
+}
+
+/** @throws `core.badLabel` */
+export function assertValidLabel(label = '', system?: SystemDefinition): void {
+  const problem = labelProblem(label, system);
+  if (problem === undefined) return;
+  throw coreErrors.badLabel({ message: `The label "${label}" can't be used: ${problem}` });
+}
+
+/** @throws `core.needsEncryption` if a chosen part requires encryption and the backups are not encrypted */
+function assertRequiredEncryption(
+  { name, definition, encryption }: ClusterParts,
+  scope?: BackupScope,
+): void {
+  if (encryption.kind !== 'none') return;
+  const { parts = [] } = definition.capabilities;
+  const part = parts.find(({ id, encrypted }) => encrypted === true && scope?.parts?.includes(id));
+  if (part === undefined) return;
+  throw coreErrors.needsEncryption({
+    message: `"${part.title}" is only backed up if the backups are encrypted, and those of "${name}" are not.`,
+    next: `Turn encryption on: cluster-backup passphrase ${name} --turn-on`,
+  });
+}
+
+function assertValidScope({ definition }: ClusterParts, scope: BackupScope | undefined): void {
+  const { parts, contents } = definition.capabilities;
+  const wrongPart = scope?.parts?.find((id) => !parts?.some((part) => part.id === id));
+  const wrongKind = scope?.only?.find(({ kind }) => !contents?.scopes.includes(kind))?.kind;
+  if (wrongPart === undefined && wrongKind === undefined && scope?.parts?.length !== 0) return;
+  const supported = wrongKind === undefined ? parts?.map((part) => part.id) : contents?.scopes;
+  throw coreErrors.unsupported({
+    message:
+      wrongPart === undefined && wrongKind === undefined
+        ? 'Nothing was selected for the backup.'
+        : `You can't select the ${wrongKind === undefined ? 'part' : 'object type'} "${wrongKind ?? wrongPart ?? ''}" for a backup of ${definition.title}.`,
+    next:
+      supported === undefined
+        ? 'Back up the whole cluster.'
+        : `Choose from: ${supported.join(', ')}.`,
+  });
+}
+
+/** Returns what a backup would do, so that the user can confirm anything that it stops. */
+export async function planBackup(
+  parts: ClusterParts,
+  options: BackupChoices,
+  context: RunContext,
+): Promise<BackupPlan> {
+  const request = toBackupRequest(parts, options);
+  context.progress({ phase: 'Asking the cluster' });
+  return (await parts.adapter.planBackup?.(request, context)) ?? { items: [] };
+}
+
+/** Returns the error text for a plan's blockers, or undefined if it has none. */
+export function backupBlockerError(
+  cluster: string,
+  { items }: BackupPlan,
+): Pick<ErrorOccurrence, 'message' | 'next'> | undefined {
+  const blockers = items.filter(({ severity }) => severity === 'blocker');
+  if (blockers.length === 0) return undefined;
+  const titles = blockers.map(({ title, code }) => `${title} [${code}]`);
+  const next = blockers[0]?.detail?.replace(/[.\s]*$/, '.');
+  return {
+    message: `Cluster "${cluster}" can't be backed up now: ${titles.join('; ')}.`,
+    ...defined({ next }),
+  };
+}
+
+/**
+ * Downloads a backup from the platform into the vault, and verifies it like any other.
+ *
+ * @throws the platform's errors, `snapshot.*` if the data is damaged
+ */
+export async function downloadHosted(
+  parts: ClusterParts,
+  { id, ...options }: Pick<BackupOptions, 'label' | 'origin'> & { id: string },
+  context: RunContext,
+): Promise<Backup> {
+  const hosted = hostedBackupsOf(parts, 'fetch');
+  return withClusterLock(parts, 'backup', context, (c) =>
+    streamToVault(parts, { ...options, mode: hostedMode(parts) }, () => hosted.fetch(id, c), c),
+  );
+}
+
+/** Returns the first mode whose backups are stored on the platform. */
+export function hostedMode({ definition }: ClusterParts): string | undefined {
+  return definition.capabilities.modes.find(({ hosted }) => hosted === true)?.id;
+}

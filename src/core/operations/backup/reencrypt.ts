@@ -1,0 +1,81 @@
+import { createHash } from 'node:crypto';
+import { Readable } from 'node:stream';
+import { ulid } from 'ulid';
+import { throwIfCancelled } from '../../errors';
+import type { Backup } from '../../model';
+import type {
+  DecryptionSecrets,
+  EncryptionRequest,
+  Encryptor,
+  RunContext,
+  Vault,
+} from '../../ports';
+import { pipeToWriter } from '../streams';
+import { openPlain } from '../storedSource';
+import { assertMatchesManifest, verifyErrors } from '../verify/verifySource';
+
+export interface ReencryptParts {
+  vault: Vault;
+  encryptor: Encryptor;
+  /** The secrets that open the backup now. */
+  decryption: DecryptionSecrets;
+  /** The new encryption. */
+  encryption: Exclude<EncryptionRequest, { kind: 'none' }>;
+  /** The ending of the new file, with the dot. */
+  ending: string;
+}
+
+/**
+ * Stores a backup with another encryption under a new ID, and only then deletes the old one. A crash leaves the old
+ * backup or both. The caller has the cluster's lock.
+ *
+ * @throws `openpgp.*`, or `verify.*` if the old backup is damaged; it is then left unchanged
+ */
+export async function reencryptBackup(
+  backup: Backup,
+  { vault, encryptor, decryption, encryption, ending }: ReencryptParts,
+  context: RunContext,
+): Promise<Backup> {
+  // Existing copies belong to the old backup.
+  const { id: oldId, file, bytes, sha256, copies: _, ...kept } = backup.manifest;
+  const source = { name: file, size: bytes, backup, open: () => vault.read(backup) };
+  const plain = await openPlain(source, encryptor, decryption, context, `Re-encrypting ${file}`);
+  const created = new Date(kept.created);
+  const id = ulid(created.getTime());
+  const { cluster, label } = kept;
+  const content = createHash('sha256');
+  let checksum = '';
+  // The stream ends only after the content has matched its checksum.
+  async function* verifiedChunks(): AsyncGenerator<Uint8Array> {
+    for await (const chunk of plain.stream as AsyncIterable<Uint8Array>) {
+      throwIfCancelled(context.signal);
+      content.update(chunk);
+      yield chunk;
+    }
+    assertMatchesManifest(source, plain.storedSha256(), plain.storedBytes());
+    checksum = content.digest('hex');
+    if (sha256.content === undefined || sha256.content === checksum) return;
+    throw verifyErrors.storedHash({
+      message: `The SHA-256 of the contents of ${file} does not match its manifest.`,
+    });
+  }
+  const writer = await vault.create({ id, cluster, created, label, ending });
+  let reencrypted: Backup;
+  try {
+    const { stream, keyIds } = await encryptor.encrypt(Readable.from(verifiedChunks()), encryption);
+    await pipeToWriter(stream, writer, context.signal);
+    reencrypted = await writer.commit({
+      ...kept,
+      id,
+      sha256: { content: checksum },
+      encryption: { kind: encryption.kind, ...(keyIds.length > 0 && { keyIds }) },
+    });
+  } catch (error) {
+    await writer.abort();
+    throw error;
+  } finally {
+    plain.stream.destroy();
+  }
+  await vault.remove(oldId);
+  return reencrypted;
+}

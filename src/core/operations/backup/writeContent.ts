@@ -1,0 +1,163 @@
+import { createHash } from 'node:crypto';
+import { PassThrough, Readable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { defined } from '../../util/defined';
+import { coreErrors, throwIfCancelled } from '../../errors';
+import { releaseBuffer } from '../../util/bufferPool';
+import { AS_STORED } from '../../ports';
+import type {
+  BackupSource,
+  ProgressUpdate,
+  RunContext,
+  SnapshotReport,
+  VaultWriter,
+} from '../../ports';
+import type { ClusterParts } from '../clusterParts';
+import { pipeToWriter, readAhead } from '../streams';
+
+/** What is known about a backup once its bytes are in the vault. */
+export interface WrittenContent {
+  report: SnapshotReport;
+  /** SHA-256 of the plain content. */
+  content: string;
+  keyIds: string[];
+}
+
+/** By this time the request has been sent, and the cluster is making its snapshot. */
+const REQUEST_HEAD_START_MS = 400;
+/** How far writing may be ahead of verifying. */
+const MAX_AHEAD_BYTES = 1 << 20;
+
+/** Verifies the incoming bytes, encrypts them as configured, and writes them. The caller commits. */
+export async function writePlain(
+  parts: ClusterParts,
+  pendingSource: Promise<BackupSource>,
+  writer: VaultWriter,
+  context: RunContext,
+): Promise<WrittenContent> {
+  const { encryptor, encryption } = parts;
+  const checker = parts.format.checker();
+  // Unencrypted content has the checksum of the stored file, so it needs no second hash.
+  const content = encryption.kind === 'none' ? undefined : createHash('sha256');
+  let report: SnapshotReport | undefined;
+  let receivedBytes = 0;
+
+  // The stream ends only after the verification, so that a damaged backup never looks complete.
+  async function* verifiedChunks(): AsyncGenerator<Uint8Array> {
+    const source = await pendingSource;
+    for await (const chunk of readAhead(source.stream) as AsyncIterable<Uint8Array>) {
+      throwIfCancelled(context.signal);
+      receivedBytes += chunk.length;
+      // Another thread unpacks while this one hashes.
+      const pushed = source.report === undefined ? checker.push(chunk) : undefined;
+      content?.update(chunk);
+      await pushed;
+      context.progress(progressOf(source, receivedBytes));
+      yield chunk;
+    }
+    throwIfCancelled(context.signal);
+    report = await (source.report?.() ?? checker.finish());
+  }
+
+  try {
+    const plain = Readable.from(verifiedChunks());
+    let keyIds: string[] = [];
+    if (encryption.kind === 'none') {
+      const onWritten = parts.format.borrows === true ? releaseBuffer : undefined;
+      await pipeToWriter(plain, writer, context.signal, onWritten);
+    } else {
+      // Deriving a key blocks the processor for a moment, so let the request to the cluster go out first.
+      await Promise.race([pendingSource.catch(() => undefined), sleep(REQUEST_HEAD_START_MS)]);
+      const encrypted = await encryptor.encrypt(plain, encryption);
+      keyIds = encrypted.keyIds;
+      await pipeToWriter(encrypted.stream, writer, context.signal);
+    }
+    if (report === undefined) {
+      throw coreErrors.unexpected({ message: 'The snapshot ended before it was verified.' });
+    }
+    return { report, content: content?.digest('hex') ?? AS_STORED, keyIds };
+  } finally {
+    checker.destroy();
+  }
+}
+
+/**
+ * Stores an OpenPGP message unchanged, and decrypts it in parallel: every backup is verified before it counts.
+ *
+ * @throws `core.needsPassphrase`, `openpgp.*`, `snapshot.*`
+ */
+export async function writePreEncrypted(
+  parts: ClusterParts,
+  source: BackupSource,
+  writer: VaultWriter,
+  context: RunContext,
+): Promise<WrittenContent> {
+  const checker = parts.format.checker();
+  const content = createHash('sha256');
+  const message = new PassThrough({ highWaterMark: MAX_AHEAD_BYTES });
+  // The decryption may end before everything is written. `reading` reports its errors.
+  message.on('error', () => undefined);
+  let onDrain = (): void => undefined;
+  for (const event of ['drain', 'close']) message.on(event, () => onDrain());
+  const read = async (): Promise<SnapshotReport> => {
+    try {
+      const plain = await parts.encryptor.decrypt(message, parts.decryption);
+      for await (const chunk of plain as AsyncIterable<Uint8Array>) {
+        const pushed = checker.push(chunk);
+        content.update(chunk);
+        await pushed;
+      }
+      return await checker.finish();
+    } finally {
+      message.destroy();
+    }
+  };
+  let cancel: () => void = () => undefined;
+  const cancelled = new Promise<void>((resolve) => (cancel = resolve));
+  // A stuck verification must not delay a cancellation.
+  const reading = Promise.race([
+    read(),
+    cancelled.then((): never => {
+      throw coreErrors.cancelled({ message: 'Cancelled.' });
+    }),
+  ]);
+  reading.catch(() => undefined);
+  let receivedBytes = 0;
+  async function* teedChunks(): AsyncGenerator<Uint8Array> {
+    for await (const chunk of readAhead(source.stream) as AsyncIterable<Uint8Array>) {
+      throwIfCancelled(context.signal);
+      receivedBytes += chunk.length;
+      if (!message.destroyed && !message.write(chunk)) {
+        await new Promise<void>((resolve) => {
+          onDrain = resolve;
+          if (message.destroyed || !message.writableNeedDrain) resolve();
+        });
+      }
+      // The message is destroyed early only if it can't be decrypted or is damaged.
+      if (message.destroyed) await reading;
+      context.progress(progressOf(source, receivedBytes));
+      yield chunk;
+    }
+    throwIfCancelled(context.signal);
+    message.end();
+    // The stream ends only after the verification.
+    await reading;
+  }
+  const stop = () => {
+    cancel();
+    message.destroy();
+  };
+  context.signal.addEventListener('abort', stop, { once: true });
+  try {
+    await pipeToWriter(Readable.from(teedChunks()), writer, context.signal);
+    return { report: await reading, content: content.digest('hex'), keyIds: [] };
+  } finally {
+    context.signal.removeEventListener('abort', stop);
+    message.destroy();
+    checker.destroy();
+  }
+}
+
+function progressOf({ size, phase }: BackupSource, done: number): ProgressUpdate {
+  return { phase: phase ?? 'Backing up', done, unit: 'bytes', ...defined({ total: size }) };
+}

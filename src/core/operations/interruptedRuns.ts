@@ -1,0 +1,63 @@
+import type { Adapter, RunContext, VaultLock } from '../ports';
+import type { ClusterParts } from './clusterParts';
+import { lockIfPossible, runWithLock } from './optionalWrite';
+
+/**
+ * Finishes the work of an interrupted run, e.g. restarts services that it had stopped. The caller has the cluster's
+ * lock, so no running process owns that work.
+ *
+ * @returns messages about what was done
+ */
+export async function finishInterrupted(
+  { adapter, name }: Pick<ClusterParts, 'adapter' | 'name'>,
+  context: RunContext,
+): Promise<string[]> {
+  const leftover = (await adapter.interrupted?.()) ?? [];
+  if (leftover.length === 0 || adapter.resume === undefined) return [];
+  context.progress({ phase: 'Completing an interrupted run' });
+  context.log.warn(
+    `Cluster "${name}": an earlier run was interrupted and left: ${leftover.join('; ')}.`,
+  );
+  const done = await adapter.resume(context);
+  for (const line of done) context.log.info(line);
+  return done;
+}
+
+/**
+ * Removes what a killed backup left in the vault. The caller must have the cluster's lock, because that process may
+ * have been killed only a moment ago.
+ */
+export async function cleanUpKilledBackup(
+  { vault, name }: Pick<ClusterParts, 'vault' | 'name'>,
+  { log }: Pick<RunContext, 'log'>,
+): Promise<void> {
+  for (const leftover of await vault.cleanUp(name))
+    log.info(`Cleaned up after a crash: ${leftover}.`);
+}
+
+/**
+ * Like `finishInterrupted`, but takes the lock itself. It changes nothing while another process works on the cluster.
+ */
+export async function resumeInterrupted(
+  parts: ClusterParts,
+  context: RunContext,
+): Promise<string[]> {
+  if (((await parts.adapter.interrupted?.()) ?? []).length === 0) return [];
+  const purpose = 'complete an interrupted run';
+  const lock = await lockIfPossible(parts.vault, parts.name, purpose, context.log);
+  return runWithLock(lock, context, (c) => finishInterrupted(parts, c));
+}
+
+/** Runs work under the cluster's lock. If an adapter is given, an interrupted run is finished first. */
+export async function withClusterLock<T>(
+  { vault, name, adapter }: Pick<ClusterParts, 'vault' | 'name'> & { adapter: Adapter | undefined },
+  purpose: string,
+  context: RunContext,
+  run: (context: RunContext, lock: VaultLock) => Promise<T>,
+): Promise<T> {
+  const lock = await lockIfPossible(vault, name, purpose, context.log);
+  return runWithLock(lock, context, async (c) => {
+    if (adapter !== undefined) await finishInterrupted({ adapter, name }, c);
+    return run(c, lock);
+  });
+}

@@ -1,0 +1,105 @@
+import { defined } from '../../util/defined';
+import { coreErrors } from '../../errors';
+import type { Backup, HostedBackup, HostedRef } from '../../model';
+import type { PlanLine, RemovePlan } from '../../plan';
+import { warning } from '../../planLines';
+import { toPolicyBackup } from '../../policy/policyBackup';
+import type { RunContext, VaultLock } from '../../ports';
+import { deletionWarnings } from '../../retention/guards';
+import type { ClusterParts, BackupStorage } from '../clusterParts';
+import { hostedBackupsOf } from '../clusterParts';
+import { assertPlanUnchanged } from '../planGuards';
+import { withClusterLock } from '../interruptedRuns';
+
+/** Whether a backup is in a vault, and not on the platform. */
+export function isInVault(backup: Backup | HostedBackup): backup is Backup {
+  return 'manifest' in backup;
+}
+
+/**
+ * Plans the deletion of backups in a vault. Each is planned as if the others were already deleted.
+ *
+ * @param all all backups of their cluster
+ */
+export function planRemoval(
+  toDelete: readonly Backup[],
+  all: readonly Backup[],
+  now: Date,
+): RemovePlan<Backup>[] {
+  const ids = new Set(toDelete.map(({ manifest }) => manifest.id));
+  const remaining = all.filter(({ manifest }) => !ids.has(manifest.id)).map(toPolicyBackup);
+  return toDelete.map((backup) => {
+    const { id, cluster } = backup.manifest;
+    if (remaining.length > 0) {
+      return { backup, items: deletionWarnings(id, [...remaining, toPolicyBackup(backup)], now) };
+    }
+    const title = `This is the last backup of cluster "${cluster}" in the vault`;
+    const none = warning('vault.noneLeft', title);
+    return { backup, items: [none] };
+  });
+}
+
+/**
+ * Deletes a backup under the cluster's lock. This also works if the vault's disk is full.
+ *
+ * @param discard disposes of a file, e.g. into the system's trash. Default: delete permanently
+ * @throws `vault.locked`, `vault.notRemoved`, and the errors of `removeOnPlatform`
+ */
+export async function deleteBackup(
+  storage: BackupStorage,
+  { backup, items }: RemovePlan,
+  context: RunContext,
+  discard?: (path: string) => Promise<void>,
+): Promise<void> {
+  if (!isInVault(backup)) assertRemovable({ backup, items });
+  await withStorageLock(storage, 'delete', context, (c) => {
+    if (isInVault(backup)) return storage.vault.remove(backup.manifest.id, discard);
+    if (storage.platform === undefined) throw new Error(`Whose platform keeps ${backup.name}?`);
+    c.progress({ phase: 'Checking the plan' });
+    return removeOnPlatform(storage.platform, backup, c, items);
+  });
+}
+
+/** Like `withClusterLock`. For backups in a vault, the cluster is not contacted. */
+export function withStorageLock<T>(
+  { vault, cluster, platform }: BackupStorage,
+  purpose: string,
+  context: RunContext,
+  run: (context: RunContext, lock: VaultLock) => Promise<T>,
+): Promise<T> {
+  return withClusterLock(
+    { vault, name: cluster, adapter: platform?.adapter },
+    purpose,
+    context,
+    run,
+  );
+}
+
+/**
+ * Asks the platform whether a backup can be deleted now, and deletes it. The caller has the cluster's lock.
+ *
+ * @param confirmed the lines that the user has confirmed
+ * @throws `core.planChanged` if there is a new warning; `core.notRemovable`; the platform's errors
+ */
+export async function removeOnPlatform(
+  parts: ClusterParts,
+  { id, group }: HostedRef,
+  context: RunContext,
+  confirmed?: readonly PlanLine[],
+): Promise<void> {
+  const now = await hostedBackupsOf(parts, 'planRemove').planRemove({ id, group }, context);
+  if (confirmed !== undefined)
+    assertPlanUnchanged({ cluster: parts.name, items: confirmed }, now.items);
+  assertRemovable(now);
+  await hostedBackupsOf(parts, 'remove').remove({ id, group }, context);
+}
+
+/** @throws `core.notRemovable` if the plan has blockers */
+export function assertRemovable({ backup, items }: RemovePlan<HostedBackup>): void {
+  const blockers = items.filter(({ severity }) => severity === 'blocker');
+  if (blockers.length === 0) return;
+  throw coreErrors.notRemovable({
+    message: `${backup.name} can't be deleted: ${blockers.map(({ title }) => title).join('; ')}.`,
+    ...defined({ next: blockers[0]?.detail }),
+  });
+}

@@ -1,0 +1,54 @@
+import { coreErrors } from '../../errors';
+import type { HostedRetention, RunContext } from '../../ports';
+import type { RetentionPlan, RetentionSettings } from '../../retention/settings';
+import type { ClusterParts } from '../clusterParts';
+import { withClusterLock } from '../interruptedRuns';
+import { assertPlanUnchanged } from '../planGuards';
+
+/**
+ * Plans a confirmed change of the retention again, and sends it once.
+ *
+ * @throws `core.planChanged` if the settings have changed, or a backup would be deleted that the plan did not list;
+ *   `core.badRetention` if the plan has blockers
+ */
+export function writeRetention(
+  parts: ClusterParts,
+  plan: RetentionPlan,
+  context: RunContext,
+): Promise<RetentionSettings> {
+  return withClusterLock(parts, 'retention', context, async (c) => {
+    c.progress({ phase: 'Checking the plan' });
+    const retention = hostedRetentionOf(parts);
+    const now = await retention.plan(plan.change, c);
+    assertPlanUnchanged({ cluster: parts.name, items: plan.items }, now.items);
+    assertValidRetention(now);
+    if (now.fingerprint !== plan.fingerprint || now.request !== plan.request) {
+      throw coreErrors.planChanged({
+        message: `The retention settings of "${parts.name}" have changed since the plan was made. Nothing was sent.`,
+      });
+    }
+    c.progress({ phase: 'Sending the settings' });
+    return retention.write(plan, c);
+  });
+}
+
+/** @throws `core.badRetention` if the plan has blockers */
+export function assertValidRetention({ change, items }: RetentionPlan): void {
+  const blockers = items.filter(({ severity }) => severity === 'blocker');
+  if (blockers.length === 0) return;
+  const reasons = blockers.map(({ title }) => title).join('; ');
+  throw coreErrors.badRetention({
+    message: `The retention settings for ${change.kind} are not valid: ${reasons}.`,
+  });
+}
+
+/**
+ * Returns the platform's retention settings.
+ * @throws `core.unsupported`
+ */
+export function hostedRetentionOf({ adapter, definition }: ClusterParts): HostedRetention {
+  if (adapter.retention !== undefined) return adapter.retention();
+  throw coreErrors.unsupported({
+    message: `${definition.title} has no retention settings that can be read or changed.`,
+  });
+}

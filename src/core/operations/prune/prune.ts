@@ -1,0 +1,300 @@
+import type { VaultRetention } from '../../config/policy';
+import { defined } from '../../util/defined';
+import type { ClusterBackupError } from '../../errors';
+import {
+  coreErrors,
+  isCancellation,
+  throwIfCancelled,
+  toErrorInfo,
+  rewordError,
+} from '../../errors';
+import type { HostedRef, Manifest } from '../../model';
+import { decideHosted } from '../../policy/hostedPolicy';
+import { toPolicyBackup } from '../../policy/policyBackup';
+import type { PolicyBackup } from '../../policy/policyBackup';
+import type { RunContext, Vault, VaultLock } from '../../ports';
+import { decideRetention } from '../../retention/decide';
+import type { RetentionStop } from '../../retention/guards';
+import { isVerified, isCompleteBackup } from '../../retention/guards';
+import type { ClusterParts, BackupStorage } from '../clusterParts';
+import { hostedBackupsOf } from '../clusterParts';
+import { withStorageLock, removeOnPlatform } from './deleteBackup';
+import { matchesManifest, needsVerification, requiredBackups } from '../verify/requiredBackups';
+
+/** A row of a prune's plan. */
+export interface PruneItem {
+  id: string;
+  file: string;
+  /** ISO 8601. */
+  created: string;
+  bytes: number;
+  label?: string;
+  /** As in `RetentionDecision`. */
+  keep: boolean;
+  holds: readonly string[];
+  why: string;
+}
+
+/** What a prune would do. */
+export interface PrunePlan {
+  cluster: string;
+  /** ISO 8601. */
+  at: string;
+  policy: VaultRetention;
+  /** Every backup of the cluster, newest first. */
+  items: PruneItem[];
+  /** The total size of the backups to be deleted. */
+  frees: number;
+  /** When the newest complete, verified backup was made, in ISO 8601. It is kept. */
+  lastGood?: string;
+  /** Why nothing is deleted for now. */
+  stopped?: RetentionStop;
+}
+
+export interface PruneResult {
+  /** Oldest first. */
+  removed: PruneItem[];
+  frees: number;
+  /** As in the plan that was made just before. */
+  stopped?: RetentionStop;
+}
+
+/** Records a prune as an activity. It is called under the lock, so that a prune that only waits is not recorded. */
+export type RecordPrune = (
+  context: RunContext,
+  run: (context: RunContext) => Promise<PruneResult>,
+) => Promise<PruneResult>;
+
+interface PruneParts extends BackupStorage {
+  policy: VaultRetention;
+}
+
+/** Returns which backups the policy would delete now, and why. Changes nothing. */
+export async function planPrune(parts: PruneParts, context: RunContext): Promise<PrunePlan> {
+  return (await evaluate(parts, context, new Map())).plan;
+}
+
+/** The backups that this prune has verified itself, by ID: true if intact. */
+type VerifiedById = Map<string, boolean>;
+
+/** The policy's decisions for the backups of one storage. */
+interface PolicyDecisions extends Pick<PrunePlan, 'items'> {
+  now: Date;
+  lastGood?: string | undefined;
+  stopped: RetentionStop | undefined;
+  /** Empty on a platform, whose backups can't be read from here. */
+  required: PolicyBackup[];
+  /** How the platform addresses its backups. */
+  refs?: readonly HostedRef[];
+}
+
+/** A plan, with the backups that must be intact for it. */
+interface Evaluation extends Pick<PolicyDecisions, 'required' | 'refs'> {
+  plan: PrunePlan;
+  /** The IDs of the backups to be deleted. */
+  toDelete: Set<string>;
+}
+
+/** Plans until all required backups are known to be intact. It reads only those that were not verified recently. */
+async function evaluateAndVerify(
+  parts: PruneParts,
+  context: RunContext,
+  verified: VerifiedById,
+): Promise<Evaluation> {
+  for (;;) {
+    const now = await evaluate(parts, context, verified);
+    const time = Date.parse(now.plan.at);
+    const unverified = now.required.filter(
+      (one) => needsVerification(one, time) && !verified.has(one.id),
+    );
+    if (now.toDelete.size === 0 || unverified.length === 0) return now;
+    for (const { id } of unverified)
+      verified.set(id, await matchesManifest(parts.vault, id, context));
+    if (unverified.every(({ id }) => verified.get(id))) return now;
+  }
+}
+
+async function evaluate(
+  parts: PruneParts,
+  context: RunContext,
+  verified: VerifiedById,
+): Promise<Evaluation> {
+  const { cluster, policy, platform } = parts;
+  context.progress({ phase: 'Checking the backups' });
+  const { now, items, lastGood, stopped, ...more } = await (platform === undefined
+    ? decideInVault(parts, context, verified)
+    : decideOnPlatform(platform, policy, context));
+  const toDelete = items.filter(({ keep }) => !keep);
+  const plan = {
+    cluster,
+    at: now.toISOString(),
+    policy,
+    items,
+    frees: totalBytes(toDelete),
+    ...defined({ lastGood, stopped }),
+  };
+  return { ...more, plan, toDelete: new Set(toDelete.map(({ id }) => id)) };
+}
+
+async function decideInVault(
+  { vault, cluster, policy }: PruneParts,
+  context: RunContext,
+  verified: VerifiedById,
+): Promise<PolicyDecisions> {
+  const backups = await vault.list(cluster);
+  throwIfCancelled(context.signal);
+  const now = context.clock.now();
+  const candidates = backups.map(toPolicyBackup).map((one) => {
+    return verified.get(one.id) === false ? { ...one, check: 'damaged' as const } : one;
+  });
+  const { decisions, stopped } = decideRetention(policy, candidates, now);
+  const byId = new Map(decisions.map((decision) => [decision.id, decision]));
+  const items = backups.map(({ manifest: { id, file, created, bytes, label } }): PruneItem => {
+    const { keep = true, holds = [], why = '' } = byId.get(id) ?? {};
+    return { id, file, created, bytes, ...(label && { label }), keep, holds, why };
+  });
+  const good = candidates.find(
+    (one) => one.created <= now.getTime() && isVerified(one) && isCompleteBackup(one),
+  );
+  const lastGood = good && new Date(good.created).toISOString();
+  return { now, items, lastGood, stopped, required: requiredBackups(candidates, now.getTime()) };
+}
+
+async function decideOnPlatform(
+  parts: ClusterParts,
+  policy: VaultRetention,
+  context: RunContext,
+): Promise<PolicyDecisions> {
+  const { backups } = await hostedBackupsOf(parts).list(context);
+  throwIfCancelled(context.signal);
+  const now = context.clock.now();
+  const { decisions, stopped } = decideHosted(parts.definition, policy, backups, now);
+  const items = backups.flatMap(({ name, created = '', bytes = 0 }, at): PruneItem[] => {
+    const decision = decisions[at];
+    return decision === undefined ? [] : [{ ...decision, file: name, created, bytes }];
+  });
+  return { now, items, stopped, required: [], refs: backups };
+}
+
+/**
+ * Whether the required backups are as they were planned with. A verification may run in parallel, and files can
+ * disappear.
+ */
+async function areUnchanged(vault: Vault, required: readonly PolicyBackup[]): Promise<boolean> {
+  for (const { id, check, missing } of required) {
+    const backup = await vault.get(id);
+    const now = backup && toPolicyBackup(backup);
+    if (now?.check !== check || now.missing !== missing) return false;
+  }
+  return true;
+}
+
+/**
+ * Deletes the backups that the policy does not keep, oldest first. It plans again under the cluster's lock, and again
+ * if a parallel verification changes a required backup. Required backups that were not verified recently are read
+ * first. A backup that is pinned in the meantime is kept.
+ *
+ * The first deletion that fails ends the prune. A platform is asked before each deletion, and may forbid it.
+ *
+ * @param plan the plan that the user saw, if any; only the backups that it lists are deleted
+ * @throws `vault.locked`, `vault.lockLost`, `vault.notRemoved`, `core.notRemovable`, `core.cancelled`, the platform's
+ *   errors
+ */
+export async function prune(
+  parts: PruneParts & { plan?: PrunePlan | undefined },
+  context: RunContext,
+  record: RecordPrune = (c, run) => run(c),
+): Promise<PruneResult> {
+  const { vault, platform, plan } = parts;
+  const run = async (c: RunContext, lock: VaultLock) => {
+    const verified: VerifiedById = new Map();
+    let now = await evaluateAndVerify(parts, c, verified);
+    const removed = await removeEach(itemsToDelete(now.plan, plan), c, async ({ id }) => {
+      if (!(await areUnchanged(vault, now.required)))
+        now = await evaluateAndVerify(parts, c, verified);
+      if (!now.toDelete.has(id)) return false;
+      if (lock.signal.aborted) throw lock.signal.reason;
+      let isDeleted = true;
+      if (platform)
+        await removeOnPlatform(platform, now.refs?.find((ref) => ref.id === id) ?? { id }, c);
+      else await vault.remove(id, undefined, (manifest) => (isDeleted = mayDelete(manifest)));
+      return isDeleted;
+    });
+    const { stopped } = now.plan;
+    return { removed, frees: totalBytes(removed), ...defined({ stopped }) };
+  };
+  return withStorageLock(parts, 'prune', context, (locked, lock) =>
+    record(locked, (c) => run(c, lock)),
+  );
+}
+
+/** The backup may have been pinned or found damaged since the plan was made. */
+function mayDelete({ pin, verification }: Manifest): boolean {
+  return pin !== true && verification?.result !== 'damaged';
+}
+
+/** Returns the backups to delete, oldest first. If the user saw a plan, they must be in that plan too. */
+export function itemsToDelete(now: PrunePlan, shown: PrunePlan | undefined): PruneItem[] {
+  const named = shown && new Set(shown.items.flatMap(({ keep, id }) => (keep ? [] : [id])));
+  return now.items.filter(({ keep, id }) => !keep && named?.has(id) !== false).reverse();
+}
+
+/**
+ * Deletes backups one by one and logs the reason for each. It stops at the first failure, or when cancelled.
+ *
+ * @param remove returns false if the backup is kept after all
+ */
+async function removeEach(
+  toDelete: readonly PruneItem[],
+  context: RunContext,
+  remove: (item: PruneItem) => Promise<boolean>,
+): Promise<PruneItem[]> {
+  const removed: PruneItem[] = [];
+  for (const [done, item] of toDelete.entries()) {
+    if (context.signal.aborted)
+      throw partialPruneError(context.signal.reason, removed.length, toDelete.length);
+    context.progress({ phase: 'Deleting backups', done, total: toDelete.length });
+    try {
+      if (!(await remove(item))) {
+        context.log.info(`Kept ${item.file}: the backups have changed since the plan was made.`);
+        continue;
+      }
+    } catch (error) {
+      // Another process may have deleted the backup already, which is fine.
+      if (toErrorInfo(error).code !== 'core.unknownBackup') {
+        throw partialPruneError(error, removed.length, toDelete.length);
+      }
+    }
+    context.log.info(`Deleted ${item.file}: ${item.why}.`);
+    removed.push(item);
+  }
+  if (toDelete.length > 0) {
+    context.progress({ phase: 'Deleting backups', done: toDelete.length, total: toDelete.length });
+  }
+  return removed;
+}
+
+/** Whether a guard keeps backups that would otherwise be deleted. */
+export function isStoppedByGuard({ items }: Pick<PrunePlan, 'items'>): boolean {
+  return items.some(({ holds }) => holds.includes('guard'));
+}
+
+/** Turns a guard's stop into an error. */
+export function pruneStoppedError({ text, next }: RetentionStop): ClusterBackupError {
+  return coreErrors.pruneStopped({ message: text, next });
+}
+
+/** Adds to an error how many backups were deleted before it. */
+function partialPruneError(error: unknown, done: number, of: number): Error {
+  const [some, all] = [done, of].map((count) => count.toLocaleString('en'));
+  const summary = `${done === 0 ? 'None' : some} of ${all} backups ${done > 1 ? 'were' : 'was'} deleted. The others were kept.`;
+  if (isCancellation(error)) {
+    const next = 'Prune again when you are ready, to delete the rest.';
+    return coreErrors.cancelled({ message: `Cancelled. ${summary}`, next, cause: error });
+  }
+  return rewordError(error, ({ message }) => ({ message: `${message} ${summary}` }));
+}
+
+export function totalBytes(items: readonly PruneItem[]): number {
+  return items.reduce((sum, { bytes }) => sum + bytes, 0);
+}

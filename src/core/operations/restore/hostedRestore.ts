@@ -1,0 +1,79 @@
+import { createHash } from 'node:crypto';
+import { defined } from '../../util/defined';
+import { coreErrors, throwIfCancelled, rewordError } from '../../errors';
+import type { HostedBackup } from '../../model';
+import type { HostedRestorePlan } from '../../plan';
+import type { HostedRestoreRequest, RunContext } from '../../ports';
+import { hostedMode } from '../backup/backup';
+import type { ClusterParts } from '../clusterParts';
+import { hostedBackupsOf } from '../clusterParts';
+import { assertRestorable, assertPlanUnchanged } from '../planGuards';
+
+/** Returns the platform's part of a restore plan, and the choices for the safety backup. */
+export async function planOnPlatform(
+  parts: ClusterParts,
+  request: HostedRestoreRequest,
+  context: RunContext,
+) {
+  const lines = await hostedBackupsOf(parts, 'planRestore').planRestore(request, context);
+  const { backup, items, noSafetyBackup, safety } = lines;
+  const { choices } = request;
+  const fingerprint = fingerprintOf(parts.name, backup, choices);
+  const found = {
+    source: backup.name,
+    backup,
+    items,
+    choices,
+    ...defined({ noSafetyBackup }),
+    fingerprint,
+  };
+  return { found, safety: { ...safety, mode: safety?.mode ?? hostedMode(parts) } };
+}
+
+/**
+ * Plans again on the platform, and returns a restore that the platform carries out while we wait.
+ *
+ * @throws `core.planChanged`; `run` throws the platform's errors
+ */
+export async function prepareHostedRestore(
+  parts: ClusterParts,
+  plan: HostedRestorePlan,
+  context: RunContext,
+) {
+  const { backup, choices, safetyBackup } = plan;
+  const request = { ref: { id: backup.id, group: backup.group }, choices, safetyBackup };
+  const { found: now, safety } = await planOnPlatform(parts, request, context);
+  assertPlanUnchanged(plan, now.items);
+  assertRestorable(plan, now.items);
+  if (now.fingerprint !== plan.fingerprint) {
+    throw coreErrors.planChanged({
+      message: `The backup ${backup.name} has changed since the plan was made. Nothing was changed in the cluster.`,
+    });
+  }
+  if (safetyBackup && now.noSafetyBackup !== undefined) {
+    throw coreErrors.planChanged({
+      message: `The safety backup in the plan can't be made any more: ${now.noSafetyBackup} Nothing was changed.`,
+    });
+  }
+  const hosted = hostedBackupsOf(parts, 'restore');
+  const run = async (safetyHint: string | undefined) => {
+    if (safetyHint !== undefined) throwIfCancelled(context.signal);
+    try {
+      return { checks: [], hosted: await hosted.restore(request, context) };
+    } catch (error) {
+      if (safetyHint === undefined) throw error;
+      throw rewordError(error, ({ next }) => ({ next: `${next} ${safetyHint}`.trim() }));
+    }
+  };
+  return { safety, run };
+}
+
+/** Covers the backup's identity and the answers, but not its state, which may change. */
+function fingerprintOf(
+  cluster: string,
+  { id, group, created, bytes }: HostedBackup,
+  { answers = {}, accept = [] }: HostedRestorePlan['choices'],
+): string {
+  const identity = [cluster, id, group, created, bytes, Object.entries(answers).sort(), accept];
+  return createHash('sha256').update(JSON.stringify(identity)).digest('hex');
+}

@@ -1,0 +1,139 @@
+import type { Readable } from 'node:stream';
+import { truncatedListText } from '../../../text/figures';
+import { defined } from '../../util/defined';
+import { coreErrors } from '../../errors';
+import type { BackupChoices, ChangeResult, HostedBackup } from '../../model';
+import type { AnyPlan, PlannedChange, RestorePlan } from '../../plan';
+import type { ItemisedAdapter, RunContext, RestoreCheck } from '../../ports';
+import type { ClusterParts } from '../clusterParts';
+import { hasWork, openHead } from './planRestore';
+import type { StoredSource } from '../storedSource';
+
+/** A backup's bytes. The stream ends only after they are verified. */
+export interface VerifiedStream {
+  stream: Readable;
+  close: () => void;
+}
+
+/**
+ * Plans a restore of single objects again, and refuses it if a chosen change now differs.
+ *
+ * @throws `core.planChanged`; `run` throws `core.restoreIncomplete` with the result of each change
+ */
+export async function prepareItemisedRestore(
+  source: StoredSource,
+  parts: ClusterParts & { adapter: ItemisedAdapter },
+  { plan, payloads = {} }: RestoreOptions<RestorePlan>,
+  context: RunContext,
+  openVerified: () => Promise<VerifiedStream>,
+): Promise<PreparedRestore> {
+  const { adapter } = parts;
+  const request = { content: plan.content, choices: plan.choices ?? {}, payloads };
+  const now = await adapter.planChanges(
+    { ...request, open: () => openHead(source, parts, context) },
+    context,
+  );
+  assertChangesUnchanged(plan, now.changes);
+  const blocker = now.items.find((item) => item.severity === 'blocker');
+  if (blocker !== undefined || !hasWork(now.changes)) {
+    throw coreErrors.notRestorable({
+      message: `Cluster "${plan.cluster}" can't be restored from ${plan.source}: ${blocker?.title ?? 'none of the chosen objects needs a change'}.`,
+      ...defined({ next: blocker?.detail }),
+    });
+  }
+  const run: PreparedRestore['run'] = async (safetyHint) => {
+    const { stream, close } = await openVerified();
+    let results: ChangeResult[];
+    try {
+      results = await adapter.applyChanges({ ...request, stream, changes: now.changes }, context);
+    } finally {
+      close();
+    }
+    for (const { id, result, message } of results) {
+      const line = `${id}: ${result}${message === undefined ? '' : `, ${message}`}`;
+      if (result === 'failed') context.log.error(line);
+      else context.log.info(line);
+    }
+    assertRestoreComplete(plan, results, safetyHint);
+    return { checks: [], changes: results };
+  };
+  return { safety: { scope: plan.safetyScope }, run };
+}
+
+/** Only confirmed changes are carried out: another action, name or target needs a new confirmation. */
+function assertChangesUnchanged(plan: RestorePlan, now: readonly PlannedChange[]): void {
+  const signaturesOf = (changes: readonly PlannedChange[] | undefined) =>
+    new Map(
+      changes
+        ?.filter(({ chosen }) => chosen)
+        .map(({ id, action, target, destructive, stops }) => [
+          id,
+          JSON.stringify([action, target, destructive ?? false, stops]),
+        ]),
+    );
+  const before = signaturesOf(plan.changes);
+  const after = signaturesOf(now);
+  const differing = [...new Set([...before.keys(), ...after.keys()])].filter(
+    (id) => before.get(id) !== after.get(id),
+  );
+  if (differing.length === 0) return;
+  throw coreErrors.planChanged({
+    message: `Cluster "${plan.cluster}" has changed since the plan was made, which affects ${truncatedListText(differing)}. Nothing was changed.`,
+  });
+}
+
+function assertRestoreComplete(
+  plan: RestorePlan,
+  results: readonly ChangeResult[],
+  safetyHint: string | undefined,
+): void {
+  const failed = results.filter(({ result }) => result === 'failed');
+  const missing = results.filter(({ result }) => result === 'notReached');
+  if (failed.length + missing.length === 0) return;
+  const done = results.length - failed.length - missing.length;
+  const parts = [
+    `The restore of "${plan.cluster}" is not complete: ${done} of ${results.length} done`,
+    failed.length === 0
+      ? undefined
+      : `failed: ${truncatedListText(failed.map(({ id, message }) => `${id} (${message ?? 'no reason given'})`))}`,
+    missing.length === 0
+      ? undefined
+      : `not started: ${truncatedListText(missing.map(({ id }) => id))}`,
+  ];
+  const hint = safetyHint === undefined ? '' : ` ${safetyHint}`;
+  throw coreErrors.restoreIncomplete({
+    message: `${parts.filter((part) => part !== undefined).join('; ')}.`,
+    next: `Fix the problem in the message, then restore again. Completed parts are kept, and only the missing parts are restored.${hint}`,
+    changes: [...results],
+  });
+}
+
+/** A restore whose plan was made again under the lock, and has not changed. */
+export interface PreparedRestore {
+  /** What the safety backup contains, and how it is made. */
+  safety: BackupChoices;
+  /**
+   * Changes the cluster.
+   * @param safetyHint a sentence for errors that names the safety backup
+   */
+  run(safetyHint: string | undefined): Promise<RestoreResult>;
+}
+
+export interface RestoreOptions<Plan = AnyPlan> {
+  /** The plan that the user confirmed. */
+  plan: Plan;
+  /** The secrets for the check afterwards, if the restore brings back other tokens. */
+  checkSecrets?: Readonly<Record<string, string>> | undefined;
+  /** The secret values that the plan was made with. */
+  payloads?: Readonly<Record<string, string>> | undefined;
+}
+
+export interface RestoreResult {
+  /** The ID of the safety backup. */
+  safetyBackup?: string;
+  checks: RestoreCheck[];
+  /** The result for each object, in a restore of single objects. */
+  changes?: ChangeResult[];
+  /** The backup as the platform reports it after a hosted restore. */
+  hosted?: HostedBackup;
+}

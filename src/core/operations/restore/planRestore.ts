@@ -1,0 +1,300 @@
+import { createHash } from 'node:crypto';
+import type { Readable } from 'node:stream';
+import { defined } from '../../util/defined';
+import { coreErrors, toErrorInfo } from '../../errors';
+import type { HostedRef, Inventory, RestoreChoices } from '../../model';
+import type {
+  AnyPlan,
+  HostedRestorePlan,
+  PlannedChange,
+  RestoreComparison,
+  RestorePlan,
+  RestorePlanItem,
+} from '../../plan';
+import { warning, blocker } from '../../planLines';
+import { isItemised, restoresFromVault } from '../../ports';
+import type { ItemisedPlan, RunContext, SnapshotReport, WholeRestorePlan } from '../../ports';
+import type { ClusterParts } from '../clusterParts';
+import { planOnPlatform } from './hostedRestore';
+import { openPlain } from '../storedSource';
+import type { StoredSource } from '../storedSource';
+import { isDamageCode, verifySource } from '../verify/verifySource';
+import type { VerifyResult } from '../verify/verifySource';
+import { isUnwritable } from '../optionalWrite';
+
+/** Adapters end a line's code with this if the tokens in use may stop working. */
+export const TOKENS_RETURN_SUFFIX = 'tokensReturn';
+/** The vault can't store a safety backup now: it is full, read-only or unreachable. */
+export const NO_SAFETY_BACKUP_CODE = 'core.noSafetyBackup';
+
+export interface PlanOptions {
+  safetyBackup: boolean;
+  /** The objects to restore, and the answers to the plan's questions. */
+  choices?: RestoreChoices | undefined;
+  payloads?: Readonly<Record<string, string>> | undefined;
+  /**
+   * An earlier plan for the same source and cluster with other choices, so that the backup is not read again. The
+   * restore still compares the bytes with the plan.
+   */
+  known?: RestorePlan | undefined;
+}
+
+/** The part of a plan that comes from reading the source. */
+type SourceReport = Pick<RestorePlan, 'content' | 'fingerprint'> & { damage?: RestorePlanItem };
+
+/** Returns warnings about the keys that the safety backup is encrypted for. */
+async function keyWarnings({ encryptor, encryption }: ClusterParts): Promise<RestorePlanItem[]> {
+  if (encryption.kind !== 'openpgp') return [];
+  const warnings = (await encryptor.warnings?.({ ...encryption, evenExpired: true })) ?? [];
+  return warnings.map(({ code, message, next }) => warning(code, message, next));
+}
+
+/** The type of the plan depends on its source. */
+type PlanOf<Source> = Source extends StoredSource ? RestorePlan : HostedRestorePlan;
+
+/** Works out what a restore of stored bytes, or of a backup on the platform, would do. Changes nothing. */
+export async function planRestore<Source extends StoredSource | HostedRef>(
+  source: Source,
+  parts: ClusterParts,
+  options: PlanOptions,
+  context: RunContext,
+): Promise<PlanOf<Source>> {
+  const { choices = {}, safetyBackup } = options;
+  const from: StoredSource | HostedRef = source;
+  const found =
+    'open' in from
+      ? await readAndCompare(from, parts, options, context)
+      : (await planOnPlatform(parts, { ref: from, choices, safetyBackup }, context)).found;
+  const isBlocked = found.items.some(({ severity }) => severity === 'blocker');
+  const plan: AnyPlan = {
+    cluster: parts.name,
+    system: parts.definition.id,
+    ...found,
+    possible: !isBlocked && (!('changes' in found) || hasWork(found.changes)),
+    safetyBackup: safetyBackup && found.noSafetyBackup === undefined,
+  };
+  return plan as PlanOf<Source>;
+}
+
+/**
+ * Reads the whole backup and the cluster's inventory, and collects the lines of the plan. A damaged backup or an
+ * incompatible cluster is a blocker.
+ */
+async function readAndCompare(
+  source: StoredSource,
+  parts: ClusterParts,
+  options: PlanOptions,
+  context: RunContext,
+): Promise<Omit<RestorePlan, 'cluster' | 'system' | 'possible' | 'safetyBackup'>> {
+  const { adapter } = parts;
+  if (!restoresFromVault(adapter)) throw notRestorableFromVaultError(parts);
+  context.progress({ phase: 'Reading the contents of the cluster' });
+  const [current, { content, fingerprint, damage }] = await runTogether(
+    context,
+    (c) => adapter.inventory(c),
+    async (c) => reuseReport(options.known) ?? readSource(source, parts, c),
+  );
+  const manifest = source.backup?.manifest;
+  const items = damage === undefined ? [] : [damage];
+  if (manifest !== undefined && manifest.cluster !== parts.name) {
+    items.push(
+      warning(
+        'core.otherCluster',
+        `This is a backup of another cluster, "${manifest.cluster}"`,
+        isItemised(adapter, options.choices)
+          ? `Objects from "${manifest.cluster}" will be restored into "${parts.name}".`
+          : `Everything in "${parts.name}" will be replaced with the contents of "${manifest.cluster}".`,
+      ),
+    );
+  }
+  if (options.safetyBackup) items.push(...(await keyWarnings(parts)));
+  const systemPlan = await planBySystem(
+    source,
+    parts,
+    content,
+    damage !== undefined,
+    options,
+    context,
+  );
+  items.push(...systemPlan.items);
+  const wantsSafety = options.safetyBackup && systemPlan.noSafetyBackup === undefined;
+  const vaultWarning = wantsSafety ? await unwritableVaultWarning(parts) : undefined;
+  if (vaultWarning !== undefined) items.push(vaultWarning);
+  const noSafetyBackup = systemPlan.noSafetyBackup ?? vaultWarning?.detail;
+  const tokens = items.find((i) => i.code.endsWith(`.${TOKENS_RETURN_SUFFIX}`));
+  const time = content.identity.time ?? manifest?.created;
+  const now = context.clock.now().getTime();
+  return {
+    ...defined({ backupId: manifest?.id }),
+    source: source.name,
+    ...(time !== undefined && {
+      contentTime: time,
+      age: Math.max(0, (now - Date.parse(time)) / 1000),
+    }),
+    content,
+    current,
+    comparison: systemPlan.changes === undefined ? compareCounts(content, current) : [],
+    items,
+    ...defined({
+      changes: systemPlan.changes,
+      choices: options.choices ?? (systemPlan.changes && {}),
+    }),
+    ...defined({ safetyScope: systemPlan.safety, looks: systemPlan.looks, noSafetyBackup }),
+    ...(tokens !== undefined && { asksForSecret: { field: 'token', reason: tokens.title } }),
+    fingerprint,
+  };
+}
+
+/**
+ * Runs both at once. A failure cancels the other, so that an unreachable cluster is not reported only after minutes of
+ * reading.
+ */
+async function runTogether<A, B>(
+  context: RunContext,
+  one: (context: RunContext) => Promise<A>,
+  other: (context: RunContext) => Promise<B>,
+): Promise<[A, B]> {
+  const stop = new AbortController();
+  const inner = { ...context, signal: AbortSignal.any([context.signal, stop.signal]) };
+  const both = [one(inner), other(inner)] as const;
+  try {
+    return await Promise.all(both);
+  } catch (error) {
+    stop.abort();
+    await Promise.allSettled(both);
+    throw error;
+  }
+}
+
+/** Returns a warning if the vault can't store a safety backup. This does not block the restore. */
+async function unwritableVaultWarning({
+  vault,
+}: ClusterParts): Promise<RestorePlanItem | undefined> {
+  try {
+    await vault.assertWritable();
+    return undefined;
+  } catch (error) {
+    if (!isUnwritable(error)) throw error;
+    return warning(
+      NO_SAFETY_BACKUP_CODE,
+      "The safety backup can't be made",
+      toErrorInfo(error).message,
+    );
+  }
+}
+
+/** Whether a chosen change would do anything. */
+export function hasWork(changes: readonly PlannedChange[] | undefined): boolean {
+  return (
+    changes === undefined ||
+    changes.some(({ chosen, action }) => chosen && (action === 'create' || action === 'update'))
+  );
+}
+
+async function readSource(
+  source: StoredSource,
+  parts: ClusterParts,
+  context: RunContext,
+): Promise<SourceReport> {
+  const unchanged = await verifyByChecksum(source, parts, context);
+  const verified = unchanged ?? (await verifySource(source, parts, context));
+  const content = verified.report;
+  const fingerprint = planFingerprint(verified.storedSha256, content, parts);
+  if (verified.error === undefined) return { content, fingerprint };
+  const { code, message, next } = verified.error;
+  // The detail says whether the file is truncated, of another type, or corrupt.
+  const title = 'The backup is damaged';
+  return {
+    content,
+    fingerprint,
+    damage: blocker(code, title, `${message} ${next}`),
+  };
+}
+
+/**
+ * Verifies faster: a backup that passed a full verification is intact if its file still has the same checksum.
+ *
+ * @returns undefined if a full verification is needed, to decide or to describe the damage
+ */
+async function verifyByChecksum(
+  source: StoredSource,
+  { format, ...parts }: ClusterParts,
+  context: RunContext,
+): Promise<VerifyResult | undefined> {
+  const { result, of } = source.backup?.manifest.verification ?? {};
+  const checker = format.unchangedChecker;
+  if (checker === undefined || result !== 'ok' || of !== undefined) return undefined;
+  const verified = await verifySource(
+    source,
+    { ...parts, format: { ...format, checker } },
+    context,
+  );
+  return verified.error === undefined ? verified : undefined;
+}
+
+/** A damaged backup is read again, because it may have been repaired. */
+function reuseReport(known: RestorePlan | undefined): SourceReport | undefined {
+  if (known === undefined || known.items.some((item) => isDamageCode(item.code))) return undefined;
+  return { content: known.content, fingerprint: known.fingerprint };
+}
+
+async function planBySystem(
+  source: StoredSource,
+  parts: ClusterParts,
+  content: SnapshotReport,
+  damaged: boolean,
+  { choices, payloads, known }: PlanOptions,
+  context: RunContext,
+): Promise<Partial<ItemisedPlan> & WholeRestorePlan> {
+  const { adapter } = parts;
+  const request = { content, choices: choices ?? {}, payloads: payloads ?? {} };
+  if (!isItemised(adapter, choices)) {
+    if (!restoresFromVault(adapter)) throw notRestorableFromVaultError(parts);
+    const manifest = source.backup?.manifest ?? source.manifest;
+    return adapter.planRestore({ ...request, manifest }, context);
+  }
+  // The contents of a damaged backup can't be trusted, so they are not read.
+  if (damaged) return { items: [], changes: [] };
+  const open = () => openHead(source, parts, context);
+  return adapter.planChanges({ ...request, open, looks: known?.looks }, context);
+}
+
+/** The error for a cluster type that restores only backups on its platform. */
+export function notRestorableFromVaultError({ definition }: ClusterParts) {
+  const { exports } = definition.capabilities;
+  return coreErrors.unsupported({
+    message:
+      exports === undefined
+        ? `Backups in a vault can't be restored to ${definition.title}: its backups are stored on the platform.`
+        : `${exports.plural} of ${definition.title} can be viewed and compared, but not restored.`,
+    next: 'Restore one of the backups on the platform.',
+  });
+}
+
+/** Opens the backup's plain bytes without reporting progress, to read their beginning. */
+export async function openHead(
+  source: StoredSource,
+  parts: Pick<ClusterParts, 'encryptor' | 'decryption'>,
+  context: RunContext,
+): Promise<Readable> {
+  const quiet = { ...context, progress: () => undefined };
+  return (await openPlain(source, parts.encryptor, parts.decryption, quiet, '')).stream;
+}
+
+/** Identifies the exact bytes and the cluster of a plan. */
+export function planFingerprint(
+  storedSha256: string,
+  content: SnapshotReport,
+  parts: ClusterParts,
+): string {
+  return createHash('sha256')
+    .update(JSON.stringify([storedSha256, content.identity.id, content.totalSize, parts.name]))
+    .digest('hex');
+}
+
+function compareCounts(content: SnapshotReport, current: Inventory): RestoreComparison[] {
+  const names = new Set([...Object.keys(current.counts), ...Object.keys(content.counts)]);
+  return [...names]
+    .filter((name) => current.counts[name] !== undefined)
+    .map((name) => ({ name, now: current.counts[name], after: content.counts[name] ?? 0 }));
+}

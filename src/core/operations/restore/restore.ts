@@ -1,0 +1,280 @@
+import { Readable } from 'node:stream';
+import { defined } from '../../util/defined';
+import type { ClusterBackupError } from '../../errors';
+import { coreErrors, throwIfCancelled, toErrorInfo, rewordError } from '../../errors';
+import { missingObjectsText } from '../../model';
+import type { Backup, BackupChoices, HostedRef, MadeBackup } from '../../model';
+import { isHostedPlan } from '../../plan';
+import type { RestorePlan } from '../../plan';
+import { isItemised, restoresFromVault } from '../../ports';
+import type { RunContext, Vault, WholeAdapter, WholeRestoreRequest, Progress } from '../../ports';
+import { backUpLocked } from '../backup/backup';
+import type { ClusterParts } from '../clusterParts';
+import { prepareHostedRestore } from './hostedRestore';
+import { prepareItemisedRestore } from './itemisedRestore';
+import type {
+  VerifiedStream,
+  PreparedRestore,
+  RestoreOptions,
+  RestoreResult,
+} from './itemisedRestore';
+import { assertRestorable, assertSameCluster, assertPlanUnchanged } from '../planGuards';
+import { notRestorableFromVaultError, planFingerprint } from './planRestore';
+import { withClusterLock } from '../interruptedRuns';
+import { openPlain } from '../storedSource';
+import type { StoredSource } from '../storedSource';
+import { verifySource } from '../verify/verifySource';
+import { isUnwritable, writeIfPossible } from '../optionalWrite';
+
+/**
+ * Carries out a confirmed plan under the cluster's lock: plans again, makes the safety backup, and restores.
+ *
+ * @throws `core.planChanged` if the backup or the cluster has changed; `core.notRestorable` if the plan has blockers;
+ *   `core.checkAfterRestore` if the cluster differs from the backup afterwards
+ */
+export async function restore(
+  source: StoredSource | HostedRef,
+  parts: ClusterParts,
+  options: RestoreOptions,
+  context: RunContext,
+): Promise<RestoreResult> {
+  const { plan } = options;
+  assertSameCluster(plan, parts.name);
+  assertRestorable(plan);
+  return withClusterLock(parts, 'restore', context, async (locked) => {
+    locked.progress({ phase: 'Checking the plan' });
+    const prepared = await prepareRestore(source, parts, options, locked);
+    if (!plan.safetyBackup) return prepared.run(undefined);
+    const { id, previous } = await makeSafetyBackupOrFail(parts, prepared.safety, locked);
+    return { ...(await prepared.run(previous)), safetyBackup: id };
+  });
+}
+
+/** Plans again for the kind of restore: on the platform, object by object, or as a whole. */
+function prepareRestore(
+  source: StoredSource | HostedRef,
+  parts: ClusterParts,
+  { plan, ...given }: RestoreOptions,
+  context: RunContext,
+): Promise<PreparedRestore> {
+  if (isHostedPlan(plan)) return prepareHostedRestore(parts, plan, context);
+  const { adapter } = parts;
+  if (!('open' in source) || !restoresFromVault(adapter)) throw notRestorableFromVaultError(parts);
+  const options = { ...given, plan };
+  if (!isItemised(adapter, plan.choices))
+    return prepareWholeRestore(source, { ...parts, adapter }, options, context);
+  return prepareItemisedRestore(source, { ...parts, adapter }, options, context, () =>
+    adapter.comparesContent === true
+      ? openPlainStream(source, parts, context)
+      : openVerifiedStream(source, parts, plan, context),
+  );
+}
+
+/**
+ * Prepares the restore of a whole snapshot. The snapshot is verified again while it is sent, and its last bytes are
+ * sent only after that, so the cluster never gets a complete message with damaged content. Afterwards the cluster must
+ * match the snapshot.
+ */
+async function prepareWholeRestore(
+  source: StoredSource,
+  parts: ClusterParts & { adapter: WholeAdapter },
+  { plan, payloads = {}, checkSecrets = {} }: RestoreOptions<RestorePlan>,
+  context: RunContext,
+): Promise<PreparedRestore> {
+  const { adapter } = parts;
+  const request: WholeRestoreRequest = {
+    content: plan.content,
+    manifest: source.backup?.manifest ?? source.manifest,
+    choices: plan.choices ?? {},
+    payloads,
+  };
+  const { items, removesFirst } = await adapter.planRestore(request, context);
+  assertRestorable(plan, items);
+  assertPlanUnchanged(plan, items);
+  const run: PreparedRestore['run'] = async (previous) => {
+    if (removesFirst === true) await assertSourceUnchanged(source, parts, plan, context);
+    const { stream, close } = await openVerifiedStream(source, parts, plan, context);
+    try {
+      await adapter.restore({ ...request, stream, size: plan.content.contentBytes }, context);
+    } finally {
+      close();
+    }
+    context.progress({ phase: 'Checking the cluster' });
+    const checks = await adapter.checkRestored(request, checkSecrets, context);
+    const wrong = checks.filter((c) => c.found !== undefined && c.found !== c.expected);
+    if (wrong.length === 0) return { checks };
+    const list = wrong.map((c) => `${c.name}: ${c.expected} expected, ${c.found ?? '?'} found`);
+    throw coreErrors.checkAfterRestore({
+      message: `Cluster "${parts.name}" accepted the snapshot, but its contents differ from it (${list.join('; ')}).`,
+      ...defined({ next: previous && `Check the differences. ${previous}` }),
+    });
+  };
+  return { safety: { scope: plan.safetyScope }, run };
+}
+
+/** Makes the safety backup. Returns its ID, and a sentence that names it. */
+async function makeSafetyBackupOrFail(
+  parts: ClusterParts,
+  choices: BackupChoices,
+  context: RunContext,
+) {
+  const { backup, hosted } = await backUpWithFallback(parts, choices, context).catch(
+    (error: unknown) => {
+      throw isUnwritable(error) ? safetyBackupError(error) : error;
+    },
+  );
+  const incomplete = backup?.manifest.incomplete;
+  if (incomplete !== undefined) {
+    // The missing objects may be the ones that are about to be replaced.
+    throw coreErrors.notRestorable({
+      message: `The safety backup is incomplete, so nothing was changed. ${missingObjectsText(incomplete)}`,
+      next: 'Stop the programs that use the missing data and restore again, or restore without a safety backup.',
+    });
+  }
+  const { id } = hosted ?? backup.manifest;
+  const previous = `The previous state is in safety backup ${id}${hosted ? ' on the platform' : ''}.`;
+  context.log.info(backup ? `Safety backup ${id} written to ${backup.path}.` : previous);
+  return { id, previous };
+}
+
+/** Suggests restoring without a safety backup, for users who can't wait and have no other vault. */
+function safetyBackupError(cause: unknown): ClusterBackupError {
+  return rewordError(cause, ({ message, next }) => ({
+    message: `The safety backup failed, so nothing was changed. ${message}`,
+    next: `${next} Or restore without a safety backup. You then cannot get back what the cluster contains now.`,
+  }));
+}
+
+/** Errors after which the cluster has at least some of the backup's content. */
+const PARTIAL_RESTORE_CODES = ['core.restoreIncomplete', 'core.checkAfterRestore'];
+
+/**
+ * Runs a restore and records it in the backup's manifest, so that the backup is not pruned. An incomplete restore is
+ * recorded too, because the backup is needed again. A failure to record does not fail the restore.
+ *
+ * @param vault the vault that contains the backup
+ */
+export async function withRestoreRecorded<T>(
+  backup: Backup | undefined,
+  vault: Pick<Vault, 'update'>,
+  context: RunContext,
+  restoring: () => Promise<T>,
+): Promise<T> {
+  const record = async (): Promise<void> => {
+    if (backup === undefined) return;
+    const { id, file } = backup.manifest;
+    const restored = context.clock.now().toISOString();
+    const consequence = `The restore could not be recorded in the vault. To keep ${file}, pin it.`;
+    try {
+      const saving = vault.update(id, (manifest) => ({ ...manifest, restored }));
+      await writeIfPossible(saving, consequence, context.log);
+    } catch (error) {
+      context.log.warn(`${toErrorInfo(error).message} ${consequence}`);
+    }
+  };
+  try {
+    const result = await restoring();
+    await record();
+    return result;
+  } catch (error) {
+    if (PARTIAL_RESTORE_CODES.includes(toErrorInfo(error).code)) await record();
+    throw error;
+  }
+}
+
+/**
+ * Backs up the cluster's current state. If no mode is given and the cluster refuses the first, the next mode is used: a
+ * degraded cluster refuses a consistent backup, and a restore is often its fix.
+ */
+async function backUpWithFallback(
+  parts: ClusterParts,
+  choices: BackupChoices,
+  context: RunContext,
+): Promise<MadeBackup> {
+  // A backup on the platform may be lost in the restore.
+  const modes = parts.definition.capabilities.modes.filter(({ hosted }) => hosted !== true);
+  const [first, second] = choices.mode === undefined ? modes.map(({ id }) => id) : [choices.mode];
+  // Expired keys must not block a restore. The plan has warned about them.
+  const { encryption: configured } = parts;
+  const encryption =
+    configured.kind === 'openpgp' ? { ...configured, evenExpired: true } : configured;
+  const progress: Progress = (u) => context.progress({ ...u, phase: `Safety backup: ${u.phase}` });
+  const inMode = (mode: string | undefined) =>
+    backUpLocked(
+      { ...parts, encryption },
+      { ...choices, mode, origin: { kind: 'safety' } },
+      { ...context, progress },
+    );
+  try {
+    return await inMode(first);
+  } catch (error) {
+    const info = toErrorInfo(error);
+    if (info.category !== 'refused' || second === undefined) throw error;
+    context.log.warn(`${info.message} The safety backup is made in mode "${second}" instead.`);
+    return inMode(second);
+  }
+}
+
+/** Verifies the whole backup again, before existing data is deleted to make room for it. */
+async function assertSourceUnchanged(
+  source: StoredSource,
+  parts: ClusterParts,
+  plan: RestorePlan,
+  context: RunContext,
+): Promise<void> {
+  const { storedSha256, report, error } = await verifySource(source, parts, context);
+  if (error === undefined && planFingerprint(storedSha256, report, parts) === plan.fingerprint) {
+    return;
+  }
+  throw coreErrors.planChanged({
+    message: `${source.name} has changed since the plan was made. Nothing was changed.`,
+  });
+}
+
+/**
+ * Streams the backup's plain bytes. The stream ends only if they match the plan. Their format was verified when the
+ * plan was made.
+ */
+async function openVerifiedStream(
+  source: StoredSource,
+  parts: ClusterParts,
+  plan: RestorePlan,
+  context: RunContext,
+): Promise<VerifiedStream> {
+  const plain = await openPlain(source, parts.encryptor, parts.decryption, context, 'Restoring');
+
+  async function* verifiedChunks(): AsyncGenerator<Uint8Array> {
+    // Hold back one chunk, so that the last one is sent only after the comparison.
+    let lastChunk: Uint8Array | undefined;
+    for await (const chunk of plain.stream as AsyncIterable<Uint8Array>) {
+      throwIfCancelled(context.signal);
+      if (lastChunk !== undefined) yield lastChunk;
+      lastChunk = chunk;
+    }
+    if (planFingerprint(plain.storedSha256(), plan.content, parts) !== plan.fingerprint) {
+      throw coreErrors.planChanged({
+        message: `${source.name} has changed since the plan was made, so the restore was stopped.`,
+      });
+    }
+    throwIfCancelled(context.signal);
+    if (lastChunk !== undefined) yield lastChunk;
+  }
+
+  // Keep the buffer small: long-lived buffers cause full collections in V8.
+  const stream = Readable.from(verifiedChunks(), { objectMode: false, highWaterMark: 1 << 18 });
+  const close = (): void => {
+    stream.destroy();
+    plain.stream.destroy();
+  };
+  return { stream, close };
+}
+
+/** For an adapter that compares the content itself. */
+async function openPlainStream(
+  source: StoredSource,
+  { encryptor, decryption }: ClusterParts,
+  context: RunContext,
+): Promise<VerifiedStream> {
+  const { stream } = await openPlain(source, encryptor, decryption, context, 'Restoring', false);
+  return { stream, close: () => stream.destroy() };
+}

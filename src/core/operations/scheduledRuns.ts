@@ -1,0 +1,228 @@
+import { needsBackupPlan } from '../backupQuestions';
+import { coreErrors, toErrorInfo, hasCode } from '../errors';
+import { missingObjectsText } from '../model';
+import type { Backup, BackupChoices } from '../model';
+import { hostedPolicyBackup, isHostedMode, scheduledLabel } from '../policy/hostedPolicy';
+import { toPolicyBackup } from '../policy/policyBackup';
+import type { PolicyBackup } from '../policy/policyBackup';
+import type { RunContext, Vault } from '../ports';
+import type { LastScheduled } from '../ports/vault';
+import { destructiveLines } from '../restoreChoices';
+import { nextToVerify } from '../schedule/verificationDue';
+import type { VerifySchedule } from '../schedule/verificationDue';
+import { wasBackedUp } from '../schedule/backupDue';
+import { backUpLocked, backupBlockerError, toBackupRequest, planBackup } from './backup/backup';
+import type { ClusterParts, BackupStorage } from './clusterParts';
+import { hostedBackupsOf, backupStorageOf } from './clusterParts';
+import { assertPassphraseOpensNewest } from './backup/passphraseCheck';
+import { cleanUpKilledBackup, finishInterrupted } from './interruptedRuns';
+import type { CheckResult } from './verify/verifyBackup';
+import { runWithLock } from './optionalWrite';
+
+/** A run of a schedule. */
+export interface ScheduledRun extends Pick<BackupChoices, 'mode' | 'scope'> {
+  /** The interval as written. */
+  schedule: string;
+  /** The scheduled time, in ISO 8601. A backup that was started since then counts for this run. */
+  since: string;
+  /** Called under the lock, before the cluster is contacted. If it throws, no backup is made. */
+  before?: ((signal: AbortSignal) => Promise<void>) | undefined;
+}
+
+/** Records a run as an activity. It is called only for a run that really starts. */
+export type RecordRun = (
+  context: RunContext,
+  run: (context: RunContext) => Promise<{ id: string }>,
+) => Promise<{ id: string }>;
+
+/**
+ * Makes a scheduled backup in the vault or on the platform, without prompting. It is skipped if one was started since
+ * the scheduled time, so that several agents make only one. A backup that was deleted since (by a limit, by a user, or
+ * after a clock change) counts too, as long as a usable backup exists.
+ *
+ * @param record called under the cluster's lock, once a backup is certain to start
+ * @returns undefined if the backup was already made
+ * @throws `vault.locked`, `core.backupBlocked` if a user would have to answer, and the errors of the backup
+ */
+export async function scheduledBackup(
+  parts: ClusterParts,
+  run: ScheduledRun,
+  record: RecordRun,
+  context: RunContext,
+): Promise<{ id: string } | undefined> {
+  assertNoPlatformSchedule(parts);
+  const request = toBackupRequest(parts, run);
+  return runWithLock(
+    await parts.vault.lock(parts.name, 'scheduled backup'),
+    context,
+    async (locked) => {
+      await cleanUpKilledBackup(parts, context);
+      const backups = await listPolicyBackups(backupStorageOf(parts, request.mode), locked);
+      const now = context.clock.now().getTime();
+      const since = Date.parse(run.since);
+      const made = findStartedSince(backups, since, now);
+      if (made !== undefined) {
+        context.log.debug(
+          `Cluster "${parts.name}": the backup ${made.id} was already started after ${run.since}.`,
+        );
+        return undefined;
+      }
+      // If no usable backup is left, make another one even for a time that already had its backup.
+      if (
+        backups.some(isUsableAndComplete) &&
+        wasBackedUp(await parts.vault.readLastScheduled(parts.name), since, now)
+      ) {
+        context.log.debug(
+          `Cluster "${parts.name}": the backup for ${run.since} was made and has been deleted since.`,
+        );
+        return undefined;
+      }
+      const backup = await record(locked, async (c) => {
+        await run.before?.(c.signal);
+        await finishInterrupted(parts, c);
+        await assertPassphraseOpensNewest(parts);
+        await assertCanRunUnattended(parts, request, c);
+        return { id: await makeScheduledBackup(parts, run, c) };
+      });
+      await recordScheduledTime(parts, { moment: since, at: now }, context);
+      return backup;
+    },
+  );
+}
+
+/** Lists the backups of a cluster in the form that policies use. */
+export async function listPolicyBackups(
+  { vault, cluster, platform }: BackupStorage,
+  context: RunContext,
+): Promise<PolicyBackup[]> {
+  if (platform === undefined) return (await vault.list(cluster)).map(toPolicyBackup);
+  const { backups } = await hostedBackupsOf(platform).list(context);
+  return backups.flatMap((backup) => hostedPolicyBackup(backup) ?? []);
+}
+
+/** @throws `core.unsupported` if the platform makes backups on its own schedule */
+function assertNoPlatformSchedule({ definition }: ClusterParts): void {
+  if (definition.capabilities.retention !== true) return;
+  throw coreErrors.unsupported({
+    message: `${definition.title} makes and deletes its backups according to its own schedules.`,
+    next: 'Remove the schedules from the policy, and use Edit Retention on the Platform… instead.',
+  });
+}
+
+/** @throws `core.backupBlocked` if the backup has a blocker or needs confirmation */
+async function assertCanRunUnattended(
+  parts: ClusterParts,
+  request: BackupChoices,
+  context: RunContext,
+): Promise<void> {
+  if (!needsBackupPlan(parts.definition.capabilities, request.mode)) return;
+  const plan = await planBackup(parts, request, context);
+  const blocked = backupBlockerError(parts.name, plan);
+  if (blocked !== undefined) throw coreErrors.backupBlocked(blocked);
+  const destructiveTitles = destructiveLines(plan.items).map(({ title }) => title);
+  if (destructiveTitles.length === 0) return;
+  throw coreErrors.backupBlocked({
+    message: `A backup of "${parts.name}" needs confirmation, so it can't run automatically: ${destructiveTitles.join('; ')}.`,
+    next: 'Make this backup by hand, or choose another mode in the policy.',
+  });
+}
+
+async function makeScheduledBackup(
+  parts: ClusterParts,
+  { schedule, mode, scope }: ScheduledRun,
+  context: RunContext,
+): Promise<string> {
+  // A platform stores no origin: there, the label names the schedule.
+  const label = isHostedMode(parts, mode)
+    ? scheduledLabel(schedule, context.clock.now())
+    : undefined;
+  const origin = { kind: 'schedule' as const, schedule };
+  const { backup, hosted } = await backUpLocked(parts, { mode, scope, label, origin }, context);
+  if (hosted !== undefined) {
+    context.log.info(
+      `${parts.name}: made ${label ?? hosted.name} on the platform (id ${hosted.id})`,
+    );
+    return hosted.id;
+  }
+  const { id, file, bytes, incomplete } = backup.manifest;
+  const lacks = incomplete === undefined ? '' : `, INCOMPLETE. ${missingObjectsText(incomplete)}`;
+  context.log.info(`${parts.name}: made ${file} (${bytes} bytes, id ${id})${lacks}`);
+  return id;
+}
+
+function findStartedSince(
+  backups: readonly PolicyBackup[],
+  since: number,
+  now: number,
+): PolicyBackup | undefined {
+  return backups.find(
+    ({ scheduled, failed, created }) => scheduled && !failed && created >= since && created <= now,
+  );
+}
+
+const isUsableAndComplete = ({ missing, failed, check, incomplete }: PolicyBackup) =>
+  !missing && !failed && check !== 'damaged' && incomplete === undefined;
+
+/** Only logs a failure. At worst it costs one extra backup, and only if this one is deleted. */
+async function recordScheduledTime(
+  { vault, name }: ClusterParts,
+  scheduled: LastScheduled,
+  { log }: RunContext,
+) {
+  try {
+    await vault.writeLastScheduled(name, scheduled);
+  } catch (error) {
+    const { message, code } = toErrorInfo(error);
+    log.warn(`Cluster "${name}": the new backup could not be recorded: ${message} [${code}]`);
+  }
+}
+
+export interface VerificationRun {
+  vault: Vault;
+  cluster: string;
+  id: string;
+  /** If set, a backup that is no longer due is skipped, because another agent has verified it. */
+  schedule?: VerifySchedule | undefined;
+}
+
+/**
+ * Verifies a backup under a separate lock, which does not block backups but keeps several agents from reading the same
+ * file. A backup that was deleted in the meantime is not an error.
+ *
+ * @param check verifies the backup and saves the result; called under the lock
+ * @returns undefined if another process is verifying or has verified the backup, or if it was deleted
+ */
+export async function scheduledVerification(
+  { vault, cluster, id, schedule }: VerificationRun,
+  check: (backup: Backup, context: RunContext) => Promise<CheckResult>,
+  context: RunContext,
+): Promise<CheckResult | undefined> {
+  const lock = await vault.lock(cluster, 'verify', 'check').catch((error: unknown) => {
+    if (hasCode(error, 'vault.locked')) return undefined;
+    throw error;
+  });
+  if (lock === undefined) {
+    context.log.debug(`Cluster "${cluster}": another process is verifying its backups.`);
+    return undefined;
+  }
+  return runWithLock(lock, context, async (locked) => {
+    const backup = await vault.get(id);
+    if (backup === undefined) return undefined;
+    const isDue =
+      schedule === undefined ||
+      nextToVerify(schedule, [toPolicyBackup(backup)], context.clock.now()) !== undefined;
+    if (!isDue) return undefined;
+    try {
+      const checked = await check(backup, locked);
+      const { result, of } = checked.verification;
+      const subject = of === 'stored' ? 'the stored file is' : 'it is';
+      const outcome = `${subject} ${result === 'ok' ? 'intact' : 'DAMAGED'}`;
+      context.log.info(`${cluster}: verified ${backup.manifest.file} (id ${id}): ${outcome}`);
+      return checked;
+    } catch (error) {
+      if (context.signal.aborted || (await vault.get(id)) !== undefined) throw error;
+      context.log.info(`${backup.manifest.file} was deleted while it was being verified.`);
+      return undefined;
+    }
+  });
+}

@@ -1,0 +1,145 @@
+import { fromErrorInfo, isClusterBackupError, toErrorInfo } from '../../errors';
+import type { ErrorInfo } from '../../errors';
+import type { Backup, Verification } from '../../model';
+import type { DecryptionSecrets, Encryptor, RunContext, SnapshotFormat, Vault } from '../../ports';
+import { VERSION } from '../../version';
+import { importFile } from '../backup/importFile';
+import type { StoredSource } from '../storedSource';
+import { isUnwritable } from '../optionalWrite';
+import type { VerifyResult } from './verifySource';
+import { verifySource, findStoredDamage, damagedVerification } from './verifySource';
+
+/** A verification, with the error if it found damage. */
+export interface CheckResult {
+  verification: Verification;
+  error?: ErrorInfo;
+}
+
+/** Stored bytes of a backup in a vault. */
+type BackupSource = StoredSource & { backup: Backup };
+
+interface VerifyParts {
+  vault: Vault;
+  format: SnapshotFormat;
+  encryptor: Encryptor;
+  decryption: DecryptionSecrets;
+}
+
+const MISSING_SECRET_CODES = ['core.needsPassphrase', 'core.needsKey', 'openpgp.wrongPassphrase'];
+
+/** Whether the backup just can't be decrypted here. Its stored bytes can still be verified. */
+function isMissingSecret(error: unknown): boolean {
+  return isClusterBackupError(error) && MISSING_SECRET_CODES.includes(error.code);
+}
+
+/** Verifies a backup in a vault, and saves the result in its manifest if possible. */
+export async function verifyBackup(
+  stored: BackupSource,
+  parts: VerifyParts,
+  context: RunContext,
+): Promise<VerifyResult> {
+  const source = await reimportIfOverwritten(stored, parts, context);
+  const result = await verifySource(source, parts, context);
+  try {
+    await parts.vault.update(source.backup.manifest.id, (manifest) => ({
+      ...manifest,
+      verification: result.verification,
+      // The contents of an imported encrypted file are known only once it is decrypted.
+      ...(result.error === undefined && {
+        snapshot: result.report.identity,
+        counts: result.report.counts,
+      }),
+    }));
+  } catch (error) {
+    if (!isUnwritable(error)) throw error;
+    context.log.warn(`${toErrorInfo(error).message} The result of the verification was not saved.`);
+    return { ...result, notKept: toErrorInfo(error) };
+  }
+  return result;
+}
+
+/** Imports a file again if it was overwritten, so that its current contents are verified. */
+async function reimportIfOverwritten(
+  source: BackupSource,
+  { vault, ...parts }: VerifyParts,
+  context: RunContext,
+): Promise<BackupSource> {
+  const { manifest, path } = source.backup;
+  if (manifest.origin.kind !== 'adopted') return source;
+  const unmanaged = (await vault.findUnmanagedFiles()).find(
+    ({ previous }) => previous?.id === manifest.id,
+  );
+  if (unmanaged === undefined) return source;
+  const { backup: _, ...file } = source;
+  const { cluster, system } = manifest;
+  const importOptions = { ...parts, cluster, system: system.kind, previous: manifest };
+  const backup = await importFile(file, path, vault, importOptions, context);
+  return { ...source, size: backup.manifest.bytes, backup };
+}
+
+/**
+ * Verifies a backup on schedule, or only its checksum if it can't be decrypted here. A result that can't be saved is an
+ * error, because the backup would be read again and again. If damage was found, that is the error.
+ */
+export async function verifyUnattended(
+  stored: BackupSource,
+  parts: VerifyParts,
+  context: RunContext,
+): Promise<CheckResult> {
+  const source = await reimportIfOverwritten(stored, parts, context);
+  try {
+    const result = await verifyBackup(source, parts, context);
+    if (result.notKept !== undefined) throw fromErrorInfo(result.error ?? result.notKept);
+    return result;
+  } catch (error) {
+    if (!isMissingSecret(error)) throw error;
+    context.log.info(
+      `${toErrorInfo(error).message} Only the checksum of the stored file is verified.`,
+    );
+    return verifyChecksumOnly(source, parts.vault, context);
+  }
+}
+
+/**
+ * Verifies only the checksum and size of a backup's file, and saves the result in its manifest. Damage that was found
+ * inside it earlier remains, because the bytes are unchanged.
+ */
+async function verifyChecksumOnly(
+  source: BackupSource,
+  vault: Vault,
+  context: RunContext,
+): Promise<CheckResult> {
+  const { id } = source.backup.manifest;
+  const damage = await findStoredDamage(source, 'Verifying the checksum', context);
+  const at = context.clock.now().toISOString();
+  const saving = vault.update(id, (before) => ({
+    ...before,
+    verification:
+      damage === undefined
+        ? resultForUnchangedFile(before.verification, at)
+        : damagedVerification(at, damage),
+  }));
+  const { manifest } = await saving.catch((error: unknown) => {
+    throw damage === undefined ? error : fromErrorInfo(damage);
+  });
+  const { verification = resultForUnchangedFile(undefined, at) } = manifest;
+  if (verification.result === 'ok') return { verification };
+  return { verification, error: damage ?? earlierDamageError(source.name, verification) };
+}
+
+/** Returns the result for an unchanged file, which keeps any damage that was found inside it. */
+function resultForUnchangedFile(before: Verification | undefined, at: string): Verification {
+  const hadInnerDamage =
+    before?.result === 'damaged' && before.code?.startsWith('verify.') !== true;
+  if (hadInnerDamage) return { ...before, at, by: VERSION };
+  return { at, by: VERSION, result: 'ok', of: 'stored' };
+}
+
+function earlierDamageError(name: string, { code, message }: Verification): ErrorInfo {
+  return {
+    code: code ?? 'verify.storedHash',
+    category: 'refused',
+    message: message ?? `${name} is damaged.`,
+    next: 'Use another backup. Delete this one as soon as you have an intact one.',
+  };
+}

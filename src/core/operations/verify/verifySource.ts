@@ -1,0 +1,164 @@
+import { createHash } from 'node:crypto';
+import { errorTable, isClusterBackupError, throwIfCancelled, toErrorInfo } from '../../errors';
+import type { ErrorInfo } from '../../errors';
+import type { Verification } from '../../model';
+import type {
+  DecryptionSecrets,
+  Encryptor,
+  RunContext,
+  SnapshotFormat,
+  SnapshotReport,
+} from '../../ports';
+import { releaseBuffer } from '../../util/bufferPool';
+import { VERSION } from '../../version';
+import { openPlain } from '../storedSource';
+import type { StoredSource } from '../storedSource';
+
+/** A file in the vault has changed since it was written. */
+export const verifyErrors = errorTable('verify', {
+  /** The file's SHA-256 is not the one in its manifest. */
+  storedHash: {
+    category: 'refused',
+    next: 'The file changed after it was written. Use another backup, and check the disk or share.',
+  },
+  /** The file's size is not the one in its manifest. */
+  storedSize: {
+    category: 'refused',
+    next: 'The size of the file changed after it was written. Use another backup.',
+  },
+});
+
+export interface VerifyResult {
+  verification: Verification;
+  /** What was read; for a damaged file, what could still be read. */
+  report: SnapshotReport;
+  encryption: { kind: 'none' | 'passphrase' | 'openpgp'; keyIds: string[] };
+  storedSha256: string;
+  storedBytes: number;
+  /** Set when the result is `damaged`. */
+  error?: ErrorInfo;
+  /** Why the result is not in the backup's manifest: the vault can't be written. */
+  notKept?: ErrorInfo;
+}
+
+/**
+ * Reads a stored snapshot to its end: verifies checksums, decodes every record and counts them. Damage is returned as a
+ * result. It throws only if it can't read the snapshot (cancelled, no passphrase, unreadable disk).
+ */
+export async function verifySource(
+  source: StoredSource,
+  parts: { format: SnapshotFormat; encryptor: Encryptor; decryption: DecryptionSecrets },
+  context: RunContext,
+): Promise<VerifyResult> {
+  const plain = await openPlain(source, parts.encryptor, parts.decryption, context, 'Verifying');
+  const checker = parts.format.checker();
+  let damage: unknown;
+  let report: SnapshotReport;
+  try {
+    try {
+      for await (const chunk of plain.stream as AsyncIterable<Uint8Array>) {
+        throwIfCancelled(context.signal);
+        await checker.push(chunk);
+        if (parts.format.borrows === true) releaseBuffer(chunk);
+      }
+      report = await checker.finish();
+      assertMatchesManifest(source, plain.storedSha256(), plain.storedBytes());
+    } catch (error) {
+      throwIfCancelled(context.signal);
+      if (!isDamage(error)) throw error;
+      damage = error;
+      report = await checker.partial();
+    }
+  } finally {
+    plain.stream.destroy();
+    checker.destroy();
+  }
+  const at = context.clock.now().toISOString();
+  const base = {
+    report,
+    encryption: plain.encryption,
+    storedSha256: plain.storedSha256(),
+    storedBytes: plain.storedBytes(),
+  };
+  if (damage === undefined) return { ...base, verification: { at, by: VERSION, result: 'ok' } };
+  const error = toErrorInfo(damage);
+  return {
+    ...base,
+    error,
+    verification: { at, by: VERSION, result: 'damaged', code: error.code, message: error.message },
+  };
+}
+
+/**
+ * Compares a file's size and checksum with its manifest.
+ *
+ * @throws `verify.storedSize`, `verify.storedHash`
+ */
+export function assertMatchesManifest(
+  source: Pick<StoredSource, 'name' | 'backup'>,
+  sha256: string,
+  bytes: number,
+): void {
+  const manifest = source.backup?.manifest;
+  if (manifest === undefined) return;
+  if (bytes !== manifest.bytes) throw storedSizeError(source.name, bytes, manifest.bytes);
+  if (sha256 !== manifest.sha256.stored) {
+    throw verifyErrors.storedHash({
+      message: `The SHA-256 of ${source.name} does not match its manifest.`,
+    });
+  }
+}
+
+/**
+ * Compares a stored file with its manifest, without decrypting it.
+ *
+ * @param phase for the progress
+ * @returns the damage, if any
+ * @throws if the file can't be read
+ */
+export async function findStoredDamage(
+  source: StoredSource,
+  phase: string,
+  { signal, progress }: RunContext,
+): Promise<ErrorInfo | undefined> {
+  const hash = createHash('sha256');
+  let done = 0;
+  const stream = await source.open();
+  try {
+    for await (const chunk of stream as AsyncIterable<Uint8Array>) {
+      throwIfCancelled(signal);
+      hash.update(chunk);
+      done += chunk.length;
+      progress({ phase, done, total: source.size, unit: 'bytes' });
+    }
+  } finally {
+    stream.destroy();
+  }
+  try {
+    assertMatchesManifest(source, hash.digest('hex'), done);
+    return undefined;
+  } catch (error) {
+    return toErrorInfo(error);
+  }
+}
+
+/** Returns the manifest's entry for damage that `findStoredDamage` found. */
+export function damagedVerification(at: string, { code, message }: ErrorInfo): Verification {
+  return { at, by: VERSION, result: 'damaged', of: 'stored', code, message };
+}
+
+/** A file is longer or shorter than what was written. */
+export function storedSizeError(file: string, bytes: number, written: number) {
+  return verifyErrors.storedSize({
+    message: `${file} has ${bytes} bytes, but should have ${written}.`,
+  });
+}
+
+/** Whether an error means that the data is damaged, and not that it could not be read. */
+function isDamage(error: unknown): boolean {
+  return isClusterBackupError(error) && isDamageCode(error.code);
+}
+
+export function isDamageCode(code: string): boolean {
+  return code.startsWith('snapshot.') || code.startsWith('verify.') || code === 'openpgp.damaged';
+}

@@ -1,0 +1,235 @@
+import { defined } from '../util/defined';
+import type { PolicyConfig } from '../config/policy';
+import type { ErrorInfo } from '../errors';
+import { missingObjectsText } from '../model';
+import { decideRetention } from '../retention/decide';
+import { formatIntervalText } from '../retention/interval';
+import { isVerificationOverdue } from '../schedule/verificationDue';
+import { backupDueOf } from '../schedule/backupDue';
+import type { BackupDue } from '../schedule/backupDue';
+import { locationText } from '../copies/copyAddress';
+import { COPY_GRACE_MS, locationsWithoutNewest } from './copyDue';
+import { rehearsalState } from './rehearsalDue';
+import type { PolicyBackup } from './policyBackup';
+
+/** A problem with a cluster's backups. */
+export interface PolicyStatusLine {
+  severity: 'warning' | 'bad';
+  /** Stable: `noBackup`, `missed`, `damaged`, `missing`, `incomplete`, `checkOverdue`, `notCopied`, `rehearsalFailed`, `rehearsalOverdue`, `unverified`, `pruneStopped`, `failed`. */
+  code: string;
+  text: string;
+  next: string;
+  /** The ID of the affected backup. */
+  id?: string;
+}
+
+/** The status of a cluster's backups, for the tree, the status bar, metrics and notifications. */
+export interface PolicyStatus {
+  /** `none`: there is no policy, so nothing can be missed. */
+  state: 'good' | 'warning' | 'bad' | 'none';
+  /** Worst first. */
+  lines: PolicyStatusLine[];
+  /** When the newest complete, verified backup was made, in milliseconds since 1970. */
+  newest?: number;
+  /** When the next backup is scheduled. */
+  next?: number;
+}
+
+/** The state of the last run, from the process that runs the schedule. */
+export interface LastRun {
+  /** Absent if the last run succeeded, or there was none. */
+  failure?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
+  /** A backup is running, so none counts as missed yet. */
+  running?: boolean;
+}
+
+/**
+ * Returns the status of backups under a policy.
+ *
+ * Without any backup, it is unknown how long one has been missing. That is a warning, and becomes bad once a run has
+ * failed.
+ *
+ * @param key see `backupDueOf`
+ */
+export function policyStatusOf(
+  policy: PolicyConfig | undefined,
+  key: string,
+  backups: readonly PolicyBackup[],
+  now: Date,
+  run: LastRun = {},
+): PolicyStatus {
+  if (policy === undefined) return { state: 'none', lines: [] };
+  const past = backups
+    .filter(({ created }) => created <= now.getTime())
+    .sort((a, b) => b.created - a.created);
+  const due = backupDueOf(policy, key, past, now);
+  const verified = past.find(isLastGood);
+  const lines = [
+    ...runLines(due, past, verified, run),
+    ...fileLines(past),
+    ...incompleteLines(past),
+    ...verificationLines(policy, past, now),
+    ...copyLines(policy, past, now),
+    ...rehearsalLines(policy, past, now),
+    ...pruneLines(policy, backups, now),
+  ].sort((a, b) => rank(a) - rank(b));
+  const hasSchedule = due !== undefined || policy.verify !== undefined;
+  return {
+    state: lines[0]?.severity ?? (hasSchedule ? 'good' : 'none'),
+    lines,
+    ...defined({ newest: verified?.created, next: due?.next.getTime() }),
+  };
+}
+
+/** Whether a backup is verified, present and complete. */
+function isLastGood({ check, missing, incomplete }: PolicyBackup): boolean {
+  return check === 'ok' && !missing && incomplete === undefined;
+}
+
+/** Only for the newest backup. Older ones were reported when they were made. */
+function incompleteLines([newest]: readonly PolicyBackup[]): PolicyStatusLine[] {
+  if (newest?.incomplete === undefined) return [];
+  const { id, created, incomplete } = newest;
+  const text = `The newest backup, made ${new Date(created).toISOString()}, is incomplete. ${missingObjectsText(incomplete)}`;
+  const next = 'Find the reason in its notes, fix it, and back up again.';
+  return [{ severity: 'warning', code: 'incomplete', text, next, id }];
+}
+
+const rank = ({ severity }: PolicyStatusLine) => (severity === 'bad' ? 0 : 1);
+
+function runLines(
+  due: BackupDue | undefined,
+  past: readonly PolicyBackup[],
+  verified: PolicyBackup | undefined,
+  { failure, running = false }: LastRun,
+): PolicyStatusLine[] {
+  const lines: PolicyStatusLine[] = [];
+  if (failure !== undefined) {
+    const text = `The last run failed: ${failure.message}`;
+    lines.push({ severity: 'bad', code: 'failed', text, next: failure.next });
+  }
+  if (due === undefined) return lines;
+  if (due.missedSince !== undefined && !running) {
+    lines.push({
+      severity: 'bad',
+      code: 'missed',
+      text: `The backup scheduled for ${due.missedSince.toISOString()} was not made (${due.schedule}).`,
+      next: 'Make sure that an agent is running and check its log, or make a backup now.',
+    });
+  }
+  if (past.length === 0) {
+    lines.push({
+      severity: failure === undefined ? 'warning' : 'bad',
+      code: 'noBackup',
+      text: `There is no backup yet, but the policy requires one (${due.schedule}).`,
+      next: 'Start the agent, which makes the first backup immediately, or make a backup now.',
+    });
+  } else if (verified === undefined) {
+    lines.push({
+      severity: 'bad',
+      code: 'noBackup',
+      text: 'There is no usable backup: all are unverified, damaged, missing or incomplete.',
+      next: 'Verify the newest backup, or make a new one now.',
+    });
+  }
+  return lines;
+}
+
+/** One line for each damaged or missing backup. It is bad if that is the newest. */
+function fileLines(past: readonly PolicyBackup[]): PolicyStatusLine[] {
+  return past.flatMap(({ id, check, missing, created }, index): PolicyStatusLine[] => {
+    if (check !== 'damaged' && !missing) return [];
+    const severity = index === 0 ? 'bad' : 'warning';
+    const which = `The${index === 0 ? ' newest' : ''} backup made ${new Date(created).toISOString()}`;
+    if (missing) {
+      const text = `${which} is missing: its file is not in the vault.`;
+      const next = 'Restore the file, or delete the backup from the list and make a new one.';
+      return [{ severity, code: 'missing', text, next, id }];
+    }
+    const text = `${which} is damaged.`;
+    const next = 'Make a new backup now, then delete this one.';
+    return [{ severity, code: 'damaged', text, next, id }];
+  });
+}
+
+function verificationLines(
+  { schedules, verify }: PolicyConfig,
+  past: readonly PolicyBackup[],
+  now: Date,
+): PolicyStatusLine[] {
+  const lines: PolicyStatusLine[] = [];
+  const [newest] = past;
+  const needsVerification = verify !== undefined || (schedules ?? []).length > 0;
+  if (needsVerification && newest?.check === 'none' && !newest.missing) {
+    lines.push({
+      severity: 'warning',
+      code: 'unverified',
+      text: 'The newest backup was never verified. Pruning is stopped until it is verified.',
+      next: 'Verify it now, or add "verify" to the policy, so that the agent does it.',
+      id: newest.id,
+    });
+  }
+  const overdue =
+    verify === undefined ? [] : past.filter((backup) => isVerificationOverdue(verify, backup, now));
+  const [first] = overdue;
+  if (verify !== undefined && first !== undefined) {
+    lines.push({
+      severity: 'warning',
+      code: 'checkOverdue',
+      text: `${overdue.length === 1 ? '1 backup was' : `${overdue.length} backups were`} not verified in time. The policy requires it ${formatIntervalText(verify.every)}.`,
+      next: 'Make sure that an agent is running, or verify the backups now.',
+      ...(overdue.length === 1 && { id: first.id }),
+    });
+  }
+  return lines;
+}
+
+/** Reports an overdue copy like an overdue backup. */
+function copyLines(
+  { copies }: PolicyConfig,
+  past: readonly PolicyBackup[],
+  now: Date,
+): PolicyStatusLine[] {
+  return locationsWithoutNewest(copies, past, now).flatMap(
+    ({ to, newest, last }): PolicyStatusLine[] => {
+      const since =
+        past.findLast(({ created }) => created > (last?.created ?? -Infinity)) ?? newest;
+      if (now.getTime() - since.created < COPY_GRACE_MS) return [];
+      const made = last && new Date(last.created).toISOString();
+      const text = `${locationText(to)} has ${made === undefined ? 'no copy of a backup' : `no copy of a backup newer than ${made}`}.`;
+      const next = 'Run "cluster-backup copy", and fix the problem it reports.';
+      return [{ severity: 'warning', code: 'notCopied', text, next, id: newest.id }];
+    },
+  );
+}
+
+function rehearsalLines(
+  { drill }: PolicyConfig,
+  past: readonly PolicyBackup[],
+  now: Date,
+): PolicyStatusLine[] {
+  const state = rehearsalState(drill, past, now);
+  if (state === undefined || drill === undefined) return [];
+  const { last, isOverdue } = state;
+  if (last?.rehearsed?.isGood === false) {
+    const text = `The restore rehearsal of the backup made ${new Date(last.created).toISOString()} failed.`;
+    const next =
+      'To see the reason, run "cluster-backup show". Then make a new backup and rehearse again.';
+    return [{ severity: 'bad', code: 'rehearsalFailed', text, next, id: last.id }];
+  }
+  if (!isOverdue) return [];
+  const text = `A restore rehearsal is overdue. The configuration requires one ${formatIntervalText(drill.every)}.`;
+  const next = 'Make sure that an agent is running, or run "cluster-backup rehearse".';
+  return [{ severity: 'warning', code: 'rehearsalOverdue', text, next }];
+}
+
+/** Reports only the stop that no other line about the newest backup covers. */
+function pruneLines(
+  policy: PolicyConfig,
+  backups: readonly PolicyBackup[],
+  now: Date,
+): PolicyStatusLine[] {
+  const { stopped } = decideRetention(policy, backups, now);
+  if (stopped?.code !== 'newestSmaller') return [];
+  return [{ severity: 'warning', code: 'pruneStopped', text: stopped.text, next: stopped.next }];
+}

@@ -1,0 +1,227 @@
+import { markdownBlock, markdownCode } from '../../text/escape';
+import type { ClusterConfig } from '../config/parse';
+import type { EncryptionConfig } from '../config/schema';
+import { readLiveText, type Backup } from '../model';
+import { toPolicyBackup } from '../policy/policyBackup';
+import type { ManualRestore, ManualStep, SystemDefinition } from '../ports';
+import { downloadSteps, PLAIN_FILE_NAME, type Remotes } from './downloadSteps';
+import { isCompleteBackup } from '../retention/guards';
+
+/** The data of one cluster on the recovery sheet. */
+export interface RecoverySheetCluster {
+  name: string;
+  /** "Consul". */
+  system: string;
+  address: string;
+  /** Absolute folder. */
+  vault: string;
+  encryption: EncryptionConfig;
+  /** Addresses of the locations that have copies. */
+  copies: readonly string[];
+  /** The newest complete and intact backup. */
+  newest?: Backup | undefined;
+  /** A sentence that says why the backups could not be listed. */
+  unread?: string | undefined;
+  /** The steps that get and restore a backup without this program. Empty if the platform stores the backups. */
+  steps: readonly ManualStep[];
+  /** The newest rehearsal, or why there is none. */
+  rehearsal?: string;
+  /** The parts that depend on the process that prints the sheet. */
+  printer?: {
+    /** The settings with which that process finds addresses and remotes. */
+    environment: string;
+    /** The steps without those addresses and remotes. */
+    steps: readonly ManualStep[];
+  };
+  /** Set only on request. */
+  passphrase?: string | undefined;
+}
+
+/** The input for a cluster's part of the sheet. */
+export interface RecoverySheetFacts extends Pick<ManualRestore, 'env'> {
+  /** The backups, newest first, or a sentence that says why they can't be listed. */
+  backups: readonly Backup[] | string;
+  /** From the user's rclone configuration. */
+  remotes: Remotes;
+  passphrase?: string | undefined;
+}
+
+/** Whether a backup's file exists and is not known to be damaged. */
+export function isPresentAndIntact({ state, manifest }: Backup): boolean {
+  return state === 'present' && manifest.verification?.result !== 'damaged';
+}
+
+/** Whether a backup, as far as is known, can restore the whole cluster as it ran. */
+export function isFullyRestorable(backup: Backup): boolean {
+  return (
+    isPresentAndIntact(backup) &&
+    backup.manifest.origin.kind !== 'safety' &&
+    isCompleteBackup(toPolicyBackup(backup))
+  );
+}
+
+export function recoverySheetCluster(
+  { name, vault, encryption, policy, connection, system }: ClusterConfig,
+  definition: SystemDefinition | undefined,
+  { backups, remotes, env, passphrase }: RecoverySheetFacts,
+): RecoverySheetCluster {
+  const isRead = typeof backups !== 'string';
+  const newest = isRead ? backups.find(isFullyRestorable) : undefined;
+  const copies = policy?.copies?.map(({ to }) => to) ?? [];
+  const version = newest?.manifest.system.version;
+  const locations = { name, vault, encryption, copies };
+  const ending = definition?.format?.ending ?? '';
+  const known = { newest, backups: isRead ? backups : [], ending };
+  const stepsWith = (found: Pick<RecoverySheetFacts, 'env' | 'remotes'>): ManualStep[] => {
+    const restore = definition?.manualRestoreSteps?.({
+      plain: PLAIN_FILE_NAME,
+      connection,
+      env: found.env,
+      version,
+    });
+    if (restore === undefined) return [];
+    return [...downloadSteps(locations, { ...known, remotes: found.remotes }), ...restore];
+  };
+  return {
+    ...{ ...locations, newest, passphrase },
+    unread: isRead ? undefined : backups,
+    system: definition?.title ?? system,
+    address: definition?.secretBinding(connection) ?? '',
+    steps: stepsWith({ env, remotes }),
+    rehearsal: rehearsalText(definition, backups),
+    printer: {
+      environment: environmentText({ env, remotes }),
+      steps: stepsWith({ env: {}, remotes: new Map() }),
+    },
+  };
+}
+
+/** Variables that decide which addresses and remotes a process finds. None is a secret. */
+const LOCATION_VARIABLES =
+  /^(HOME|USERPROFILE|APPDATA|XDG_CONFIG_HOME|RCLONE_CONFIG|CONSUL_HTTP_ADDR|DOCKER_HOST|AWS_\w*(PROFILE|REGION|ENDPOINT|CONFIG_FILE|CREDENTIALS_FILE)\w*)$/;
+
+function environmentText({ env, remotes }: Pick<RecoverySheetFacts, 'env' | 'remotes'>): string {
+  const names = Object.keys(env).filter(
+    (name) => LOCATION_VARIABLES.test(name) && (env[name] ?? '') !== '',
+  );
+  // A process may have no rclone, or no password for its configuration.
+  const hasRclone = [...remotes.values()].some((settings) => 'type' in settings);
+  return JSON.stringify([hasRclone, names.sort().map((name) => [name, env[name]])]);
+}
+
+function rehearsalText(
+  definition: SystemDefinition | undefined,
+  backups: RecoverySheetFacts['backups'],
+): string {
+  if (definition?.capabilities.hosted?.rehearse === true) {
+    return 'not known, because rehearsals run on the platform';
+  }
+  if (definition !== undefined && definition.loadRehearsal === undefined) {
+    return `restores of ${definition.title} can't be rehearsed here. ${definition.noRehearsalAdvice ?? ''}`.trim();
+  }
+  if (typeof backups === 'string') return "not known, because the vault can't be read";
+  const [last] = backups
+    .flatMap(({ manifest }) => manifest.drill ?? [])
+    .sort((one, other) => Date.parse(other.at) - Date.parse(one.at));
+  if (last === undefined) return 'none of these backups has been rehearsed';
+  const took = last.seconds === undefined ? '' : `, took ${Math.ceil(last.seconds)} s`;
+  return `${last.result === 'ok' ? 'succeeded' : '**failed**'} on ${timeText(last.at)}${took}`;
+}
+
+function timeText(time: string): string {
+  return `${time.slice(0, 16).replace('T', ' ')} UTC`;
+}
+
+/**
+ * Returns one page to print: where backups and copies are, what opens them, and the commands that restore them without
+ * this program. It is Markdown, with names and paths as code, so that they look the same as plain text and rendered.
+ *
+ * @param missing names of clusters that could not be read from the configuration
+ */
+export function recoverySheet(
+  clusters: readonly RecoverySheetCluster[],
+  now: Date,
+  missing: readonly string[] = [],
+): string {
+  const date = now.toISOString().slice(0, 10);
+  const hasSecret = clusters.some(({ passphrase }) => passphrase !== undefined);
+  const head = [
+    `# Recovery sheet, ${date}`,
+    hasSecret
+      ? '**This page contains passphrases.** Lock it away.'
+      : 'This page contains no secrets. Keep it where you can find it if these machines are lost.',
+    ...(missing.length === 0
+      ? []
+      : [
+          `**Missing on this page: ${missing.map(markdownCode).join(', ')}.** Fix the configuration, then print the page again.`,
+        ]),
+    'Run the commands in bash, from top to bottom. They need gpg, tar, rclone, and the tool of the cluster (consul or docker). If a command fails, stop and read what it says.',
+    'This page does not contain the keys, certificates and Docker contexts that the commands name. Keep a copy of them on another machine.',
+  ];
+  return `${[...head, ...clusters.map(clusterText)].join('\n\n')}\n`;
+}
+
+/** Returns the text whose change makes a printed page outdated: everything except what each new backup changes. */
+export function stableSheetText({
+  newest: _,
+  unread: _unread,
+  rehearsal: _rehearsal,
+  ...cluster
+}: RecoverySheetCluster): string {
+  return clusterText({ ...cluster, passphrase: undefined });
+}
+
+function clusterText(cluster: RecoverySheetCluster): string {
+  const { name, system, address, vault, copies, steps, passphrase } = cluster;
+  const facts: [string, string][] = [
+    ['Cluster', `${system} at ${markdownCode(address)}`],
+    ['Backups', markdownCode(`${vault}/${name}`)],
+    ...copies.map((copy): [string, string] => ['Copies', markdownCode(copy)]),
+    ['Encryption', encryptionText(cluster)],
+    ...newestFacts(cluster),
+  ];
+  if (cluster.rehearsal !== undefined) facts.push(['Last rehearsal', cluster.rehearsal]);
+  const lines = [`## ${name}`, facts.map(([title, text]) => `- ${title}: ${text}`).join('\n')];
+  // Printed exactly, including spaces.
+  if (passphrase !== undefined) lines.push(`Passphrase:\n\n${markdownBlock(passphrase)}`);
+  if (steps.length === 0) {
+    lines.push(
+      "These backups are stored on the platform. Restore them there. This page has no commands for that, and the vault and its copies can't restore this cluster.",
+    );
+  }
+  for (const { title, commands, note } of steps) {
+    lines.push(`${title}:`, markdownBlock(commands, 'sh'), ...(note === undefined ? [] : [note]));
+  }
+  return lines.join('\n\n');
+}
+
+function newestFacts({ newest, unread, steps }: RecoverySheetCluster): [string, string][] {
+  if (steps.length === 0) return [];
+  if (newest === undefined) {
+    const why = unread === undefined ? 'there was none' : `not known: ${markdownCode(unread)}`;
+    return [['Newest complete backup when this page was printed', why]];
+  }
+  const { file, created, readLive } = newest.manifest;
+  const facts: [string, string][] = [
+    [
+      'Newest complete backup when this page was printed',
+      `${markdownCode(file)}, ${timeText(created)}`,
+    ],
+  ];
+  if (readLive !== undefined) facts.push(['Consistency', readLiveText(readLive.map(markdownCode))]);
+  return facts;
+}
+
+function encryptionText({ encryption, passphrase }: RecoverySheetCluster): string {
+  if (encryption === 'none') return 'none';
+  if ('passphrase' in encryption) {
+    if (passphrase !== undefined) return 'the passphrase below';
+    const { passphrase: from } = encryption;
+    return 'env' in from
+      ? `passphrase in the environment variable ${markdownCode(from.env)}`
+      : `passphrase, stored as the secret ${markdownCode(from.secret)}`;
+  }
+  const { publicKeys, privateKeyFile } = encryption;
+  const kept = privateKeyFile === undefined ? '' : `, stored in ${markdownCode(privateKeyFile)}`;
+  return `private key for ${publicKeys.map(markdownCode).join(' or ')}${kept}`;
+}

@@ -1,0 +1,335 @@
+import { Readable } from 'node:stream';
+import type * as z from 'zod';
+import { defined } from '../../../core/util/defined';
+import { isClusterBackupError, type ClusterBackupError } from '../../../core/errors';
+import { redact } from '../../../core/util/redact';
+import {
+  HttpClient,
+  HttpStatusError,
+  type HttpReply,
+  type HttpRequest,
+  type HttpSettings,
+  type HttpUpload,
+} from '../../shared/http/client';
+import type { ConsulTarget } from './connection';
+import { consulErrors } from '../errors';
+
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+const COMMA = 0x2c;
+const OPEN = [0x5b, 0x7b];
+const CLOSE = [0x5d, 0x7d];
+const NULL = 'null';
+/** The limit for a list that is only counted: about ten million key names. */
+const MAX_LIST_BYTES = 1024 ** 3;
+
+/**
+ * Counts the items of a streamed JSON array or object in constant memory. `null` counts as an empty list.
+ *
+ * @returns undefined for other JSON, or if the input is incomplete or has trailing data
+ * @throws the error of the stream
+ */
+export async function countJsonItems(stream: Readable): Promise<number | undefined> {
+  let depth = 0;
+  let inString = false;
+  let escaped = false;
+  let commas = 0;
+  let hasItems = false;
+  let closed = false;
+  let topLevelText = '';
+
+  for await (const chunk of stream as AsyncIterable<Uint8Array>) {
+    for (let at = 0; at < chunk.length; at++) {
+      if (escaped) {
+        escaped = false;
+        continue;
+      }
+      if (inString) {
+        // Most of a list is strings, and `indexOf` skips them many times faster than this loop.
+        const quote = chunk.indexOf(QUOTE, at);
+        const end = quote < 0 ? chunk.length : quote;
+        if (quote < 0) escaped = endsInEscape(chunk, at, end);
+        else inString = endsInEscape(chunk, at, end);
+        at = end;
+        continue;
+      }
+      const byte = chunk[at] ?? 0;
+      if (byte <= 0x20) continue;
+      if (OPEN.includes(byte)) {
+        if (closed) return undefined;
+        if (depth === 1) hasItems = true;
+        depth++;
+      } else if (CLOSE.includes(byte)) {
+        depth--;
+        closed = depth === 0;
+      } else if (depth === 0) {
+        if (topLevelText.length < NULL.length) topLevelText += String.fromCharCode(byte);
+        else return undefined;
+      } else if (byte === COMMA) {
+        if (depth === 1) commas++;
+      } else {
+        if (depth === 1) hasItems = true;
+        inString = byte === QUOTE;
+      }
+    }
+  }
+  if (!closed) return topLevelText === NULL ? 0 : undefined;
+  if (topLevelText !== '' || inString) return undefined;
+  return hasItems ? commas + 1 : 0;
+}
+
+/** Whether a range ends with an odd number of backslashes. */
+function endsInEscape(bytes: Uint8Array, start: number, end: number): boolean {
+  let first = end;
+  while (first > start && bytes[first - 1] === BACKSLASH) first--;
+  return (end - first) % 2 === 1;
+}
+
+interface ConsulRequestOptions {
+  signal: AbortSignal;
+  /** For error messages, e.g. `make a snapshot`. */
+  purpose: string;
+  /** The required ACL rule, in policy syntax. */
+  needs?: string;
+  query?: Record<string, string | undefined>;
+  accept?: readonly number[];
+  headersTimeout?: number;
+  /** The method for writes. The default is PUT. */
+  method?: 'POST';
+}
+
+/** The length of a list, and the metadata in its response headers. */
+export interface ListCount {
+  count: number;
+  /** X-Consul-Index: the index of the last write to this list. */
+  index: number | undefined;
+  /** Consul reports that ACLs removed items from the list. */
+  filtered: boolean;
+}
+
+/** The HTTP client for one Consul. It adds the headers and the datacenter, and translates errors. */
+export class ConsulClient {
+  readonly #http: HttpClient;
+  readonly #secrets: string[];
+
+  constructor(
+    readonly target: ConsulTarget,
+    settings: HttpSettings,
+  ) {
+    this.#secrets = Object.values(settings.headers);
+    this.#http = new HttpClient(settings);
+  }
+
+  /** Gets and validates JSON. @throws `consul.*`, `http.*` */
+  async json<T extends z.ZodType>(
+    path: string,
+    schema: T,
+    options: ConsulRequestOptions,
+  ): Promise<z.infer<T>> {
+    return (await this.list(path, schema, options)).items;
+  }
+
+  /** Like `json`, but also returns whether ACLs filtered the result. */
+  async list<T extends z.ZodType>(
+    path: string,
+    schema: T,
+    options: ConsulRequestOptions,
+  ): Promise<{ items: z.infer<T>; filtered: boolean }> {
+    const { text, headers } = await this.#translateErrors(options, () =>
+      this.#http.getText(this.#request(path, options)),
+    );
+    let value: unknown;
+    try {
+      value = JSON.parse(text);
+    } catch (error) {
+      throw this.#notConsulError(path, 'no JSON', error);
+    }
+    const parsed = schema.safeParse(value);
+    if (!parsed.success) throw this.#notConsulError(path, 'JSON of another form', parsed.error);
+    return { items: parsed.data, filtered: isFiltered(headers) };
+  }
+
+  /** Counts a list without keeping it. @throws `consul.*`, `http.*` */
+  async count(path: string, options: ConsulRequestOptions): Promise<ListCount> {
+    const request = this.#request(path, { accept: [404], ...options });
+    const reply = await this.#translateErrors(options, () =>
+      this.#http.get({ ...request, maxBytes: MAX_LIST_BYTES }),
+    );
+    const index = Number(reply.headers['x-consul-index']);
+    const count = await countJsonItems(reply.body);
+    if (count === undefined && reply.status !== 404) throw this.#notConsulError(path, 'no list');
+    return {
+      count: reply.status === 404 ? 0 : (count ?? 0),
+      index: Number.isFinite(index) && index > 0 ? index : undefined,
+      filtered: isFiltered(reply.headers),
+    };
+  }
+
+  /**
+   * Gets a response as a stream. Retries the request, but never once the body has started. @throws `consul.*`, `http.*`
+   */
+  stream(path: string, options: ConsulRequestOptions): Promise<HttpReply> {
+    return this.#translateErrors(options, () => this.#http.get(this.#request(path, options)));
+  }
+
+  /** Gets a small response as text. Status 404 is not an error. @throws `consul.*`, `http.*` */
+  getText(path: string, options: ConsulRequestOptions): Promise<{ status: number; text: string }> {
+    const request = this.#request(path, { accept: [404], ...options });
+    return this.#translateErrors(options, () => this.#http.getText(request));
+  }
+
+  /** Sends a write, without retries. @throws `consul.*`, `http.*` */
+  write(
+    path: string,
+    body: Buffer,
+    options: ConsulRequestOptions,
+  ): Promise<{ status: number; text: string }> {
+    const sent = {
+      body: Readable.from([body]),
+      size: body.length,
+      contentType: 'application/json',
+      ...defined({ method: options.method }),
+    };
+    return this.#translateErrors(options, () =>
+      this.#http.put({ ...this.#request(path, options), ...sent }),
+    );
+  }
+
+  /**
+   * Uploads a snapshot, without retries.
+   *
+   * @throws HttpStatusError, `http.*`, or the error of the stream
+   */
+  async sendSnapshot(
+    upload: Pick<HttpUpload, 'body' | 'size' | 'onProgress' | 'signal'>,
+  ): Promise<void> {
+    await this.#http.put({
+      ...upload,
+      path: '/v1/snapshot',
+      query: { dc: this.target.datacenter },
+      headersTimeout: this.target.timeouts.apply,
+      contentType: 'application/octet-stream',
+    });
+  }
+
+  close(): Promise<void> {
+    return this.#http.close();
+  }
+
+  /** Converts an error status and Consul's plain-text message into a `consul.*` error. */
+  toConsulError(failure: HttpStatusError, purpose: string, needs?: string): ClusterBackupError {
+    const { where } = this.target;
+    const serverMessage = this.serverMessageOf(failure);
+    const cause = { cause: failure };
+    if (/ACL not found/i.test(serverMessage)) {
+      const message = `${where} does not know this token, so it refused to ${purpose}.`;
+      return consulErrors.tokenUnknown({ message, ...cause });
+    }
+    if (
+      failure.status === 401 ||
+      failure.status === 403 ||
+      /Permission denied/i.test(serverMessage)
+    ) {
+      const message = `${where} refused to ${purpose}: the token lacks ${needs ?? 'a permission'} (status ${failure.status}: ${serverMessage}).`;
+      const next = needs === undefined ? {} : { next: `Use a token whose policy has ${needs}.` };
+      return consulErrors.denied({ message, ...(!needs?.startsWith('acl') && next), ...cause });
+    }
+    if (NO_LEADER.test(serverMessage)) {
+      const message = `${where} could not ${purpose}: the cluster has no leader that responds (${serverMessage}).`;
+      return consulErrors.noLeader({ message, ...cause });
+    }
+    if (/No path to datacenter/i.test(serverMessage)) {
+      const message = `${where} has no route to datacenter "${this.target.datacenter ?? ''}".`;
+      return consulErrors.wrongDatacenter({ message, ...cause });
+    }
+    // The leader uses 503 for rate-limited requests that no other server can handle (agent/consul/rate/handler.go,
+    // ErrRetryLater).
+    if (failure.status === 429 || /rate limit exceeded/i.test(serverMessage)) {
+      const message = `${where} has reached its request limit and did not ${purpose} (${serverMessage}).`;
+      return consulErrors.rateLimited({ message, ...cause });
+    }
+    if (/HTTP request to an HTTPS server/i.test(serverMessage)) {
+      const message = `${where} requires HTTPS, but the address starts with http://.`;
+      const next = 'Start the address with https://.';
+      return consulErrors.notConsul({ message, next, ...cause });
+    }
+    // Consul's own limits (agent/kvs_endpoint.go and txn_endpoint.go, "Request body(%d bytes) too large, max size: …").
+    if (failure.status === 413 && /max size: \d+ bytes/.test(serverMessage)) {
+      const message = `${where} takes no request of this size, so it could not ${purpose} (${serverMessage}).`;
+      return consulErrors.tooLarge({ message, ...cause });
+    }
+    // Otherwise it comes from a proxy in front of Consul.
+    if (failure.status === 413) {
+      const message = `A proxy before ${where} does not accept a request of this size (status 413), so Consul could not ${purpose}.`;
+      return consulErrors.tooLargeForProxy({ message, ...cause });
+    }
+    if (failure.status < 500) {
+      const message = `${where} does not respond like Consul (status ${failure.status}: ${serverMessage}).`;
+      return consulErrors.notConsul({ message, ...cause });
+    }
+    const message = `${where} failed to ${purpose} (status ${failure.status}: ${serverMessage}).`;
+    return consulErrors.serverError({ message, ...cause });
+  }
+
+  /** Returns the server's message as one short line, without secrets or HTML. */
+  serverMessageOf(failure: HttpStatusError): string {
+    const text = /^\s*</.test(failure.text) ? 'a page of HTML' : failure.text;
+    const line = text.replace(/\s+/g, ' ').trim().slice(0, 300);
+    return redact(line === '' ? 'no text' : line, this.#secrets);
+  }
+
+  #request(path: string, options: ConsulRequestOptions): HttpRequest {
+    const { signal, accept, headersTimeout, query } = options;
+    return {
+      path,
+      query: { dc: this.target.datacenter, ...query },
+      signal,
+      ...defined({ accept, headersTimeout }),
+    };
+  }
+
+  async #translateErrors<T>(options: ConsulRequestOptions, send: () => Promise<T>): Promise<T> {
+    try {
+      return await send();
+    } catch (error) {
+      if (!(error instanceof HttpStatusError)) throw error;
+      throw this.toConsulError(error, options.purpose, options.needs);
+    }
+  }
+
+  #notConsulError(path: string, what: string, cause?: unknown): ClusterBackupError {
+    const message = `${this.target.where} does not respond like Consul: ${path} returns ${what}.`;
+    return consulErrors.notConsul({ message, cause });
+  }
+}
+
+function isFiltered(headers: HttpReply['headers']): boolean {
+  return headers['x-consul-results-filtered-by-acls'] === 'true';
+}
+
+/** Matches errors for a missing leader, including failures to forward a request to a leader that is gone. */
+const NO_LEADER =
+  /No cluster leader|dial tcp|rpc error getting client|leadership lost|not the leader|not ready to serve consistent reads/i;
+
+/** Returns the response, or undefined if the cluster denies it or can't provide it. Other errors are rethrown. */
+export async function unlessDenied<T>(
+  response: Promise<T>,
+  onDenied?: (error: ClusterBackupError) => void,
+): Promise<T | undefined> {
+  try {
+    return await response;
+  } catch (error) {
+    if (!isClusterBackupError(error) || !UNAVAILABLE_CODES.has(error.code)) throw error;
+    onDenied?.(error);
+    return undefined;
+  }
+}
+
+const UNAVAILABLE_CODES = new Set([
+  'consul.denied',
+  'consul.tokenUnknown',
+  'consul.noLeader',
+  'consul.notConsul',
+  'consul.serverError',
+  'http.timeout',
+]);

@@ -1,0 +1,135 @@
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:net';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import type { SnapshotReport, StartRehearsalSystem } from '../../core/ports';
+import { HttpClient } from '../shared/http/client';
+import { waitOrExplainFailure, startRehearsalProgram } from '../shared/rehearsalProgram';
+import type { RehearsalProgram } from '../shared/rehearsalProgram';
+import { consulErrors } from './errors';
+import { startConsulContainer } from './rehearsalContainer';
+
+const HOST = '127.0.0.1';
+/** The timeout of one readiness check. */
+const PROBE_TIMEOUT_MS = 5000;
+/** Kinds that change without a write: the server's own node, and whatever other agents must confirm. */
+const VOLATILE_KINDS = ['node', 'service', 'check', 'session', 'coordinate'];
+
+/**
+ * Starts a temporary server from `consul` on PATH, or else from its image. It listens only on the loopback address,
+ * joins no cluster, and stores everything in its folder. ACLs are disabled, so no token of the backup is needed.
+ */
+export const startRehearsalSystem: StartRehearsalSystem = async (options, context) => {
+  const { env, report, version } = options;
+  const name = `rehearsal-${randomBytes(4).toString('hex')}`;
+  const settings = serverSettings(name, report);
+  const waitForStart = ({ address, ended }: Server) =>
+    waitOrExplainFailure(() => isServerReady(address, name, context.signal), ended, context.signal);
+  let server: Server = await startFromPath(settings, options);
+  try {
+    let failure = await waitForStart(server);
+    if (server.ended()?.isMissing === true) {
+      server = await startConsulContainer(name, settings, version, env, context);
+      failure = await waitForStart(server);
+    }
+    if (failure !== undefined) {
+      const message = `The Consul of the rehearsal did not start: ${failure}`;
+      throw consulErrors.noScratch({
+        message,
+        next: 'Fix the problem in the message, then try again.',
+      });
+    }
+  } catch (error) {
+    await server.stop();
+    throw error;
+  }
+  const { address, stop } = server;
+  return {
+    connected: { name: 'rehearsal', system: 'consul', connection: { address }, secrets: {} },
+    title: 'a temporary Consul on this machine',
+    volatileKinds: VOLATILE_KINDS,
+    stop,
+  };
+};
+
+type Server = RehearsalProgram & { address: string };
+
+async function startFromPath(
+  settings: Readonly<Record<string, unknown>>,
+  { folder, env }: Parameters<StartRehearsalSystem>[0],
+): Promise<Server> {
+  const data = join(folder, 'consul');
+  await mkdir(data, { recursive: true, mode: 0o700 });
+  const [http = 0, server = 0, serf = 0] = await findFreePorts(3);
+  const ports = { http, server, serf_lan: serf, serf_wan: -1, dns: -1 };
+  const file = join(folder, 'consul.json');
+  const config = { ...settings, data_dir: data, client_addr: HOST, ports };
+  await writeFile(file, JSON.stringify(config), { mode: 0o600 });
+  const { PATH = '', HOME = '', SystemRoot = '' } = env;
+  // Pass a minimal environment, so that no variable redirects the server.
+  const minimalEnv = { PATH, HOME, SystemRoot };
+  const program = startRehearsalProgram(
+    folder,
+    'consul',
+    ['agent', `-config-file=${file}`],
+    minimalEnv,
+  );
+  return { ...program, address: `http://${HOST}:${http}` };
+}
+
+/** Configures a single server that contacts none of the hosts in the backup. */
+function serverSettings(name: string, { facts, counts }: SnapshotReport): Record<string, unknown> {
+  const { datacenter } = facts;
+  return {
+    server: true,
+    bootstrap_expect: 1,
+    node_name: name,
+    ...(typeof datacenter === 'string' && { datacenter }),
+    bind_addr: HOST,
+    advertise_addr: HOST,
+    disable_update_check: true,
+    // A single server need not wait for others in an election.
+    performance: { raft_multiplier: 1 },
+    log_level: 'warn',
+    leave_on_terminate: false,
+    // Otherwise the leader contacts the CA and the peered clusters of the backup (hashicorp/consul
+    // agent/consul/leader.go, establishLeadership). Servers before 1.13 do not support the `peering` setting.
+    connect: { enabled: false },
+    ...((counts['Peering'] ?? 0) > 0 && { peering: { enabled: false } }),
+  };
+}
+
+/** Whether the server with this node name responds at the address and has a leader. */
+export async function isServerReady(
+  address: string,
+  name: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const http = new HttpClient({
+    origin: address,
+    pathPrefix: '',
+    headers: {},
+    timeouts: { connect: PROBE_TIMEOUT_MS, headers: PROBE_TIMEOUT_MS, idle: PROBE_TIMEOUT_MS },
+    where: 'The Consul of the rehearsal',
+  });
+  const getText = async (path: string) => (await http.getText({ path, signal })).text;
+  try {
+    if (!(await getText('/v1/agent/self')).includes(`"${name}"`)) return false;
+    return (await getText('/v1/status/leader')).length > 2;
+  } catch {
+    return false;
+  } finally {
+    await http.close();
+  }
+}
+
+/** Opens all ports at the same time, so that they differ. */
+async function findFreePorts(count: number): Promise<number[]> {
+  const servers = Array.from({ length: count }, () => createServer().listen(0, HOST));
+  await Promise.all(servers.map((server) => once(server, 'listening')));
+  const ports = servers.map((server) => (server.address() as AddressInfo).port);
+  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
+  return ports;
+}

@@ -1,0 +1,220 @@
+import * as z from 'zod';
+import { messageOf } from '../../core/errors';
+import type { RunContext } from '../../core/ports';
+import { removeEngineObject, RUN_LABEL } from '../shared/docker/cluster/helperContainers';
+import { createdSchema, imagesSchema } from '../shared/docker/cluster/apiSchemas';
+import { openEngine } from '../shared/docker/engine/client';
+import { Demultiplexer } from '../shared/docker/engine/demultiplex';
+import type { DockerEngine } from '../shared/docker/engine/engine';
+import { isFound, isStatus } from '../shared/docker/engine/errors';
+import { parseDockerConnection } from '../shared/docker/engine/connectionFields';
+import { resolveEngineTarget } from '../shared/docker/engine/target';
+import type { Environment } from '../shared/docker/engine/target';
+import {
+  lastOutputLine,
+  waitOrExplainFailure,
+  RUN_UNTIL_STDIN_CLOSES,
+} from '../shared/rehearsalProgram';
+import type { RehearsalProgram } from '../shared/rehearsalProgram';
+import { consulErrors } from './errors';
+
+const HTTP_PORT = 8500;
+const PORT = `${HTTP_PORT}/tcp`;
+const DATA_DIR = '/tmp/consul';
+const NO_PROGRAM = 'A rehearsal needs a temporary Consul, but there is no "consul" on PATH';
+/** The timeout of requests that must finish even after a cancellation. */
+const UNCANCELLABLE_TIMEOUT_MS = 30_000;
+/** The first version that is published only as hashicorp/consul (github.com/hashicorp/consul/issues/17973). */
+const FIRST_HASHICORP_IMAGE = '1.16';
+/** The version label of the official images (hashicorp/consul Dockerfile). */
+const VERSION_LABEL = 'org.opencontainers.image.version';
+
+const startedSchema = z.looseObject({
+  NetworkSettings: z.looseObject({
+    Ports: z.record(z.string(), z.array(z.looseObject({ HostPort: z.string() })).nullable()),
+  }),
+});
+
+/** An image name and its Consul version, e.g. `1.20`. */
+interface Image {
+  name: string;
+  version: string;
+}
+
+/**
+ * Starts a server from an image of the local Docker engine, without pulling. Its port is published only on the loopback
+ * address. The container is removed when this process ends, even by a crash.
+ *
+ * @param version the Consul version of the backup
+ * @throws `consul.noScratch`, `docker.*`
+ */
+export async function startConsulContainer(
+  name: string,
+  settings: Readonly<Record<string, unknown>>,
+  version: string | undefined,
+  env: Environment,
+  { signal, log }: Pick<RunContext, 'signal' | 'log'>,
+): Promise<RehearsalProgram & { address: string }> {
+  const engine = await connectLocalEngine(env, signal);
+  try {
+    const image = await findImage(engine, version, signal);
+    log.info(`There is no "consul" on PATH: ${image.name} at ${engine.where} is started instead.`);
+    const config = {
+      ...settings,
+      data_dir: DATA_DIR,
+      client_addr: '0.0.0.0',
+      ports: { http: HTTP_PORT },
+    };
+    const write = `printf %s "$1" >${DATA_DIR}.json && exec consul agent -config-file=${DATA_DIR}.json`;
+    const { Id } = await engine.json(
+      '/containers/create',
+      {
+        method: 'POST',
+        body: {
+          Image: image.name,
+          Entrypoint: ['/bin/sh', '-c', RUN_UNTIL_STDIN_CLOSES, ''],
+          Cmd: ['/bin/sh', '-c', write, 'consul', JSON.stringify(config)],
+          ...{ AttachStdin: true, OpenStdin: true, StdinOnce: true },
+          ...{ AttachStdout: true, AttachStderr: true },
+          Labels: { [RUN_LABEL]: name },
+          ExposedPorts: { [PORT]: {} },
+          HostConfig: {
+            AutoRemove: true,
+            PortBindings: { [PORT]: [{ HostIp: '127.0.0.1', HostPort: '' }] },
+            LogConfig: { Type: 'none' },
+          },
+        },
+        purpose: 'create a container for a rehearsal',
+        // Not cancellable, because the ID of the new container would be lost.
+        signal: AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS),
+      },
+      createdSchema,
+    );
+    const path = `/containers/${Id}`;
+    const stop = async (): Promise<void> => {
+      await removeEngineObject(engine, path, { force: true, v: true }).catch((error: unknown) => {
+        // The container is already being removed.
+        if (!isStatus(error, 409)) throw error;
+      });
+      const timeout = AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS);
+      const request = { purpose: 'check that a container is removed', signal: timeout };
+      const isGone = async () => !(await isFound(engine.json(`${path}/json`, request)));
+      await waitOrExplainFailure(isGone, () => undefined, timeout);
+      await engine.close();
+    };
+    try {
+      const ended = await attachToContainer(engine, path);
+      const purpose = 'start a Consul for a rehearsal';
+      await engine.json(`${path}/start`, { method: 'POST', purpose, signal });
+      const { NetworkSettings } = await engine.json(
+        `${path}/json`,
+        { purpose, signal },
+        startedSchema,
+      );
+      const port = NetworkSettings.Ports[PORT]?.[0]?.HostPort ?? '';
+      return { address: `http://127.0.0.1:${port}`, ended, stop };
+    } catch (error) {
+      await stop();
+      throw error;
+    }
+  } catch (error) {
+    await engine.close();
+    throw error;
+  }
+}
+
+/** Keeps the container's stdin open, which keeps it running, and collects its output. */
+async function attachToContainer(
+  engine: DockerEngine,
+  path: string,
+): Promise<RehearsalProgram['ended']> {
+  const connection = await engine.attach(`${path}/attach`, {
+    query: { stream: true, stdin: true, stdout: true, stderr: true },
+    purpose: 'read the log of a rehearsal container',
+    signal: new AbortController().signal,
+  });
+  let outputTail = '';
+  let hasEnded = false;
+  const collectOutput = (chunk: Buffer) =>
+    (outputTail = (outputTail + chunk.toString()).slice(-2000));
+  const output = new Demultiplexer(engine.where, collectOutput).on('data', collectOutput);
+  for (const stream of [connection, output]) {
+    stream.on('error', () => (hasEnded = true)).on('end', () => (hasEnded = true));
+  }
+  connection.pipe(output);
+  return () => (hasEnded ? { words: lastOutputLine(outputTail), isMissing: false } : undefined);
+}
+
+/** Connects to the default engine of the Docker CLI if it is local. A remote engine is never contacted. */
+async function connectLocalEngine(env: Environment, signal: AbortSignal): Promise<DockerEngine> {
+  const noEngineError = (reason: string) =>
+    consulErrors.noScratch({
+      message: `${NO_PROGRAM}, nor a Docker engine of this machine: ${reason}`,
+    });
+  const target = await resolveEngineTarget(parseDockerConnection({}), env).catch(
+    (error: unknown) => {
+      throw noEngineError(messageOf(error));
+    },
+  );
+  if (target.host.kind !== 'socket') {
+    throw noEngineError(
+      `${target.from} points to ${target.where}, which is not on this machine and is not used.`,
+    );
+  }
+  const engine = openEngine(target, env);
+  try {
+    await engine.apiVersion(signal);
+    return engine;
+  } catch (error) {
+    await engine.close();
+    if (signal.aborted) throw error;
+    throw noEngineError(messageOf(error));
+  }
+}
+
+/** Returns the oldest image that is at least as new as the backup's version. */
+async function findImage(
+  engine: DockerEngine,
+  version: string | undefined,
+  signal: AbortSignal,
+): Promise<Image> {
+  const listed = await engine.json(
+    '/images/json',
+    { purpose: 'list images', signal },
+    imagesSchema,
+  );
+  const images = listed.flatMap(({ RepoTags, Labels }) =>
+    (RepoTags ?? []).flatMap((name): Image[] => {
+      const [, tag] = /(?:^|\/)consul:([^/]+)$/.exec(name) ?? [];
+      const found = tag === undefined ? undefined : minorOf(Labels?.[VERSION_LABEL] ?? tag);
+      return found === undefined ? [] : [{ name, version: found }];
+    }),
+  );
+  const wanted = minorOf(version);
+  const [image] = images
+    .filter((one) => wanted === undefined || compareVersions(one.version, wanted) >= 0)
+    .sort((a, b) => compareVersions(a.version, b.version));
+  if (image !== undefined) return image;
+  throw consulErrors.noScratch({
+    message: `${NO_PROGRAM}, and Docker at ${engine.where} has no image of Consul${wanted === undefined ? '' : ` ${wanted} or newer`}.`,
+    next: `Run "docker pull ${officialImageName(version)}", or install the program "consul"; then rehearse again.`,
+  });
+}
+
+/** Returns the name of the official image for a version. */
+function officialImageName(version: string | undefined): string {
+  const [patch] = /^\d+\.\d+\.\d+/.exec(version ?? '') ?? [];
+  if (patch === undefined) return 'hashicorp/consul';
+  return compareVersions(patch, FIRST_HASHICORP_IMAGE) < 0
+    ? `consul:${patch}`
+    : `hashicorp/consul:${patch}`;
+}
+
+/** Returns `1.20` for `1.20.1+ent`. Patch releases can read each other's snapshots. */
+function minorOf(version: string | undefined): string | undefined {
+  return /^v?(\d+\.\d+)/.exec(version ?? '')?.[1];
+}
+
+function compareVersions(a: string, b: string): number {
+  return a.localeCompare(b, 'en', { numeric: true });
+}

@@ -1,0 +1,124 @@
+import { isClusterBackupError } from '../../../core/errors';
+import type { RestoreCheck, RunContext, SnapshotReport } from '../../../core/ports';
+import { pauseFor } from '../../shared/retry';
+import { consulErrors } from '../errors';
+import type { ConsulClient } from '../api/client';
+import { countClusterObjects, readTokenAccess, assertTokenValid } from '../inventory';
+import type { Counts } from '../inventory';
+import type { KeyValueDigests } from './keyValueDigests';
+import { readStatus } from '../status';
+import type { ConsulStatus } from '../status';
+
+/** How long to wait for a leader, and then for the counts to match. */
+const LEADER_TIMEOUT_MS = 120_000;
+const SETTLE_TIMEOUT_MS = 5000;
+const POLL_INTERVAL_MS = 1000;
+
+/**
+ * Nodes, checks and sessions are not compared: Consul changes them immediately if a server or agent of the backup is
+ * missing.
+ */
+const COMPARED_TYPES = [
+  'KVS',
+  'Service',
+  'ServiceName',
+  'PreparedQuery',
+  'ConfigEntry',
+  'Intention',
+  'ACLToken',
+  'ACLPolicy',
+  'ACLRole',
+  'ACLBindingRule',
+  'ACLAuthMethod',
+];
+
+/** Errors that are temporary after a restore. */
+const TRANSIENT_CODES = new Set([
+  'http.unreachable',
+  'http.reset',
+  'http.cut',
+  'http.timeout',
+  'consul.noLeader',
+  'consul.serverError',
+  'consul.rateLimited',
+]);
+
+/**
+ * Waits until the cluster has a leader again, then compares its contents with the snapshot.
+ *
+ * @throws `consul.noLeader` or the last error if the cluster is not back within two minutes; `consul.restoreUnchecked`
+ *   if the restore removed the token
+ */
+export async function compareRestored(
+  client: ConsulClient,
+  content: SnapshotReport,
+  context: RunContext,
+  values?: KeyValueDigests,
+): Promise<RestoreCheck[]> {
+  const status = await waitForLeader(client, context);
+  assertTokenValid(await readTokenAccess(client, context.signal), client);
+  context.progress({ phase: 'Counting the contents of the cluster' });
+  for (let waited = 0; ; waited += POLL_INTERVAL_MS) {
+    const counts = await countClusterObjects(client, status, context.signal);
+    const checks = compareCounts(content, counts);
+    // Compare values only if all keys are visible and their number matches.
+    const keys = checks.find(({ name }) => name === 'KVS');
+    if (keys?.found !== undefined && checkPasses(keys)) {
+      const same = await values?.compare(client, context.signal);
+      if (same !== undefined)
+        checks.splice(1, 0, ignoreIfWrittenSince(same, counts['KVS'], content));
+    }
+    if (checks.every(checkPasses) || waited >= SETTLE_TIMEOUT_MS) return checks;
+    await pauseFor(POLL_INTERVAL_MS, context.signal);
+  }
+}
+
+/** Compares the counts by record type, except for types written since the restore. */
+export function compareCounts(content: SnapshotReport, counts: Counts): RestoreCheck[] {
+  return COMPARED_TYPES.flatMap((name) => {
+    const expected = content.counts[name] ?? 0;
+    const now = counts[name];
+    if (expected === 0 && now === undefined) return [];
+    if (now === undefined) return [{ name, expected, found: undefined }];
+    return [ignoreIfWrittenSince({ name, expected, found: now.count }, now, content)];
+  });
+}
+
+/**
+ * Drops a mismatch if the list was written after the restore, by an application or by the leader (e.g. its configured
+ * token). A restore keeps the indexes of the backup, so a higher index means a later write.
+ */
+function ignoreIfWrittenSince(
+  check: RestoreCheck,
+  now: Counts[string] | undefined,
+  { identity }: SnapshotReport,
+): RestoreCheck {
+  const written =
+    identity.index !== undefined && now?.index !== undefined && now.index > identity.index;
+  return written && !checkPasses(check) ? { ...check, found: undefined } : check;
+}
+
+function checkPasses(check: RestoreCheck): boolean {
+  return check.found === undefined || check.found === check.expected;
+}
+
+async function waitForLeader(client: ConsulClient, context: RunContext): Promise<ConsulStatus> {
+  const began = performance.now();
+  context.progress({ phase: 'Waiting for the cluster to elect a leader' });
+  for (;;) {
+    let failure: unknown;
+    try {
+      const status = await readStatus(client, context.signal);
+      if (status.health !== 'noLeader') return status;
+      failure = consulErrors.noLeader({
+        message: `${client.target.where} accepted the snapshot, but has had no leader in the two minutes since then.`,
+        next: 'Check the logs of the Consul servers.',
+      });
+    } catch (error) {
+      if (!isClusterBackupError(error) || !TRANSIENT_CODES.has(error.code)) throw error;
+      failure = error;
+    }
+    if (performance.now() - began > LEADER_TIMEOUT_MS) throw failure;
+    await pauseFor(POLL_INTERVAL_MS, context.signal);
+  }
+}

@@ -1,0 +1,440 @@
+import type { Readable } from 'node:stream';
+import * as z from 'zod';
+import { defined } from '../../../core/util/defined';
+import { pathName } from '../../../core/contents/pathName';
+import { coreErrors, throwIfCancelled, toErrorInfo } from '../../../core/errors';
+import type { ChangeResult, ItemSelector, RestoreChoices } from '../../../core/model';
+import type { PlannedChange } from '../../../core/plan';
+import { applicableLines, info, warning } from '../../../core/planLines';
+import type {
+  ItemisedAdapter,
+  ItemisedPlan,
+  ItemisedRequest,
+  RunContext,
+} from '../../../core/ports';
+import { counted } from '../../../text/figures';
+import { HttpStatusError } from '../../shared/http/client';
+import { differingFields } from './differences';
+import type { LiveObjectState } from './differences';
+import { decodeRecord, isBrowsableType, scopePrefixOf } from '../contents/records';
+import { decodeMsgpack } from '../contents/msgpack';
+import type { RecordFields } from '../contents/msgpack';
+import { RecordObject } from '../contents/objects';
+import { consulErrors } from '../errors';
+import type { ConsulClient } from '../api/client';
+import { withoutLegacyFields, IntentionRestore } from './intentions';
+import { SnapshotReader } from '../snapshot/checker';
+import { fieldTable, KVS } from '../snapshot/recordTypes';
+import type { RecordSink } from '../snapshot/recordTypes';
+import { keyValuesSchema } from '../api/apiSchemas';
+
+/** Limited, because all selected objects are kept in memory. */
+const MAX_SELECTION_BYTES = 64 * 1024 * 1024;
+const KEY = 1;
+const FIELDS = fieldTable({ Key: KEY });
+const KV_FOLDER = 'kv/';
+/** A transaction is limited to 512 kB (`txn_max_req_len`), with values in base64. */
+const MAX_TRANSACTION_VALUE_BYTES = 350_000;
+
+/** The parts of a key that are restored. */
+interface KeyEntry {
+  key: string;
+  /** The raw bytes of the key in the backup. */
+  name: Buffer;
+  value: Buffer;
+  flags: number | bigint;
+}
+
+/** Any record other than a key, as the JSON of Consul's API. */
+interface RecordEntry {
+  json: Record<string, unknown>;
+}
+
+/** An object from the backup. A key includes its name, because its path in the tree may be escaped. */
+type BackupObject = KeyEntry | RecordEntry;
+
+/**
+ * Restores individual objects: keys, configuration entries, intentions and ACL policies. Each is written only if it is
+ * unchanged since the plan (check-and-set), so that concurrent writes are not lost. The plan is made again under the
+ * lock, with the same client that writes.
+ */
+export class ObjectRestore {
+  readonly #plannedStates = new Map<string, LiveObjectState>();
+  readonly #intentions: IntentionRestore;
+
+  constructor(private readonly client: ConsulClient) {
+    this.#intentions = new IntentionRestore(client);
+  }
+
+  async plan(
+    { choices, open }: ItemisedRequest & { open: () => Promise<Readable> },
+    context: RunContext,
+  ): Promise<ItemisedPlan> {
+    context.progress({ phase: 'Reading the selected objects from the backup' });
+    const objects = await this.#readSelected(await open(), choices.only ?? []);
+    const changes: PlannedChange[] = [];
+    this.#plannedStates.clear();
+    for (const [id, object] of objects) {
+      throwIfCancelled(context.signal);
+      changes.push(await this.#planOne(id, object, choices, context.signal));
+    }
+    const policies = changes.filter(({ id, action }) => isPolicy(id) && action === 'create');
+    return {
+      changes,
+      items: applicableLines(
+        info(
+          'consul.rest',
+          'Everything else in the cluster stays as it is',
+          'Keys in a folder are kept, too, if they are not in the backup.',
+        ),
+        policies.length !== 0 &&
+          warning(
+            'consul.policyId',
+            `${counted(policies.length, 'ACL policy', 'ACL policies')} will get a new ID`,
+            'Assign the policy to its tokens and roles again.',
+          ),
+      ),
+    };
+  }
+
+  /** Applies the plan, after the whole backup has been read and verified. */
+  async apply(
+    { choices, stream, changes }: Parameters<ItemisedAdapter['applyChanges']>[0],
+    context: RunContext,
+  ): Promise<ChangeResult[]> {
+    const objects = await this.#readSelected(stream, choices.only ?? []);
+    const results: ChangeResult[] = [];
+    for (const { id, action, chosen } of changes) {
+      if (!chosen) continue;
+      const object = objects.get(id);
+      if (object === undefined || (action !== 'create' && action !== 'update')) {
+        results.push({ id, result: 'left' });
+        continue;
+      }
+      throwIfCancelled(context.signal);
+      context.progress({ phase: `Writing ${id}`, done: results.length, total: changes.length });
+      results.push(await this.#write(id, object, context.signal));
+    }
+    return results;
+  }
+
+  async #readSelected(
+    snapshot: Readable,
+    only: readonly ItemSelector[],
+  ): Promise<Map<string, BackupObject>> {
+    const picker = new RecordPicker(only.map(({ kind, name }) => `${kind}/${name}`));
+    const reader = new SnapshotReader(picker);
+    try {
+      for await (const chunk of snapshot as AsyncIterable<Uint8Array>) await reader.push(chunk);
+      await reader.finish();
+      return await picker.found();
+    } finally {
+      reader.destroy();
+      snapshot.destroy();
+    }
+  }
+
+  async #planOne(
+    id: string,
+    object: BackupObject,
+    { conflict, conflicts, except }: RestoreChoices,
+    signal: AbortSignal,
+  ): Promise<PlannedChange> {
+    const kind = id.slice(0, id.indexOf('/'));
+    const common = { id, kind, name: nameOf(id), chosen: except?.includes(id) !== true };
+    if (!('value' in object) && !['config', 'intention'].includes(kind) && !isPolicy(id)) {
+      const reason =
+        'Only keys, configuration entries, intentions and ACL policies can be restored individually.';
+      return { ...common, action: 'cannot', code: 'notAlone', reason };
+    }
+    if ('value' in object && !Buffer.from(object.key).equals(object.name)) {
+      const reason =
+        'Its name is not valid UTF-8. Consul accepts that only in a complete snapshot.';
+      return { ...common, action: 'cannot', code: 'notAlone', reason };
+    }
+    const live =
+      'value' in object
+        ? await this.#compareKey(object, signal)
+        : await this.#compareRecord(id, object, signal);
+    this.#plannedStates.set(id, live);
+    const { differences, reason, cannot } = live;
+    if (cannot !== undefined) {
+      return { ...common, action: 'cannot', code: 'notAlone', reason: cannot };
+    }
+    const details = {
+      ...common,
+      ...('value' in object && { bytes: object.value.length }),
+      ...defined({ reason }),
+    };
+    if (live.same) return { ...details, action: 'leave' };
+    if (live.index === 0) return { ...details, action: 'create' };
+    // The default is to replace, because the user selected this object explicitly.
+    const policy = conflicts?.[id] ?? conflict ?? 'replace';
+    return policy === 'replace'
+      ? { ...details, action: 'update', differences, destructive: true }
+      : { ...details, action: 'conflict', differences };
+  }
+
+  async #compareKey(
+    { key, value: before, flags }: KeyEntry,
+    signal: AbortSignal,
+  ): Promise<LiveObjectState> {
+    const question = JSON.stringify({ Verb: 'get', Key: key });
+    const found = await this.#transaction(question, 'key = "read"', signal);
+    if (found === undefined) return { index: 0, same: false, differences: [] };
+    const value = Buffer.from(found.Value ?? '', 'base64');
+    const isSame = value.equals(before);
+    const differences = [
+      ...(isSame ? [] : [`value: ${value.length} bytes now, ${before.length} in the backup`]),
+      ...(found.Flags === String(flags) ? [] : ['flags']),
+    ];
+    return { index: found.ModifyIndex, same: differences.length === 0, differences };
+  }
+
+  async #compareRecord(
+    id: string,
+    { json }: RecordEntry,
+    signal: AbortSignal,
+  ): Promise<LiveObjectState> {
+    if (isIntention(id)) return this.#intentions.live(json, signal);
+    const now = isPolicy(id)
+      ? await this.#readPolicy(json['Name'], signal)
+      : await this.#readRecord(configPath(json), signal);
+    const { entry, cut } = withoutLegacyFields(json);
+    const details = cut === undefined ? {} : { reason: cut };
+    if (now === undefined) return { index: 0, same: false, differences: [], ...details };
+    const differences = differingFields(entry, withoutLegacyFields(now).entry);
+    return { index: now.ModifyIndex, same: differences.length === 0, differences, ...details };
+  }
+
+  async #write(id: string, object: BackupObject, signal: AbortSignal): Promise<ChangeResult> {
+    const live = this.#plannedStates.get(id) ?? { index: 0, same: false, differences: [] };
+    try {
+      const isWritten = await this.#writeIfUnchanged(id, object, live, signal);
+      if (isWritten) return { id, result: 'done' };
+      return {
+        id,
+        result: 'failed',
+        message: 'not restored, because it was changed after the plan was made',
+      };
+    } catch (error) {
+      throwIfCancelled(signal);
+      return { id, result: 'failed', message: toErrorInfo(error).message };
+    }
+  }
+
+  /** @returns false if the object has changed since the plan */
+  async #writeIfUnchanged(
+    id: string,
+    object: BackupObject,
+    live: LiveObjectState,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const { index } = live;
+    if ('value' in object) {
+      const { key, value, flags } = object;
+      if (value.length > MAX_TRANSACTION_VALUE_BYTES) {
+        const query = { cas: String(index), flags: String(flags) };
+        const path = `/v1/kv/${key.split('/').map(encodeURIComponent).join('/')}`;
+        return (await this.#put(path, value, signal, query)) === 'true';
+      }
+      const Value = value.toString('base64');
+      // Flags have 64 bits, too many for a number, so they are inserted as text.
+      const rest = JSON.stringify({ Verb: 'cas', Key: key, Value, Index: index }).slice(1);
+      const set = `{"Flags":${flags},${rest}`;
+      return (await this.#transaction(set, 'key = "write"', signal)) !== undefined;
+    }
+    // Later Consul versions compute the hash themselves.
+    const { Hash: _, ...json } = object.json;
+    if (isIntention(id)) return this.#intentions.write(json, live, signal);
+    if (!isPolicy(id)) {
+      const body = Buffer.from(JSON.stringify(withoutLegacyFields(json).entry));
+      return (await this.#put('/v1/config', body, signal, { cas: String(index) })) !== 'false';
+    }
+    return this.#writePolicy(json, index, signal);
+  }
+
+  /**
+   * ACL policies have no check-and-set, so the index is checked just before the write. An existing policy keeps its ID.
+   */
+  async #writePolicy(
+    json: Record<string, unknown>,
+    index: number,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const { ID: id, ModifyIndex = 0 } = (await this.#readPolicy(json['Name'], signal)) ?? {};
+    if (ModifyIndex !== index) return false;
+    const { ID: _, ...rest } = json;
+    const body = Buffer.from(JSON.stringify(id === undefined ? rest : { ...rest, ID: id }));
+    await this.#put(id === undefined ? '/v1/acl/policy' : `/v1/acl/policy/${id}`, body, signal);
+    return true;
+  }
+
+  /** Uses the list, because reading a missing policy by name gives the same error as an unknown token. */
+  async #readPolicy(name: unknown, signal: AbortSignal) {
+    const question = { purpose: 'list the ACL policies', needs: 'acl = "read"', signal };
+    const policies = await this.client.json('/v1/acl/policies', policiesSchema, question);
+    const id = policies.find(({ Name }) => Name === name)?.ID;
+    return id === undefined ? undefined : this.#readRecord(`/v1/acl/policy/${id}`, signal);
+  }
+
+  async #readRecord(path: string, signal: AbortSignal): Promise<LiveRecord | undefined> {
+    const { status, text } = await this.client.getText(path, { purpose: 'show it', signal });
+    return status === 404 ? undefined : recordSchema.parse(JSON.parse(text));
+  }
+
+  async #put(
+    path: string,
+    body: Buffer,
+    signal: AbortSignal,
+    query: Record<string, string> = {},
+  ): Promise<string> {
+    const question = { purpose: 'write it', needs: 'write for it', signal, query };
+    return (await this.client.write(path, body, question)).text.trim();
+  }
+
+  /**
+   * Runs one KV operation as a transaction, which works for any key name. Returns undefined if the key is missing or
+   * its index has changed. Only the error text distinguishes these cases from a missing permission
+   * (agent/consul/state/txn.go, txnKVS).
+   */
+  async #transaction(step: string, needs: string, signal: AbortSignal) {
+    const purpose = 'read or write a key';
+    const question = { purpose, needs, signal, accept: [409] };
+    const body = Buffer.from(`[{"KV":${step}}]`);
+    const { status, text } = await this.client.write('/v1/txn', body, question);
+    const exact = text.replace(/"Flags":\s*(\d+)/g, '"Flags":"$1"');
+    const { Results, Errors } = transactionSchema.parse(JSON.parse(exact));
+    const found = Results?.[0]?.KV;
+    if (status !== 409 && found !== undefined) return found;
+    if (status !== 409) {
+      // The key exists, but Consul removed it from the response because the token may not read it.
+      throw consulErrors.denied({
+        message: `${this.client.target.where} refused to ${purpose}: the token lacks ${needs} for it.`,
+        next: `Use a token whose policy has ${needs} for it.`,
+      });
+    }
+    const errorText = (Errors ?? []).map(({ What }) => What).join('; ');
+    if (/doesn't exist|index is stale/.test(errorText)) return undefined;
+    throw this.client.toConsulError(new HttpStatusError(status, {}, errorText), purpose, needs);
+  }
+}
+
+const transactionSchema = z.object({
+  Results: z
+    .array(
+      z.object({
+        KV: keyValuesSchema.element.extend({ ModifyIndex: z.number(), Flags: z.string() }),
+      }),
+    )
+    .nullish(),
+  Errors: z.array(z.object({ What: z.string() })).nullish(),
+});
+
+const recordSchema = z.looseObject({ ModifyIndex: z.number(), ID: z.string().optional() });
+type LiveRecord = z.infer<typeof recordSchema>;
+
+const policiesSchema = z.array(z.object({ ID: z.string(), Name: z.string() }));
+
+/** Entry names may contain any character. */
+function configPath({ Kind, Name }: Record<string, unknown>): string {
+  return `/v1/config/${[Kind, Name].map((part) => encodeURIComponent(String(part))).join('/')}`;
+}
+
+function isIntention(id: string): boolean {
+  return id.startsWith('intention/');
+}
+
+function isPolicy(id: string): boolean {
+  return id.startsWith('acl/policy/');
+}
+
+/** `kv/app/config` → `app/config`. */
+function nameOf(path: string): string {
+  return path.slice(path.indexOf('/') + 1);
+}
+
+/** Collects the selected records while the snapshot is read and verified. */
+class RecordPicker implements RecordSink {
+  /** Received bytes that are not yet part of a complete record. */
+  #tail: Buffer = Buffer.alloc(0);
+  #isFirst = true;
+  #key: Buffer = Buffer.alloc(0);
+  #bytes = 0;
+  readonly #keys = new Map<string, BackupObject>();
+  readonly #records = new Map<string, Buffer>();
+
+  /** @param selectedPaths paths in the contents tree; those that end with `/` are folders */
+  constructor(private readonly selectedPaths: readonly string[]) {}
+
+  async found(): Promise<Map<string, BackupObject>> {
+    const found = new Map(this.#keys);
+    for (const [path, record] of this.#records) {
+      const { bytes } = await new RecordObject(path, record).content(true);
+      found.set(path, { json: JSON.parse(bytes.toString()) as Record<string, unknown> });
+    }
+    return found;
+  }
+
+  fieldsOf(type: number) {
+    return type === KVS ? FIELDS : undefined;
+  }
+
+  raw(_field: number, buffer: Buffer, start: number, end: number): void {
+    this.#key = buffer.subarray(start, end);
+  }
+
+  other(): void {
+    // Keys are always text, so there is nothing to do.
+  }
+
+  bytes(buffer: Buffer, start: number, end: number): void {
+    this.#tail = Buffer.concat([this.#tail, buffer.subarray(start, end)]);
+  }
+
+  record(type: number, size: number): void {
+    const header = this.#isFirst ? decodeMsgpack(this.#tail).end : 0;
+    this.#isFirst = false;
+    const record = this.#tail.subarray(header, size);
+    this.#tail = this.#tail.subarray(size);
+    if (type === KVS) {
+      const path = KV_FOLDER + pathName(this.#key);
+      if (!this.#isWanted(path)) return;
+      const fields = decodeMsgpack(record, 1).value as RecordFields;
+      // Skip keys of the same name in other Enterprise namespaces or partitions.
+      if (scopePrefixOf(fields) !== '') return;
+      const value = Buffer.isBuffer(fields['Value'])
+        ? Buffer.from(fields['Value'])
+        : Buffer.alloc(0);
+      const flags = fields['Flags'];
+      const isNumber = typeof flags === 'bigint' || typeof flags === 'number';
+      this.#addBytes(value.length);
+      this.#keys.set(path, {
+        key: this.#key.toString('utf8'),
+        name: Buffer.from(this.#key),
+        value,
+        flags: isNumber ? flags : 0,
+      });
+    } else if (isBrowsableType(type)) {
+      const { path } = decodeRecord(record);
+      if (!this.#isWanted(path)) return;
+      this.#addBytes(size);
+      this.#records.set(path, Buffer.from(record));
+    }
+  }
+
+  #isWanted(path: string): boolean {
+    return this.selectedPaths.some(
+      (one) => path === one || (one.endsWith('/') && path.startsWith(one)),
+    );
+  }
+
+  #addBytes(size: number): void {
+    this.#bytes += size;
+    if (this.#bytes <= MAX_SELECTION_BYTES) return;
+    throw coreErrors.unsupported({
+      message: 'The selection is too large to restore object by object.',
+      next: 'Select fewer objects, or restore the whole backup.',
+    });
+  }
+}

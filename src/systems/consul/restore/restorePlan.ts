@@ -1,0 +1,225 @@
+import type { RestorePlanItem } from '../../../core/plan';
+import { blocker, info, warning } from '../../../core/planLines';
+import type { RunContext, SnapshotReport } from '../../../core/ports';
+import { counted, truncatedListText } from '../../../text/figures';
+import { snapshotRemarks } from '../snapshot/report';
+import { isEnterpriseType, unsupportedRecordTypes } from '../snapshot/recordTypes';
+import { unlessDenied, type ConsulClient } from '../api/client';
+import { readTokenAccess, type TokenAccess } from '../inventory';
+import { readLiveObjects, conflictItems, type LiveObjects } from './restoreSnapshot';
+import { readSettledStatus, type ConsulStatus } from '../status';
+import { caRootsSchema } from '../api/apiSchemas';
+
+/** The service mesh CA of a running cluster. */
+export interface MeshCa {
+  clusterId: string;
+  activeRoot: string;
+}
+
+/** The cluster state that a restore plan is based on. */
+export interface TargetState {
+  status: ConsulStatus;
+  token: TokenAccess;
+  ca: MeshCa | undefined;
+  live: LiveObjects;
+}
+
+/** Reads the cluster state for a plan. Changes nothing. */
+export async function readTargetState(
+  client: ConsulClient,
+  content: SnapshotReport,
+  { signal }: RunContext,
+): Promise<TargetState> {
+  const status = await readSettledStatus(client, signal);
+  const query: Record<string, string> = status.health === 'noLeader' ? { stale: '' } : {};
+  const token = await readTokenAccess(client, signal, query);
+  const purpose = 'show its CA';
+  const roots = await unlessDenied(
+    client.json('/v1/connect/ca/roots', caRootsSchema, { purpose, query, signal }),
+  );
+  const ca = roots && {
+    clusterId: roots.TrustDomain.replace(/\.consul$/, ''),
+    activeRoot: roots.ActiveRootID,
+  };
+  const live = await readLiveObjects(client, content, status.version, token, { signal, query });
+  return { status, token, ca, live };
+}
+
+export function restorePlanItems(
+  content: SnapshotReport,
+  { status, token, ca, live }: TargetState,
+): RestorePlanItem[] {
+  return [
+    ...healthItems(status),
+    ...recordTypeItems(content, status),
+    ...datacenterItems(content, status),
+    ...serverItems(content, status),
+    ...tokenItems(content, token),
+    ...meshCaItems(content, ca),
+    ...snapshotRemarks(content).map((remark) => ({ severity: 'warning' as const, ...remark })),
+    ...conflictItems(content, live),
+  ];
+}
+
+function healthItems(status: ConsulStatus): RestorePlanItem[] {
+  const code = 'consul.health';
+  if (status.health === 'noLeader') {
+    const detail = `Only a leader can restore. ${status.reason ?? ''}`.trim();
+    return [blocker(code, 'The cluster has no leader', detail)];
+  }
+  if (status.health === 'degraded') {
+    const detail =
+      `${status.reason ?? ''} A server that fails during a restore may leave the cluster without its data.`.trim();
+    return [warning(code, 'The cluster is degraded', detail)];
+  }
+  if (status.healthView !== 'seen') {
+    const reason =
+      status.healthView === 'denied'
+        ? 'The token lacks operator = "read".'
+        : 'The leader is new and has not checked its servers yet.';
+    const title = 'It is not known whether the cluster is stable';
+    const detail = `${reason} Check that all servers are alive.`;
+    return [warning(code, title, detail)];
+  }
+  return [info(code, 'The cluster is stable')];
+}
+
+function recordTypeItems(content: SnapshotReport, status: ConsulStatus): RestorePlanItem[] {
+  const names = content.stats.map(({ name }) => name);
+  const { version } = status;
+  if (version === undefined) {
+    const title = "The cluster's version is not known";
+    const detail =
+      'The token lacks agent = "read". Consul supports a restore between servers of one version.';
+    return [warning('consul.version', title, detail)];
+  }
+  const unknown = unsupportedRecordTypes(version, names);
+  const enterprise = unknown.filter(isEnterpriseType);
+  const newer = unknown.filter((name) => !isEnterpriseType(name));
+  const items: RestorePlanItem[] = [];
+  if (enterprise.length > 0) {
+    items.push(
+      blocker(
+        'consul.enterprise',
+        'The backup is from Consul Enterprise, the cluster is not',
+        `Consul ${version} does not accept these records: ${enterprise.join(', ')}.`,
+      ),
+    );
+  }
+  if (newer.length > 0) {
+    items.push(
+      blocker(
+        'consul.unknownTypes',
+        `Consul ${version} does not know record types of the backup`,
+        `It would stop at ${newer.join(', ')}. Restore into the Consul version that made the backup.`,
+      ),
+    );
+  }
+  if (items.length > 0) return items;
+  const title = `Consul ${version} knows every record type of the backup`;
+  const detail = 'Consul supports a restore between servers of one version.';
+  return [info('consul.version', title, detail)];
+}
+
+function* datacenterItems(
+  content: SnapshotReport,
+  status: ConsulStatus,
+): Iterable<RestorePlanItem> {
+  const from = content.facts['datacenter'];
+  if (typeof from !== 'string' || status.datacenter === undefined) return;
+  if (from === status.datacenter) return;
+  yield warning(
+    'consul.datacenter',
+    `The backup is from datacenter "${from}", the cluster is "${status.datacenter}"`,
+    'Nodes and services keep the datacenter they were registered in.',
+  );
+}
+
+function serverItems(content: SnapshotReport, status: ConsulStatus): RestorePlanItem[] {
+  const backupCount = content.servers.length;
+  const now = status.servers.length;
+  const { serverIds } = status;
+  if (
+    backupCount > 0 &&
+    serverIds.length > 0 &&
+    !content.servers.some(({ id }) => serverIds.includes(id))
+  ) {
+    const addresses = content.servers.map(({ address }) => address);
+    return [
+      warning(
+        'consul.otherServers',
+        'The backup is from another cluster, or from this one before it was rebuilt',
+        `It was made on ${counted(backupCount, 'server')} at ${truncatedListText(addresses)}; none of them belongs to this cluster. ` +
+          'Make sure that this is the right backup.',
+      ),
+    ];
+  }
+  if (backupCount === 0 || now === 0 || backupCount === now) return [];
+  return [
+    info(
+      'consul.servers',
+      `The backup is from ${counted(backupCount, 'server')}, the cluster has ${now}`,
+      'A restore does not change the servers of the cluster.',
+    ),
+  ];
+}
+
+function tokenItems(content: SnapshotReport, token: TokenAccess): RestorePlanItem[] {
+  const tokenCount = content.counts['ACLToken'] ?? 0;
+  if (!token.aclEnabled) {
+    if (tokenCount === 0) return [];
+    const title = 'The backup has ACL tokens, but the cluster runs without ACLs';
+    const detail = 'They are restored, but have no effect until ACLs are enabled.';
+    return [info('consul.tokensAsleep', title, detail)];
+  }
+  const accessors = content.facts['aclTokenAccessors'];
+  const stays =
+    token.accessor !== undefined && Array.isArray(accessors) && accessors.includes(token.accessor);
+  const detail =
+    'Tokens and policies created since then are removed. Those deleted since then become valid again. ';
+  if (stays) {
+    return [
+      info(
+        'consul.tokensStay',
+        'The ACL tokens are replaced by those in the backup, which include the one in use',
+        detail.trim(),
+      ),
+    ];
+  }
+  return [
+    warning(
+      'consul.tokensReturn',
+      tokenCount === 0
+        ? 'The backup has no ACL tokens. The token in use may stop working'
+        : 'The ACL tokens are replaced by those in the backup. The token in use may stop working',
+      `${detail}To check the restore, you need a token that is in the backup.`,
+    ),
+  ];
+}
+
+function meshCaItems(content: SnapshotReport, ca: MeshCa | undefined): RestorePlanItem[] {
+  const clusterId = content.facts['caClusterId'];
+  const activeRoot = content.facts['caActiveRoot'];
+  const code = 'consul.ca';
+  if (typeof clusterId !== 'string' && typeof activeRoot !== 'string') {
+    if (ca === undefined) return [];
+    const title = 'The backup has no service mesh CA, but the cluster has one';
+    const detail = 'The cluster makes a new CA afterwards: proxies need new certificates.';
+    return [warning(code, title, detail)];
+  }
+  if (ca === undefined) {
+    const title = 'The backup has a service mesh CA, but none is visible in the cluster';
+    return [info(code, title)];
+  }
+  if (typeof clusterId === 'string' && clusterId !== ca.clusterId) {
+    const title = "The cluster's CA is replaced by that of another cluster";
+    const detail = `Trust domain ${ca.clusterId} becomes ${clusterId}: certificates in use are no longer trusted.`;
+    return [warning(code, title, detail)];
+  }
+  if (typeof activeRoot === 'string' && activeRoot !== ca.activeRoot) {
+    const title = 'The CA goes back to an older root certificate';
+    const detail = 'Certificates signed by the current root are no longer trusted.';
+    return [warning(code, title, detail)];
+  }
+  return [info(code, 'The service mesh CA stays the same')];
+}

@@ -1,0 +1,244 @@
+import type { Readable } from 'node:stream';
+import type * as z from 'zod';
+import { defined } from '../../../core/util/defined';
+import {
+  hasCode,
+  isClusterBackupError,
+  throwIfCancelled,
+  type ClusterBackupError,
+} from '../../../core/errors';
+import type { RestorePlanItem } from '../../../core/plan';
+import { info, warning } from '../../../core/planLines';
+import type { RunContext, SnapshotReport } from '../../../core/ports';
+import { truncatedListText } from '../../../text/figures';
+import { HttpStatusError } from '../../shared/http/client';
+import { consulErrors } from '../errors';
+import { unlessDenied, type ConsulClient } from '../api/client';
+import { completeListTest, type TokenAccess } from '../inventory';
+import { listFact } from '../snapshot/report';
+import { nodesSchema, servicesSchema, sessionsSchema } from '../api/apiSchemas';
+
+/**
+ * Objects in the cluster that restored objects may conflict with. A field is undefined if its complete list was not
+ * read.
+ */
+export interface LiveObjects {
+  /** Node IDs by name. */
+  nodes?: ReadonlyMap<string, string> | undefined;
+  sessions?: ReadonlySet<string> | undefined;
+  services?: ReadonlySet<string> | undefined;
+}
+
+interface ListOptions {
+  signal: AbortSignal;
+  query: Record<string, string>;
+}
+
+/** Reads the nodes, sessions and services of the cluster, each only if the snapshot could conflict with them. */
+export async function readLiveObjects(
+  client: ConsulClient,
+  { facts }: SnapshotReport,
+  version: string | undefined,
+  token: TokenAccess,
+  { signal, query }: ListOptions,
+): Promise<LiveObjects> {
+  const isComplete = completeListTest(token, version);
+  const readList = async <T extends z.ZodType>(
+    fact: string,
+    path: string,
+    schema: T,
+    purpose: string,
+  ): Promise<z.infer<T> | undefined> => {
+    if (listFact(facts, fact).length === 0) return undefined;
+    const list = await unlessDenied(client.list(path, schema, { purpose, query, signal }));
+    return list !== undefined && isComplete(list) ? list.items : undefined;
+  };
+  const [nodes, sessions, services] = await Promise.all([
+    readList('nodeIds', '/v1/catalog/nodes', nodesSchema, 'list its nodes'),
+    readList('endlessLocks', '/v1/session/list', sessionsSchema, 'list its sessions'),
+    readList('agentServices', '/v1/catalog/services', servicesSchema, 'list its services'),
+  ]);
+  return {
+    nodes: nodes && new Map(nodes.map(({ Node, ID }) => [Node, ID])),
+    sessions: sessions && new Set(sessions.map(({ ID }) => ID)),
+    services: services && new Set(Object.keys(services)),
+  };
+}
+
+/**
+ * Returns plan items for restored objects that will disappear again or cause conflicts. Titles contain no names,
+ * because plans are compared by title.
+ */
+export function conflictItems(content: SnapshotReport, live: LiveObjects): RestorePlanItem[] {
+  return [
+    ...nodeIdItems(content, live),
+    ...staleLockItems(content, live),
+    ...services(content, live),
+  ];
+}
+
+/** Returns the agent services in the snapshot that are no longer registered. */
+export function servicesWithoutAgent(
+  { facts }: SnapshotReport,
+  { services }: LiveObjects,
+): string[] {
+  if (services === undefined) return [];
+  return listFact(facts, 'agentServices').filter((name) => !services.has(name));
+}
+
+/**
+ * Consul reserves a node name for its registered ID while that node counts as alive (hashicorp/consul
+ * agent/consul/state/catalog.go, ensureNoNodeWithSimilarNameTxn; consul-k8s#1576).
+ */
+function* nodeIdItems(
+  { facts }: SnapshotReport,
+  { nodes }: LiveObjects,
+): Iterable<RestorePlanItem> {
+  const taken = listFact(facts, 'nodeIds').flatMap((entry) => {
+    const [id, name] = splitIdAndName(entry);
+    const now = nodes?.get(name);
+    return now === undefined || now === '' || now === id ? [] : [{ id, name, now }];
+  });
+  const [first] = taken;
+  if (first === undefined) return;
+  const names = taken.map(({ name, id, now }) => `${name} (${id} in the backup, ${now} now)`);
+  yield warning(
+    'consul.nodeNames',
+    'Some nodes have another ID in the backup than in the cluster',
+    `${truncatedListText(names)}. After the restore, these nodes can't register anything new ("Node name … is reserved by node …"). ` +
+      'Then remove the old entry of each node, and its agent registers again within a minute: ' +
+      `PUT /v1/catalog/deregister with {"Node":"${first.name}"}. ` +
+      'Or start the agent with its previous ID before the restore (`node_id`).',
+  );
+}
+
+/** A session without a TTL ends only with its node or by hand, so its restored locks never expire. */
+function* staleLockItems(
+  { facts }: SnapshotReport,
+  { sessions }: LiveObjects,
+): Iterable<RestorePlanItem> {
+  if (sessions === undefined) return;
+  const staleLocks = listFact(facts, 'endlessLocks')
+    .map(splitIdAndName)
+    .filter(([session]) => !sessions.has(session));
+  const [first] = staleLocks;
+  if (first === undefined) return;
+  yield warning(
+    'consul.locks',
+    'Some restored locks belong to sessions that have ended',
+    `${truncatedListText(staleLocks.map(([session, key]) => `${key} (session ${session})`))}. ` +
+      'They never expire. After the restore, destroy these sessions with ' +
+      `PUT /v1/session/destroy/${first[0]}.`,
+  );
+}
+
+/** hashicorp/consul#4212. */
+function* services(content: SnapshotReport, live: LiveObjects): Iterable<RestorePlanItem> {
+  const leaving = servicesWithoutAgent(content, live);
+  if (leaving.length === 0) return;
+  yield info(
+    'consul.servicesLeave',
+    'Some restored services no longer have an agent, and disappear within minutes',
+    `${truncatedListText(leaving)}. Agents remove services that they do not know: ` +
+      'to keep these services, register them with their agents again.',
+  );
+}
+
+/** Splits `<id> <name>`. Only the name may contain spaces. */
+function splitIdAndName(entry: string): [id: string, name: string] {
+  const upload = entry.indexOf(' ');
+  return [entry.slice(0, upload), entry.slice(upload + 1)];
+}
+
+/** Matches errors for a snapshot that Consul rejected before changing anything (snapshot/snapshot.go `Read`). */
+const REJECTED_UNCHANGED =
+  /failed to decompress|failed to read snapshot|failed checking integrity|unexpected file|hash check|unread uncompressed|temp snapshot|stale not allowed/i;
+
+/** Matches errors for a restore that found no leader to start with, unlike a leader lost during the restore. */
+const NOT_STARTED = /No cluster leader|dial tcp|rpc error getting client/i;
+
+/**
+ * Uploads a snapshot with `PUT /v1/snapshot`, without retries. The leader reads all of it, then replaces the cluster
+ * state (hashicorp/consul agent/consul/snapshot_endpoint.go).
+ *
+ * @throws the error of `stream`; `consul.restoreRejected` or `consul.restoreNotSent` if nothing was replaced;
+ *   `consul.restoreUnconfirmed` if the result is unknown; `consul.denied`, `consul.noLeader` or `http.*` before the
+ *   restore started
+ */
+export async function sendRestore(
+  client: ConsulClient,
+  stream: Readable,
+  size: number | undefined,
+  context: RunContext,
+): Promise<void> {
+  let sent = 0;
+  let handedOver = false;
+  const reportProgress = (bytes: number, isComplete: boolean) => {
+    sent = bytes;
+    handedOver = isComplete;
+    const total = defined({ total: size });
+    context.progress(
+      isComplete
+        ? { phase: 'Waiting for the leader to apply the snapshot' }
+        : { phase: 'Sending to the cluster', done: bytes, unit: 'bytes', ...total },
+    );
+  };
+  try {
+    await client.sendSnapshot({
+      body: stream,
+      size,
+      onProgress: reportProgress,
+      signal: context.signal,
+    });
+  } catch (error) {
+    throw toRestoreError(client, error, { handedOver, sent, signal: context.signal });
+  }
+}
+
+interface UploadState {
+  /** The whole snapshot was written to the connection. */
+  handedOver: boolean;
+  sent: number;
+  signal: AbortSignal;
+}
+
+function toRestoreError(client: ConsulClient, error: unknown, upload: UploadState): unknown {
+  const { where } = client.target;
+  if (error instanceof HttpStatusError) return statusToRestoreError(client, error);
+  if (!upload.handedOver) {
+    throwIfCancelled(upload.signal);
+    if (upload.sent === 0 || !hasCode(error, /^http\.(reset|cut)$/)) return error;
+    return consulErrors.restoreNotSent({
+      message: `${where} closed the connection after ${upload.sent} bytes of the snapshot.`,
+      next: 'The cluster did not get the complete snapshot and is unchanged. Check that the token has acl = "write", and that no proxy in between limits the size of a request; then try again.',
+      cause: error,
+    });
+  }
+  const outcome = upload.signal.aborted
+    ? 'was cancelled'
+    : isClusterBackupError(error)
+      ? `failed (${error.message})`
+      : 'failed';
+  return consulErrors.restoreUnconfirmed({
+    message: `${where} received the complete snapshot, but waiting for its response ${outcome}. The snapshot may or may not have been applied.`,
+    cause: error,
+  });
+}
+
+function statusToRestoreError(client: ConsulClient, failure: HttpStatusError): ClusterBackupError {
+  const { where } = client.target;
+  const serverMessage = client.serverMessageOf(failure);
+  const plain = client.toConsulError(failure, 'restore the snapshot', 'acl = "write"');
+  const maybeBegun = plain.code === 'consul.noLeader' && !NOT_STARTED.test(serverMessage);
+  if (plain.code !== 'consul.serverError' && !maybeBegun) return plain;
+  if (REJECTED_UNCHANGED.test(serverMessage)) {
+    return consulErrors.restoreRejected({
+      message: `${where} does not accept the snapshot: ${serverMessage}.`,
+      cause: failure,
+    });
+  }
+  return consulErrors.restoreUnconfirmed({
+    message: `${where} failed while it applied the snapshot (status ${failure.status}: ${serverMessage}).`,
+    cause: failure,
+  });
+}

@@ -1,0 +1,206 @@
+import type { ClusterBackupError } from '../../../core/errors';
+import { coreErrors, errorTable, isClusterBackupError } from '../../../core/errors';
+
+/**
+ * What happens between this machine and a cluster. Questions that change nothing are repeated up to four times in all,
+ * with growing pauses, before one of these is shown. A restore is never repeated.
+ */
+export const httpErrors = errorTable('http', {
+  /**
+   * Could not connect: nothing is listening at this address, the name is unknown, or there is no route. A remote
+   * window of VS Code connects from the remote machine.
+   */
+  unreachable: {
+    category: 'failed',
+    next: 'Check that the cluster is running, that its address is right, and that this machine can reach it.',
+  },
+  /** The server accepted the request, but did not respond in time, or did not finish its response. */
+  timeout: {
+    category: 'failed',
+    next: 'Check the network and the load of the cluster, or raise the limit in `timeouts`.',
+  },
+  /** The connection was closed before a response. */
+  reset: {
+    category: 'failed',
+    next: 'Try again. If the problem persists, check the log of the server, or of the proxy in front of it.',
+  },
+  /** The response ended early. No partial data was kept. */
+  cut: {
+    category: 'failed',
+    next: 'No partial data was kept. Try again. If the problem persists, check the log of the server, or of the proxy in front of it.',
+  },
+  /** The response started, but then almost no data arrived. No partial data was kept. */
+  stalled: {
+    category: 'failed',
+    next: 'No partial data was kept. Try again, or allow longer pauses with `timeouts.idle`.',
+  },
+  /** The server's certificate is not signed by a trusted CA. */
+  tlsUntrusted: {
+    category: 'refused',
+    next: "Set `caFile` to the file of the CA that signed the server's certificate, or `caPath` to its folder. If you already did, another server may be responding instead.",
+  },
+  /** The certificate is for another name. */
+  tlsName: {
+    category: 'refused',
+    next: 'Use an address that is in the certificate, or set `tlsServerName` to the name in the certificate.',
+  },
+  /** The certificate is not valid at this time. */
+  tlsExpired: {
+    category: 'refused',
+    next: "Renew the server's certificate, or correct the clock of this machine.",
+  },
+  /** The server requires a client certificate, and got none or one that it does not accept. */
+  tlsClientCertificate: {
+    category: 'refused',
+    next: 'Set `clientCert` to a certificate that the server accepts, and `clientKey` to its key.',
+  },
+  /** No TLS connection was possible, or the server does not use HTTP. */
+  tls: {
+    category: 'failed',
+    next: 'Check the port of the address, and whether it should start with http:// or https://.',
+  },
+  /** The server redirects to another address. Redirects are not followed, so that no token is sent there. */
+  redirected: {
+    category: 'refused',
+    next: 'Enter the address of the server itself. Redirects are not followed, so that no token is sent to another server.',
+  },
+  /** The file with CA certificates can't be read, or contains none. */
+  badCaFile: {
+    category: 'usage',
+    next: 'Set `caFile` to a file with PEM certificates.',
+  },
+  /** The response to a small request was too large. */
+  tooLarge: { category: 'failed', next: 'Check that the address is that of the cluster.' },
+});
+
+/** The details of a request that its error messages need. */
+export interface ConnectionErrorContext {
+  /** E.g. `Consul "prod" at https://10.0.0.1:8501`. */
+  where: string;
+  signal: AbortSignal;
+  /** Bytes of the body received so far, if the body has started. */
+  received?: number;
+  /** Milliseconds, as configured. */
+  timeouts: { connect: number; headers: number; idle: number };
+}
+
+const UNTRUSTED_CODES = new Set([
+  'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
+  'UNABLE_TO_GET_ISSUER_CERT',
+  'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
+  'SELF_SIGNED_CERT_IN_CHAIN',
+  'DEPTH_ZERO_SELF_SIGNED_CERT',
+  'CERT_SIGNATURE_FAILURE',
+  'CERT_UNTRUSTED',
+  'CERT_REJECTED',
+  'INVALID_CA',
+]);
+const EXPIRED_CODES = new Set(['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID']);
+const UNREACHABLE_REASONS: Record<string, string> = {
+  ECONNREFUSED: 'nothing is listening at this address',
+  ENOTFOUND: 'the host name is unknown',
+  EAI_AGAIN: 'the host name could not be looked up',
+  EHOSTUNREACH: 'the host is unreachable',
+  ENETUNREACH: 'the network is unreachable',
+  EHOSTDOWN: 'the host is down',
+  ENOENT: 'the socket does not exist',
+  EACCES: 'this user is not allowed to open the socket',
+  EPERM: 'this user is not allowed to open the socket',
+  ENOTSOCK: 'this is not a socket',
+};
+const RESET_CODES = new Set(['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET', 'ECONNABORTED']);
+/** Alerts with which a TLS server rejects the client certificate (RFC 8446, section 6.2). */
+const CLIENT_ALERT =
+  /CERTIFICATE_REQUIRED|BAD_CERTIFICATE|HANDSHAKE_FAILURE|ALERT_UNKNOWN_CA|ACCESS_DENIED|CERTIFICATE_UNKNOWN|CERTIFICATE_EXPIRED/;
+
+/**
+ * Converts an error of undici, Node or OpenSSL into an `http.*` error. A `ClusterBackupError` is returned unchanged.
+ */
+export function connectionError(
+  error: unknown,
+  context: ConnectionErrorContext,
+): ClusterBackupError {
+  if (isClusterBackupError(error)) return error;
+  if (context.signal.aborted) return coreErrors.cancelled({ message: 'Cancelled.', cause: error });
+  const { where, timeouts } = context;
+  const code = codeOf(error);
+  const withCause = { cause: error };
+  if (UNTRUSTED_CODES.has(code)) {
+    const message = `${where} has a certificate that is not signed by a trusted CA (${code}).`;
+    return httpErrors.tlsUntrusted({ message, ...withCause });
+  }
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
+    const message = `The certificate of ${where} is for another name: ${errorText(error)}.`;
+    return httpErrors.tlsName({ message, ...withCause });
+  }
+  if (EXPIRED_CODES.has(code)) {
+    const message = `The certificate of ${where} has expired or is not valid yet (${code}).`;
+    return httpErrors.tlsExpired({ message, ...withCause });
+  }
+  if (code.startsWith('ERR_SSL') || code === 'EPROTO' || code.startsWith('ERR_TLS')) {
+    if (
+      CLIENT_ALERT.test(code) ||
+      CLIENT_ALERT.test(errorText(error).toUpperCase().replaceAll(' ', '_'))
+    ) {
+      const message = `${where} requires a client certificate that it trusts.`;
+      return httpErrors.tlsClientCertificate({ message, ...withCause });
+    }
+    return httpErrors.tls({ message: `No TLS connection with ${where}: ${code}.`, ...withCause });
+  }
+  const unreachableReason = UNREACHABLE_REASONS[code];
+  if (unreachableReason !== undefined) {
+    return httpErrors.unreachable({
+      message: `Could not connect to ${where.replace(/^The /, 'the ')}: ${unreachableReason} (${code}).`,
+      ...withCause,
+    });
+  }
+  if (code === 'UND_ERR_CONNECT_TIMEOUT' || code === 'ETIMEDOUT') {
+    const message = `${where} did not accept a connection within ${timeoutText(timeouts.connect)}.`;
+    return httpErrors.unreachable({ message, ...withCause });
+  }
+  if (code === 'UND_ERR_HEADERS_TIMEOUT') {
+    const message = `${where} accepted the request, but did not respond within ${timeoutText(timeouts.headers)}.`;
+    return httpErrors.timeout({ message, ...withCause });
+  }
+  if (context.received !== undefined) {
+    const message = `${where} ended its response early, after ${context.received} bytes (${code}).`;
+    return httpErrors.cut({ message, ...withCause });
+  }
+  if (RESET_CODES.has(code)) {
+    const message = `${where} closed the connection without a response (${code}).`;
+    return httpErrors.reset({ message, ...withCause });
+  }
+  if (code.startsWith('HPE_')) {
+    const message = `${where} responds with something that is not HTTP (${code}).`;
+    return httpErrors.tls({ message, ...withCause });
+  }
+  return httpErrors.reset({
+    message: `The connection with ${where} failed: ${errorText(error)}.`,
+    ...withCause,
+  });
+}
+
+/** Creates the error for a body that delivers too little data. */
+export function stalledError(
+  { where, timeouts }: ConnectionErrorContext,
+  received: number,
+): ClusterBackupError {
+  return httpErrors.stalled({
+    message: `${where} sent almost no data for ${timeoutText(timeouts.idle)} after ${received} bytes.`,
+  });
+}
+
+function codeOf(error: unknown): string {
+  if (!(error instanceof Error)) return 'UNKNOWN';
+  // Node tries every address of a host name, and collects the failures in a list.
+  if (error instanceof AggregateError && error.errors.length > 0) return codeOf(error.errors[0]);
+  return 'code' in error && typeof error.code === 'string' ? error.code : error.name;
+}
+
+function errorText(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+export function timeoutText(milliseconds: number): string {
+  return milliseconds === 1000 ? '1 second' : `${milliseconds / 1000} seconds`;
+}

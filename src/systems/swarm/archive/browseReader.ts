@@ -1,0 +1,207 @@
+import { ObjectRecords, textRecord } from '../../../core/contents/objectRecords';
+import { pathName } from '../../../core/contents/pathName';
+import { maskSharePasswords } from '../../../core/util/redact';
+import type {
+  Contents,
+  ContentsReader,
+  ReadPlainRanges,
+  EncryptedTempFile,
+  SnapshotReport,
+  ReadRange,
+} from '../../../core/ports';
+import { TarFileIndexer } from '../../shared/tar/fileIndexer';
+import { SwarmChecker } from './checker';
+import {
+  definitionId,
+  isPlainContent,
+  PIECE_BYTES,
+  type ContentSummary,
+  type Definition,
+  type SwarmManifest,
+  type SwarmSummary,
+} from './layout';
+import { nameMapOf, portable, portableText, readableText } from './portable';
+import { textAt, toJson } from './jsonValues';
+
+/** Matches `NAME=value` in a definition's JSON if the name suggests a secret. */
+const SECRET_VARIABLE =
+  /"([^"=\s]*(?:pass|secret|token|key|credential)[^"=\s]*)=(?:[^"\\]|\\.)+"/gi;
+
+/**
+ * Indexes a swarm backup for browsing: its definitions in portable form, and the files of its volumes, which are not
+ * extracted.
+ */
+export class SwarmContentsReader implements ContentsReader {
+  private readonly notes: ObjectRecords;
+  private readonly checker: SwarmChecker;
+  private readonly definitions: Definition[] = [];
+  /** The archive offsets of each volume's pieces. -1 marks an all-zero piece that is not stored. */
+  private readonly pieces = new Map<string, number[]>();
+  /** The current content: a volume with its files, or a dump, which is a single file. */
+  private open:
+    | { name: string; files: TarFileIndexer | undefined; pieces: number[]; bytes: number }
+    | undefined;
+  private chunk: Buffer = Buffer.alloc(0);
+  private bytes = 0;
+
+  /** @param plain gives access to the backup's bytes later */
+  constructor(
+    tempFile: EncryptedTempFile,
+    private readonly plain: ReadPlainRanges,
+  ) {
+    this.notes = new ObjectRecords(tempFile);
+    this.checker = new SwarmChecker({
+      definition: (definition) => void this.definitions.push(definition),
+      contentBegin: (folder) => this.begin(folder),
+      content: (slice) => this.content(slice),
+      contentEnd: (summary) => this.end(summary),
+    });
+  }
+
+  async push(chunk: Uint8Array): Promise<void> {
+    this.chunk = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
+    await this.checker.push(this.chunk);
+    this.bytes += chunk.length;
+  }
+
+  finish(): Promise<SnapshotReport> {
+    return this.checker.finish();
+  }
+
+  partial(): SnapshotReport {
+    return this.checker.partial();
+  }
+
+  destroy(): void {
+    this.checker.destroy();
+  }
+
+  contents(): Contents {
+    const names = nameMapOf(this.definitions);
+    for (const definition of this.definitions) {
+      const described = portableText(portable(definition, names));
+      const value = this.checker.secrets.get(definition.id);
+      const text = `${value === undefined ? described : withValue(described, textOrBase64(value))}\n`;
+      const shown = value === undefined ? text : `${withValue(described, '********')}\n`;
+      const masked = maskSharePasswords(shown.replace(SECRET_VARIABLE, '"$1=********"'));
+      const note = textRecord(definition.kind, text, masked);
+      const { fingerprint } = note;
+      const data = configData(definition);
+      this.notes.add(
+        pathName(Buffer.from(definition.id)),
+        data === undefined ? note : { ...textRecord(definition.kind, data, data), fingerprint },
+      );
+    }
+    this.definitions.length = 0;
+    const contents = this.notes.contents(this.plain, (path, from, into) =>
+      this.archiveRanges(path, from, into),
+    );
+    const { manifest, summary } = this.checker;
+    return manifest === undefined
+      ? contents
+      : { ...contents, covers: coverageOf(manifest, summary) };
+  }
+
+  private begin(folder: string): void {
+    const { volumes = [], dumps = [] } = this.checker.manifest ?? {};
+    const id = [...volumes, ...dumps].find((content) => content.folder === folder)?.id;
+    this.open = undefined;
+    // The Raft state is encrypted, and has nothing to browse.
+    if (id === undefined) return;
+    const name = pathName(Buffer.from(id));
+    const pieces: number[] = [];
+    this.pieces.set(name, pieces);
+    const files = isPlainContent(folder)
+      ? undefined
+      : new TarFileIndexer(
+          (path, note) => this.notes.add(path, note),
+          `The tar of ${folder}`,
+          `${name}/`,
+        );
+    this.open = { name, files, pieces, bytes: 0 };
+  }
+
+  private end({ bytes: size, sha256 }: ContentSummary): void {
+    const { open } = this;
+    if (open === undefined) return;
+    if (open.files !== undefined) {
+      open.files.finish();
+      return;
+    }
+    const fingerprint = Buffer.from(sha256, 'hex').toString('base64');
+    this.notes.add(open.name, { kind: 'file', size, fingerprint, facts: {}, at: 0 });
+  }
+
+  private content(slice: Buffer): void {
+    const { open, chunk } = this;
+    if (open === undefined) return;
+    if (open.bytes % PIECE_BYTES === 0) {
+      // The zeros of a hole do not come from the input chunk.
+      const isStored = slice.buffer === chunk.buffer;
+      open.pieces.push(isStored ? this.bytes + slice.byteOffset - chunk.byteOffset : -1);
+    }
+    open.files?.push(slice);
+    open.bytes += slice.length;
+  }
+
+  /** Maps a range of a volume's tar to ranges in the archive. Pieces that are not stored are filled with zeros. */
+  private archiveRanges(path: string, from: number, into: Buffer): ReadRange[] {
+    const [, pieces = []] =
+      [...this.pieces].find(([name]) => path === name || path.startsWith(`${name}/`)) ?? [];
+    const stretches: ReadRange[] = [];
+    for (let done = 0; done < into.length;) {
+      const offset = (from + done) % PIECE_BYTES;
+      const part = into.subarray(done, done + PIECE_BYTES - offset);
+      const piece = pieces[Math.floor((from + done) / PIECE_BYTES)] ?? -1;
+      if (piece >= 0) stretches.push({ from: piece + offset, into: part });
+      else part.fill(0);
+      done += part.length;
+    }
+    return stretches;
+  }
+}
+
+/**
+ * Returns a test for whether a path is in the backup's scope. A backup can be limited to some objects, or lack volumes.
+ */
+function coverageOf(
+  { only, parts, volumes, left }: SwarmManifest,
+  summary: SwarmSummary | undefined,
+): NonNullable<Contents['covers']> {
+  const folderOf = (id: string) => `${pathName(Buffer.from(id))}/`;
+  const incomplete = new Set(summary?.incomplete?.map(({ folder }) => folder));
+  const complete = volumes
+    .filter(({ folder }) => !incomplete.has(folder))
+    .map(({ id }) => folderOf(id));
+  const lacking = [
+    ...volumes.filter(({ folder }) => incomplete.has(folder)).map(({ id }) => folderOf(id)),
+    ...left
+      .filter(({ kind }) => kind === 'volume')
+      .map(({ name, node }) => folderOf(definitionId('volume', name, node))),
+  ];
+  return (path) => {
+    if (path.startsWith('dump/')) return parts.includes('dumps');
+    const isFile = path.startsWith('volume/') && path.split('/').length > 3;
+    if (!isFile) return only === undefined && parts.includes('definitions');
+    if (complete.some((folder) => path.startsWith(folder))) return true;
+    const isLeft = lacking.some((folder) => path.startsWith(folder));
+    return only === undefined && parts.includes('volumes') && !isLeft;
+  };
+}
+
+/** Adds a secret's value to its description. */
+function withValue(described: string, value: string): string {
+  return toJson({ ...(JSON.parse(described) as object), Value: value });
+}
+
+/** Returns a value as text, or as base64 if it is binary. */
+function textOrBase64(value: Buffer): string {
+  const base64 = value.toString('base64');
+  return readableText(base64) ?? base64;
+}
+
+/** Returns a config's data as text, which is more useful to read than its definition. */
+function configData({ kind, value }: Definition): string | undefined {
+  const data = kind === 'config' ? textAt(value, 'Spec', 'Data') : undefined;
+  return data === undefined ? undefined : readableText(data);
+}

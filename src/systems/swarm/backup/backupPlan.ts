@@ -1,0 +1,317 @@
+import { defined } from '../../../core/util/defined';
+import type { BackupScope } from '../../../core/model';
+import type { RunContext } from '../../../core/ports';
+import { unknownDumps } from '../dumps/dumpCommands';
+import type { Definition, SwarmManifest } from '../archive/layout';
+import type { DockerEngine } from '../../shared/docker/engine/engine';
+import type { NodeEngine, ReachedEngines } from '../../shared/docker/cluster/engines';
+import {
+  newerManagerText,
+  engineNodeName,
+  readDefinitions,
+  type ClusterDefinitions,
+} from '../readDefinitions';
+import { swarmErrors } from '../../shared/docker/cluster/errors';
+import { stoppedServiceWarnings } from '../../shared/docker/cluster/stoppedServices';
+import {
+  leftOutExcluded,
+  isExcluded,
+  leftOutNotes,
+  missingVolumeNotes,
+  leftOutUnreachable,
+  leftOutUnreadable,
+} from './leftOut';
+import { isAutolocked, manifestHead, buildStackFiles, volumeEntry } from './manifest';
+import { AUTOLOCK_NOTE, raftNote } from './raftState';
+import { findUnnamedMounts } from '../unnamedVolumes';
+import { unpausedGroups, groupVolumesForPause, type VolumeGroup } from '../pause/volumeGroups';
+import { buildPauseRules, type PauseRules } from '../pause/pauseRules';
+import {
+  parseServices,
+  findUnreadableVolumes,
+  readVolumeSizes,
+  type EngineOf,
+  type VolumeSize,
+} from '../volumes';
+import { resolveBackupScope, requestedParts, type BackupPart } from '../scope';
+import { planServiceParts, type ServiceParts } from './serviceParts';
+import { nodeSchema } from '../../shared/docker/cluster/apiSchemas';
+import type { SwarmConnections } from '../connections';
+import { isLeaderlessError, sharedHostNameNotes } from '../../shared/docker/cluster/nodes';
+
+/** The time limit for measuring volumes. The backup does not wait for the result. */
+const VOLUME_SIZES_TIMEOUT_SECONDS = 30;
+
+/** Everything that is determined before the archive is written. */
+export interface BackupPlan {
+  manifest: SwarmManifest;
+  definitions: Definition[];
+  stacks: { name: string; yaml: string }[];
+  /** Volumes to be read, in the manifest's order. */
+  groups: VolumeGroup[];
+  /** Which containers may be paused. Undefined for a live backup. */
+  rules: PauseRules | undefined;
+  /** The volume sizes by ID, without those that no engine reports in time. */
+  sizes: Promise<ReadonlyMap<string, VolumeSize>>;
+  /** The IDs of requested objects that can't be read. */
+  incomplete: string[];
+  engineOf: EngineOf;
+  /** By node name. */
+  engines: ReadonlyMap<string, DockerEngine>;
+  /** The parts that are read from running services. */
+  serviceParts: ServiceParts;
+  raft: { engine: DockerEngine; path: string } | undefined;
+  /** The Docker version. */
+  version: string | undefined;
+  /** Returns the estimated size in bytes, or undefined if the engines have not reported it. */
+  size(): number | undefined;
+}
+
+/** Queries the engines and plans the backup. Throws if the request is impossible. */
+export async function planBackup(
+  connections: SwarmConnections,
+  mode: 'live' | 'consistent',
+  scope: BackupScope | undefined,
+  context: RunContext,
+): Promise<BackupPlan> {
+  const { signal, log, clock } = context;
+  const reached = await connections.reach(signal, log);
+  const parts = requestedParts(scope);
+  const notes: string[] = [];
+  const cluster = await readCluster(reached, parts, notes, signal);
+  const chosen = resolveBackupScope(cluster.definitions, scope);
+  notes.push(...chosen.notes);
+  const services = parseServices(cluster.definitions);
+  notes.push(...stoppedServiceWarnings(services), ...hostNameNotes(cluster.definitions));
+
+  const withVolumes = parts.includes('volumes');
+  const engines = new Map(
+    reached.all.map((one) => [engineNodeName(one, cluster.nodes), one.engine]),
+  );
+  const engineOf: EngineOf = ({ node }) => engines.get(node ?? '') ?? reached.main.engine;
+  const exclude = connections.connection.excludeVolumes ?? [];
+  const { wanted, out: leftOut } = withVolumes
+    ? selectVolumes(chosen, scope, exclude)
+    : { wanted: [], out: [] };
+  const failed = await findUnreadableVolumes(wanted, engineOf, connections, context);
+  const volumes = wanted.filter((volume) => !failed.has(volume));
+  const newer = newerManagerText(reached.manager?.info.ServerVersion, cluster.definitions);
+  if (newer !== undefined) {
+    notes.push(`Settings that only a newer Docker knows may be missing: ${newer}.`);
+  }
+  const rules =
+    mode === 'consistent' ? await readPauseRules(connections, reached, cluster) : undefined;
+  const groups =
+    rules === undefined
+      ? unpausedGroups(volumes)
+      : await groupVolumesForPause(volumes, cluster, reached, rules, signal);
+  const out = [leftOutUnreadable(failed), leftOutExcluded(leftOut)];
+  if (withVolumes) {
+    out.push(await leftOutUnreachable(reached, cluster, chosen, exclude, signal));
+    const left = out.flatMap((one) => one.left);
+    notes.push(...out.flatMap(leftOutNotes), ...missingVolumeNotes(chosen, services, left));
+  }
+  if (parts.includes('dumps') && chosen.only === undefined) {
+    const unknown = unknownDumps(cluster.definitions, connections.connection.dumps);
+    out.push(unknown);
+    notes.push(...leftOutNotes(unknown));
+  }
+  const scoped = { parts, definitions: chosen.definitions, reached, engines, connections };
+  const serviceParts = await planServiceParts(scoped, context);
+  out.push(serviceParts.misnamed);
+  notes.push(...serviceParts.notes, ...leftOutNotes(serviceParts.misnamed));
+  const raft = parts.includes('raft') ? planRaftCopy(reached, cluster) : undefined;
+  if (raft !== undefined) {
+    notes.push(
+      HOT_COPY_NOTE,
+      raftNote(raft.manifest),
+      ...(raft.manifest.autolock ? [AUTOLOCK_NOTE] : []),
+    );
+  }
+  const definitions = chosen.definitions.filter(
+    (one) => parts.includes('definitions') || volumes.includes(one),
+  );
+  const [reason] = failed.values();
+  if (reason !== undefined && isEmptyBackup(definitions, volumes, raft)) throw reason;
+  const { stacks, notes: stackNotes } = parts.includes('definitions')
+    ? buildStackFiles(cluster.definitions, chosen)
+    : { stacks: [], notes: [] };
+  const unnamed = await findUnnamedMounts(volumes, engineOf, signal);
+  let size: number | undefined;
+  // Engines measure volumes file by file, which can take minutes.
+  const sizes =
+    volumes.length === 0
+      ? Promise.resolve(new Map<string, VolumeSize>())
+      : readVolumeSizes(reached, cluster.nodes, VOLUME_SIZES_TIMEOUT_SECONDS, signal).catch(
+          () => new Map(),
+        );
+  if (raft === undefined) void sizes.then((known) => (size = totalVolumeBytes(volumes, known)));
+  const { name } = connections.cluster;
+  return {
+    manifest: {
+      ...(await manifestHead(name, reached, cluster.definitions, clock, signal)),
+      mode,
+      parts: parts.filter((part) => !isEmptyPart(part, serviceParts)),
+      ...defined({ only: chosen.only }),
+      definitions: countByKind(definitions),
+      volumes: groups
+        .flatMap((group) => group.volumes)
+        .map((volume) => ({
+          ...volumeEntry(volume, services),
+          ...unnamed.get(volume.id),
+        })),
+      ...serviceParts.manifest,
+      left: [...out.flatMap((one) => one.left), ...serviceParts.left],
+      ...defined({ raft: raft?.manifest }),
+      notes: [...notes, ...stackNotes],
+    },
+    definitions,
+    stacks,
+    groups,
+    rules,
+    sizes,
+    incomplete: out.flatMap((one) => one.incomplete),
+    engineOf,
+    engines,
+    serviceParts,
+    raft,
+    version: reached.main.info.ServerVersion,
+    size: () => size,
+  };
+}
+
+/** The volumes to be read, and those that the configuration leaves out. */
+export function selectVolumes(
+  { definitions }: Pick<ClusterDefinitions, 'definitions'>,
+  scope: BackupScope | undefined,
+  exclude: readonly string[] = [],
+): { wanted: Definition[]; out: Definition[] } {
+  const volumes = definitions.filter(({ kind }) => kind === 'volume');
+  const asked = (scope?.only ?? []).filter(({ kind }) => kind === 'volume');
+  const isLeftOut = ({ name, node = '' }: Definition) =>
+    isExcluded(exclude, name, node) &&
+    !asked.some((one) => one.name === name || one.name === `${node}/${name}`);
+  return { wanted: volumes.filter((one) => !isLeftOut(one)), out: volumes.filter(isLeftOut) };
+}
+
+/** Empty parts are not listed in the manifest, so that released versions can read the backup. */
+function isEmptyPart(part: BackupPart, { dumps }: ServiceParts): boolean {
+  return part === 'dumps' && dumps.length === 0;
+}
+
+/** Determines which containers must never be paused, from how the engines and the vault are reached. */
+export function readPauseRules(
+  connections: SwarmConnections,
+  { all }: ReachedEngines,
+  { definitions }: ClusterDefinitions,
+): Promise<PauseRules> {
+  const targets = all.flatMap(({ engine }) => connections.targetOf(engine) ?? []);
+  const { neverPause = [] } = connections.connection;
+  return buildPauseRules(targets, connections.vault, definitions, neverPause);
+}
+
+/** Whether the backup would contain only volume settings, and so nothing that was requested. */
+export function isEmptyBackup(
+  definitions: readonly Definition[],
+  volumes: readonly Definition[],
+  raft: BackupPlan['raft'],
+): boolean {
+  const isBare = definitions.every(({ kind }) => kind === 'volume');
+  return isBare && volumes.length === 0 && raft === undefined;
+}
+
+const HOT_COPY_NOTE =
+  'The Raft state was copied while the engine was running: Docker does not promise that the copy can be read.';
+
+/** Reads the definitions. If the swarm can't respond and is not needed, reads only the volumes. */
+export async function readCluster(
+  reached: ReachedEngines,
+  parts: readonly string[],
+  notes: string[],
+  signal: AbortSignal,
+): Promise<ClusterDefinitions> {
+  const { main, manager } = reached;
+  const needsSwarm = parts.includes('definitions') || parts.includes('raft');
+  if (manager === undefined) {
+    if (main.state === 'inactive') {
+      if (parts.includes('raft')) throw noManagerError(main);
+      notes.push(
+        `The engine on ${main.node} is in no swarm: this backup contains its containers, networks and volumes.`,
+      );
+    } else if (needsSwarm) throw noManagerError(main);
+  }
+  try {
+    return await readDefinitions(reached, signal);
+  } catch (error) {
+    if (!isLeaderlessError(error)) throw error;
+    if (needsSwarm) {
+      throw swarmErrors.noLeader({
+        message: `${main.engine.where} has no leader of its swarm, so it can't be asked for its definitions.`,
+        next: 'Start enough managers, or back up only the volumes.',
+        cause: error,
+      });
+    }
+    notes.push('The swarm had no leader, so it is not known which services use the volumes.');
+    return readDefinitions({ ...reached, manager: undefined }, signal);
+  }
+}
+
+function noManagerError({ node, state, engine }: NodeEngine) {
+  if (state === 'locked') {
+    return swarmErrors.locked({
+      message: `The swarm on ${node} (${engine.where}) is locked: it was restarted while autolock is on.`,
+    });
+  }
+  const stateText = state === 'inactive' ? 'in no swarm' : state === 'active' ? 'a worker' : state;
+  return swarmErrors.noManager({
+    message: `The engine on ${node} (${engine.where}) is ${stateText}, and only a manager provides this.`,
+  });
+}
+
+function planRaftCopy(
+  { manager, main }: ReachedEngines,
+  { nodes, definitions }: ClusterDefinitions,
+) {
+  if (manager === undefined) throw noManagerError(main);
+  const { info } = manager;
+  const root = info.DockerRootDir;
+  if (root === undefined || root === '') {
+    throw swarmErrors.noRaftState({
+      message: `The engine on ${manager.node} does not report its data root.`,
+    });
+  }
+  const address = info.Swarm?.NodeAddr;
+  const entry = {
+    folder: 'raft' as const,
+    node: engineNodeName(manager, nodes),
+    ...(address !== undefined && address !== '' && { address }),
+    ...defined({ engineVersion: info.ServerVersion }),
+    taken: 'hot' as const,
+    autolock: isAutolocked(definitions),
+  };
+  return { engine: manager.engine, path: `${root.replace(/\/$/, '')}/swarm`, manifest: entry };
+}
+
+function hostNameNotes(all: readonly Definition[]): string[] {
+  const nodes = all.filter(({ kind }) => kind === 'node');
+  return sharedHostNameNotes(nodes.map(({ value }) => nodeSchema.parse(value)));
+}
+
+function countByKind(definitions: readonly Definition[]): SwarmManifest['definitions'] {
+  const counts: SwarmManifest['definitions'] = {};
+  for (const { kind } of definitions) counts[kind] = (counts[kind] ?? 0) + 1;
+  return counts;
+}
+
+function totalVolumeBytes(
+  volumes: readonly Definition[],
+  sizes: ReadonlyMap<string, { bytes: number }>,
+): number | undefined {
+  let sum = 0;
+  for (const { id } of volumes) {
+    const size = sizes.get(id);
+    if (size === undefined) return undefined;
+    sum += size.bytes;
+  }
+  return sum === 0 ? undefined : sum;
+}

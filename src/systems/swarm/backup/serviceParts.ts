@@ -1,0 +1,247 @@
+import { defined } from '../../../core/util/defined';
+import type { RunContext } from '../../../core/ports';
+import { counted, listText } from '../../../text/figures';
+import type { ReachedEngines } from '../../shared/docker/cluster/engines';
+import { RunHelpers } from '../../shared/docker/cluster/helperContainers';
+import type { DockerEngine } from '../../shared/docker/engine/engine';
+import type { SwarmArchiveWriter, ContentWriter } from '../archive/archiveWriter';
+import { dumpFolder, imageFolder, type Definition, type SwarmManifest } from '../archive/layout';
+import { dumpCommands, misnamedDumps, type DumpCommand } from '../dumps/dumpCommands';
+import { withoutImageLabels } from '../dumps/imageLabels';
+import { findLocalImages, type LocalImage } from './listLocalImages';
+import { containerTasks, listRunningTasks, type RunningTask } from '../runningTasks';
+import type { LeftOut } from '../archive/layout';
+import type { BackupPart } from '../scope';
+import { readMountedSecrets, type SecretValues, readSecretFiles } from './readMountedSecrets';
+import { isMountedFile } from '../containers/mountedFiles';
+import type { SwarmConnections } from '../connections';
+import { messageOf } from '../../../core/errors';
+import { runInContainer } from '../../shared/docker/engine/exec';
+import { JoinedTar } from '../../shared/tar/joinedTar';
+
+/** What a backup reads from running services, in addition to their definitions and volumes. */
+export interface ServiceParts {
+  /** Values of secrets, by the secret's ID. */
+  secrets: ReadonlyMap<string, Buffer>;
+  dumps: readonly DumpCommand[];
+  images: readonly LocalImage[];
+  manifest: Pick<SwarmManifest, 'secrets' | 'dumps' | 'images'>;
+  left: SwarmManifest['left'];
+  /** Requested dumps that are configured incorrectly. */
+  misnamed: LeftOut;
+  notes: string[];
+  tasks: readonly RunningTask[];
+}
+
+interface Scope {
+  parts: readonly BackupPart[];
+  /** The definitions that are backed up. */
+  definitions: readonly Definition[];
+  reached: ReachedEngines;
+  /** By node name. */
+  engines: ReadonlyMap<string, DockerEngine>;
+  connections: SwarmConnections;
+}
+
+/** Finds the secrets, dumps and images to back up. Secret values are small and are read now. The rest is read later. */
+export async function planServiceParts(
+  { parts, definitions, reached, engines, connections }: Scope,
+  context: RunContext,
+): Promise<ServiceParts> {
+  const secrets = definitions.filter(({ kind }) => kind === 'secret');
+  const labelled = parts.includes('dumps')
+    ? await withoutImageLabels(definitions, engines, context.signal)
+    : [];
+  const dumps = dumpCommands(labelled, connections.connection.dumps);
+  const wantsSecrets = parts.includes('secrets') && secrets.length > 0;
+  const tasks = containerTasks(definitions, engines);
+  if (wantsSecrets || dumps.length > 0) {
+    tasks.push(...(await listRunningTasks(reached, context.signal)));
+  }
+  const { values, missing } = wantsSecrets
+    ? await readSecrets(secrets, tasks, engines, connections, context)
+    : { values: new Map<string, Buffer>(), missing: new Map<string, string>() };
+  const { local, unseen } = parts.includes('definitions')
+    ? await findLocalImages(definitions, engines, context)
+    : { local: [], unseen: [] };
+  const images = parts.includes('images') ? local : [];
+  return {
+    secrets: values,
+    dumps,
+    images,
+    tasks,
+    misnamed: misnamedDumps(labelled),
+    manifest: {
+      ...(values.size > 0 && { secrets: [...values.keys()] }),
+      ...(dumps.length > 0 && { dumps: dumps.map(dumpEntry) }),
+      ...(images.length > 0 && {
+        images: images.map((image) => ({ ...image, folder: imageFolder(image.name) })),
+      }),
+    },
+    left: [...missing].map(([id, message]) => ({
+      kind: 'secret',
+      name: id.slice(id.indexOf('/') + 1),
+      reason: 'notReached',
+      message,
+    })),
+    notes: [
+      ...(wantsSecrets ? [] : secretNote(secrets.length)),
+      ...[...missing].map(([id, reason]) => `Left out: the value of ${id}. ${reason}`),
+      ...(images.length > 0 ? [] : imageNote(local)),
+      ...(unseen.length === 0
+        ? []
+        : [`Whether a registry has ${listText(unseen)} is not known: no reached engine has it.`]),
+    ],
+  };
+}
+
+/** Reads the swarm's secrets from running tasks, and those of Compose projects from their files. */
+async function readSecrets(
+  secrets: readonly Definition[],
+  tasks: readonly RunningTask[],
+  engines: ReadonlyMap<string, DockerEngine>,
+  connections: SwarmConnections,
+  context: RunContext,
+): Promise<SecretValues> {
+  const swarmSecrets = secrets.filter((one) => !isMountedFile(one));
+  const helpers = new RunHelpers(connections.journals, 'backup', context.log);
+  try {
+    const found = [
+      await readMountedSecrets(swarmSecrets, tasks, context),
+      await readSecretFiles(secrets, engines, helpers, context),
+    ];
+    return {
+      values: new Map(found.flatMap(({ values }) => [...values])),
+      missing: new Map(found.flatMap(({ missing }) => [...missing])),
+    };
+  } finally {
+    await helpers.close();
+  }
+}
+
+/** Writes the dumps, then the images. @returns why each failed one could not be read, by ID */
+export async function writeServiceParts(
+  { dumps, images, tasks }: ServiceParts,
+  engines: ReadonlyMap<string, DockerEngine>,
+  archive: SwarmArchiveWriter,
+  context: RunContext,
+): Promise<Map<string, string>> {
+  const failed = new Map<string, string>();
+  for (const dump of dumps) {
+    const content = archive.content(dumpFolder(dump.service, dump.name));
+    const problem = await writeDump(dump, tasks, content, context);
+    if (problem !== undefined) failed.set(dump.id, problem);
+  }
+  for (const { name, nodes } of images) {
+    const engine = engines.get(nodes[0] ?? '');
+    if (engine === undefined) throw new Error(`No engine has the image ${name} any more.`);
+    const problem = await writeImage(name, engine, archive.content(imageFolder(name)), context);
+    if (problem !== undefined) failed.set(`image/${name}`, problem);
+  }
+  return failed;
+}
+
+function dumpEntry({ id, service, name, load }: DumpCommand) {
+  const folder = dumpFolder(service, name);
+  return { id, service, name, folder, ...defined({ load }) };
+}
+
+function secretNote(count: number): string[] {
+  if (count === 0) return [];
+  const subject = count === 1 ? 'The value of 1 secret is' : `The values of ${count} secrets are`;
+  return [
+    `${subject} not in the backup. A restore asks for them. To include them, add the part "secrets".`,
+  ];
+}
+
+function imageNote(local: readonly LocalImage[]): string[] {
+  if (local.length === 0) return [];
+  const names = listText(local.map(({ name }) => name));
+  return [
+    `${counted(local.length, 'image')} in no registry: ${names}. To include them, add the part "images".`,
+  ];
+}
+
+/** A command with almost no output for this long counts as stalled. */
+const DUMP_IDLE_TIMEOUT_SECONDS = 600;
+
+/**
+ * Runs a dump command in a running task of its service, as the container's user, and streams the output into the
+ * archive.
+ *
+ * @returns why the dump is incomplete, or undefined if it is complete
+ */
+async function writeDump(
+  { serviceId, service, command, id }: DumpCommand,
+  tasks: readonly RunningTask[],
+  content: ContentWriter,
+  { signal, progress, log }: RunContext,
+): Promise<string | undefined> {
+  const problem = await run().catch((error: unknown) => {
+    if (signal.aborted) throw error;
+    return messageOf(error);
+  });
+  const { bytes } = await content.end(problem);
+  if (problem === undefined) log.info(`Wrote ${id}: ${bytes} bytes.`);
+  return problem;
+
+  async function run(): Promise<string | undefined> {
+    const serviceTasks = tasks.filter((task) => task.service === serviceId);
+    const task = serviceTasks.find(({ engine }) => engine !== undefined);
+    if (serviceTasks.length === 0) return `No task of service ${service} is running.`;
+    if (task?.engine === undefined) {
+      return `Service ${service} runs only on nodes whose engines are not reached.`;
+    }
+    progress({ phase: `Writing the dump of ${service}` });
+    const running = await runInContainer(task.engine, task.container, {
+      command: ['sh', '-c', command],
+      purpose: `write the dump of ${service}`,
+      signal,
+      idle: DUMP_IDLE_TIMEOUT_SECONDS,
+    });
+    let bytes = 0;
+    for await (const chunk of running.output as AsyncIterable<Buffer>) {
+      bytes += chunk.length;
+      await content.write(chunk);
+    }
+    const { code, errors } = await running.end();
+    if (code !== 0) {
+      const errorText = errors === '' ? '' : ` It says: ${errors}`;
+      return `The dump command of ${service} ended with exit code ${code}.${errorText}`;
+    }
+    return bytes === 0 ? `The dump command of ${service} printed nothing.` : undefined;
+  }
+}
+
+/**
+ * Streams an image into the archive, in the format of `docker save`.
+ *
+ * @returns why the image is incomplete, or undefined if it is complete
+ */
+async function writeImage(
+  name: string,
+  engine: DockerEngine,
+  content: ContentWriter,
+  { signal, progress, log }: RunContext,
+): Promise<string | undefined> {
+  progress({ phase: `Reading image ${name}` });
+  const tar = new JoinedTar(`The tar of image ${name}`);
+  try {
+    const request = { query: { names: name }, purpose: `read image ${name}`, bulk: true, signal };
+    const { body } = await engine.stream('/images/get', request);
+    for await (const chunk of body as AsyncIterable<Buffer>) {
+      for (const part of tar.push(chunk)) await content.write(part);
+    }
+    for (const part of tar.end()) await content.write(part);
+    const { bytes } = await content.end();
+    log.info(`Read image ${name}: ${bytes} bytes.`);
+    return undefined;
+  } catch (error) {
+    if (signal.aborted) throw error;
+    const reason = messageOf(error);
+    for (const zeros of tar.abortAttempt()) await content.write(zeros);
+    await content.write(await tar.giveUp());
+    await content.end(reason);
+    return reason;
+  }
+}

@@ -1,0 +1,165 @@
+import { defined } from '../../../core/util/defined';
+import { ClusterBackupError, coreErrors, isClusterBackupError } from '../../../core/errors';
+import type { BackupRequest, BackupSource, RunContext } from '../../../core/ports';
+import { streamArchive, type SwarmArchiveWriter } from '../archive/archiveWriter';
+import { isEmptyBackup, planBackup, type BackupPlan } from './backupPlan';
+import { startColdBackup } from './raftState';
+import { ContentCopier } from './contentCopier';
+import { Journal } from '../../shared/docker/cluster/journal';
+import type { DockerEngine } from '../../shared/docker/engine/engine';
+import { volumeFolder } from '../archive/layout';
+import { volumeGroupText } from '../pause/volumeGroups';
+import { ContentSpool } from '../pause/contentSpool';
+import { PausingReader } from '../pause/pausingReader';
+import { requestedParts } from '../scope';
+import type { SwarmConnections } from '../connections';
+import { writeServiceParts } from './serviceParts';
+
+/**
+ * Reads all definitions, rejects an impossible request, and then streams the archive. However the stream ends, paused
+ * containers are resumed and nothing is left on an engine. `connections.close()` waits for that.
+ *
+ * @throws `core.unsupported`, `swarm.*`, `docker.*`
+ */
+export async function startBackup(
+  connections: SwarmConnections,
+  request: BackupRequest,
+  context: RunContext,
+): Promise<BackupSource> {
+  const { mode, scope } = request;
+  if (mode !== 'live' && mode !== 'consistent') {
+    throw coreErrors.unsupported({ message: `Docker Swarm has no backup mode "${mode}".` });
+  }
+  const parts = requestedParts(scope);
+  if (parts.includes('raft')) {
+    const { swarmFolder } = connections.connection;
+    const connectError = await connections.main(context.signal).then(
+      () => undefined,
+      (error: unknown) => {
+        if (!isClusterBackupError(error) || error.category === 'cancelled') throw error;
+        return error;
+      },
+    );
+    if (connectError !== undefined) {
+      if (parts.length > 1 || swarmFolder === undefined) throw withColdBackupHint(connectError);
+      return startColdBackup(connections, swarmFolder, context);
+    }
+  }
+  context.progress({ phase: 'Reading the definitions' });
+  const plan = await planBackup(connections, mode, scope, context);
+  return streamBackup(connections, plan, context);
+}
+
+/** Extends the error for an unreachable engine with how to back up the Raft state of a stopped engine. */
+function withColdBackupHint({
+  code,
+  category,
+  message,
+  next,
+}: ClusterBackupError): ClusterBackupError {
+  const cold =
+    'To copy the Raft state while the engine is stopped, back up only this part (`--part raft --no-part definitions ' +
+    '--no-part volumes`), with `swarmFolder` set in the cluster’s entry.';
+  return new ClusterBackupError({ code, category, message, next: `${next} ${cold}` });
+}
+
+function streamBackup(
+  connections: SwarmConnections,
+  plan: BackupPlan,
+  context: RunContext,
+): BackupSource {
+  const notes = [...plan.manifest.notes];
+  const incomplete = [...plan.incomplete];
+  const readLive: string[] = [];
+  const { stream, report, done } = streamArchive(context, async (archive, run) => {
+    await archive.manifest(plan.manifest);
+    for (const definition of plan.definitions) await archive.definition(definition);
+    for (const [id, value] of plan.serviceParts.secrets) await archive.secret(id, value);
+    for (const { name, yaml } of plan.stacks) await archive.stack(name, yaml);
+    const { dumps, images } = plan.serviceParts;
+    if (plan.groups.length + dumps.length + images.length > 0 || plan.raft !== undefined) {
+      const { failed, live } = await writeContents(connections, plan, archive, run, (text) =>
+        notes.push(text),
+      );
+      readLive.push(...live);
+      incomplete.push(...failed.keys());
+      const [reason] = failed.values();
+      const isLost =
+        failed.size === plan.manifest.volumes.length + (plan.raft === undefined ? 0 : 1);
+      if (reason !== undefined && isLost && isEmptyBackup(plan.definitions, [], undefined))
+        throw reason;
+    }
+    await archive.finish(context.clock.now());
+  });
+  connections.keepOpenUntil(done);
+  return {
+    stream,
+    report,
+    ...defined({ systemVersion: plan.version }),
+    get size() {
+      return plan.size();
+    },
+    notes,
+    incomplete,
+    readLive,
+  };
+}
+
+/** Writes the contents of volumes and the Raft state to the archive. */
+async function writeContents(
+  connections: SwarmConnections,
+  plan: BackupPlan,
+  archive: SwarmArchiveWriter,
+  context: RunContext,
+  note: (text: string) => void,
+): Promise<{
+  /** The errors of the contents that could not be read, by ID. */
+  failed: ReadonlyMap<string, Error>;
+  /** The IDs of volumes in a consistent backup that may have been written to while they were read. */
+  live: string[];
+}> {
+  const { engineOf, rules, sizes, groups, raft } = plan;
+  const journal = await Journal.begin(connections.journals, 'backup', context.log);
+  const reader = new ContentCopier(archive, journal.run, connections.retryDelaysMs, context, note);
+  const helpers = (engine: DockerEngine) => reader.helpersOn(engine);
+  const quiet =
+    rules === undefined
+      ? undefined
+      : new PausingReader({ connections, rules, engineOf, helpers, sizes, note }, context);
+  const live: string[] = [];
+  try {
+    for (const group of groups) {
+      if (quiet === undefined) {
+        await reader.copyVolumes(group.volumes, engineOf);
+        continue;
+      }
+      // Prepare as much as possible before any container is paused.
+      for (const volume of group.volumes) await reader.prepare(engineOf(volume), volume);
+      const buffered = ContentSpool.open(archive, connections.openTempFile, context.log);
+      const liveReason = await quiet
+        .read(group, (done, isPaused) =>
+          reader.copyVolumes(group.volumes, engineOf, done, buffered?.whilePaused(isPaused)),
+        )
+        .finally(() => buffered?.close());
+      const volumes = group.volumes.filter(({ id }) => !reader.failed.has(id));
+      if (liveReason === undefined || volumes.length === 0) continue;
+      live.push(...volumes.map(({ id }) => id));
+      for (const { node = '', name } of volumes)
+        archive.readLive(volumeFolder(node, name), liveReason);
+      note(`Read live: ${volumeGroupText(volumes)}. ${liveReason}`);
+    }
+    const missing = await writeServiceParts(plan.serviceParts, plan.engines, archive, context);
+    for (const [id, reason] of missing) {
+      reader.failed.set(id, new Error(reason));
+      note(`Left out: ${id}. ${reason}`);
+    }
+    if (raft !== undefined) await reader.copyRaftFolder(raft.engine, raft.path);
+    await quiet?.waitUntilHealthy();
+  } finally {
+    await quiet?.close();
+    const clean = await reader.close();
+    if (clean) await journal.clear();
+    else journal.leaveForCleanup();
+  }
+  return { failed: reader.failed, live };
+}

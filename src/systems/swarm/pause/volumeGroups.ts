@@ -1,0 +1,139 @@
+import { isCancellation, messageOf } from '../../../core/errors';
+import type { NodeEngine, ReachedEngines } from '../../shared/docker/cluster/engines';
+import { listText } from '../../../text/figures';
+import type { Definition } from '../archive/layout';
+import { engineNodeName, type ClusterDefinitions } from '../readDefinitions';
+import { listRunningContainers, type RunningContainer } from './containers';
+import { findPauseExclusion, type PauseRules } from './pauseRules';
+import { volumeWritersOf } from './volumeWatch';
+import { volumeSchema } from '../../shared/docker/cluster/apiSchemas';
+import { unreachedNodes } from '../volumes';
+
+/** Volumes of one engine that are read together. */
+export interface VolumeGroup {
+  volumes: Definition[];
+  /** Containers that could write to them when the backup was planned. */
+  users?: RunningContainer[];
+  /** Why no container is paused for them, as a sentence. */
+  live?: string;
+}
+
+/** Returns one group per volume, for reading without a pause. */
+export function unpausedGroups(volumes: readonly Definition[]): VolumeGroup[] {
+  return volumes.map((volume) => ({ volumes: [volume] }));
+}
+
+/**
+ * Puts volumes into the smallest groups such that no container writes to two groups: a database may keep its log on a
+ * second volume. Each volume's own engine is asked for the writers, because a manager's data about a dead node is
+ * outdated.
+ */
+export async function groupVolumesForPause(
+  volumes: readonly Definition[],
+  cluster: ClusterDefinitions,
+  reached: ReachedEngines,
+  rules: PauseRules,
+  signal: AbortSignal,
+): Promise<VolumeGroup[]> {
+  const running = new Map<NodeEngine, RunningContainer[]>();
+  const errorsByNode = new Map<string, string>();
+  await Promise.all(
+    reached.all.map(async (engine) => {
+      try {
+        running.set(engine, await listRunningContainers(engine.engine, signal));
+      } catch (error) {
+        if (signal.aborted || isCancellation(error)) throw error;
+        errorsByNode.set(
+          engineNodeName(engine, cluster.nodes),
+          `It is not known who uses it. ${messageOf(error)}`,
+        );
+      }
+    }),
+  );
+  const byNode = new Map(
+    [...running].map(([engine, all]) => [engineNodeName(engine, cluster.nodes), all]),
+  );
+  const groups: (VolumeGroup & Required<Pick<VolumeGroup, 'users'>>)[] = [];
+  for (const volume of volumes) {
+    const node = volume.node ?? engineNodeName(reached.main, cluster.nodes);
+    const users = volumeWritersOf(byNode.get(node) ?? [], new Set([volume.name]));
+    const exclusion = users
+      .map((user) => findPauseExclusion(user, rules))
+      .find((why) => why !== undefined);
+    const live =
+      errorsByNode.get(node) ??
+      exclusion ??
+      findRemoteWriterProblem(volume, cluster, reached, running);
+    if (live !== undefined) {
+      groups.push({ volumes: [volume], users: [], live });
+      continue;
+    }
+    const shared = groups.filter((group) => group.users.some((one) => users.includes(one)));
+    const merged = {
+      volumes: [...shared.flatMap((group) => group.volumes), volume],
+      users: [...new Set([...shared.flatMap((group) => group.users), ...users])],
+    };
+    const [first, ...others] = shared;
+    if (first === undefined) groups.push(merged);
+    else groups[groups.indexOf(first)] = merged;
+    for (const group of others) groups.splice(groups.indexOf(group), 1);
+  }
+  return groups;
+}
+
+/** Formats volumes of one node: `volumes data and log on node1`. */
+export function volumeGroupText(volumes: readonly Definition[]): string {
+  const node = volumes[0]?.node;
+  const names = listText(volumes.map(({ name }) => name));
+  return `volume${volumes.length === 1 ? '' : 's'} ${names}${node === undefined ? '' : ` on ${node}`}`;
+}
+
+/** Types of mounts whose data is on the engine’s own machine. */
+const LOCAL_MOUNT_TYPES = /^(?:|none|bind|tmpfs|ext[234]|xfs|btrfs|zfs|f2fs|overlay)$/;
+
+/** Returns a key for storage that several nodes can write to, or undefined for local storage. */
+function sharedStorageKey({ name, value }: Pick<Definition, 'name' | 'value'>): string | undefined {
+  const { Driver, Options } = volumeSchema.parse(value);
+  if (Driver !== 'local') return `${Driver} ${name}`;
+  const type = Options?.['type'] ?? '';
+  if (LOCAL_MOUNT_TYPES.test(type)) return undefined;
+  const address = /(?:^|,)addr=([^,]*)/.exec(Options?.['o'] ?? '')?.[1] ?? '';
+  return `${address} ${Options?.['device'] ?? ''}`;
+}
+
+/**
+ * Checks whether containers on other nodes can write to a volume, so that pausing on its own node is not enough.
+ *
+ * @param containers the running containers of each engine
+ * @returns the reason as a sentence, or undefined if there are no such writers
+ */
+function findRemoteWriterProblem(
+  volume: Definition,
+  { definitions, nodes }: ClusterDefinitions,
+  reached: ReachedEngines,
+  containers: ReadonlyMap<NodeEngine, readonly RunningContainer[]>,
+): string | undefined {
+  const share = sharedStorageKey(volume);
+  if (share === undefined) return undefined;
+  const unreachable = [
+    ...unreachedNodes(reached, nodes),
+    ...(nodes.size === 0 ? reached.unreached.map(({ node, where }) => node ?? where) : []),
+  ];
+  if (unreachable.length > 0) {
+    return `It is on a share, and ${listText(unreachable)} may write to it: no engine was reached there.`;
+  }
+  const writers = [...containers].flatMap(([engine, running]) => {
+    const node = engineNodeName(engine, nodes);
+    if (node === volume.node) return [];
+    const same = new Set(
+      definitions
+        .filter(
+          (one) => one.kind === 'volume' && one.node === node && sharedStorageKey(one) === share,
+        )
+        .map(({ name }) => name),
+    );
+    return running.some(({ writes }) => [...writes].some((name) => same.has(name))) ? [node] : [];
+  });
+  if (writers.length === 0) return undefined;
+  return `It is on a share, and containers on ${listText(writers)} write to it, too.`;
+}

@@ -1,0 +1,57 @@
+import { PassThrough } from 'node:stream';
+import { messageOf } from '../../../../core/errors';
+import type { RunContext } from '../../../../core/ports';
+import type { NodeEngine } from '../../../shared/docker/cluster/engines';
+import { untilWritable } from '../../../shared/untilWritable';
+import type { ContentSink } from '../../archive/walkArchive';
+
+/** How long an engine may take to unpack an image after it was sent. */
+const UNPACK_TIMEOUT_SECONDS = 600;
+
+/** Sends an image to every engine, as each may get tasks that need it. */
+export function loadImage(
+  name: string,
+  engines: readonly NodeEngine[],
+  { signal, progress, log }: RunContext,
+): ContentSink {
+  progress({ phase: `Loading image ${name}` });
+  const loads = engines.map(({ engine, node }) => {
+    const body = new PassThrough({ highWaterMark: 1 << 20 });
+    body.on('error', () => undefined);
+    const sent = engine
+      .send('/images/load', body, {
+        method: 'POST',
+        query: { quiet: true },
+        headers: { 'content-type': 'application/x-tar' },
+        purpose: `load image ${name}`,
+        timeout: UNPACK_TIMEOUT_SECONDS,
+        signal,
+      })
+      .then((response) => /"error"\s*:\s*"([^"]*)"/.exec(response)?.[1], messageOf)
+      .then((problem) => {
+        body.destroy();
+        if (problem !== undefined) log.warn(`Image ${name} is not on ${node}: ${problem}`);
+      });
+    return { body, sent };
+  });
+  return {
+    async write(chunk) {
+      // Copy the chunk, because the caller reuses its buffer.
+      const copy = Buffer.from(chunk);
+      await Promise.all(
+        loads.map(async ({ body }) => {
+          if (body.destroyed || body.write(copy)) return;
+          await untilWritable(body);
+        }),
+      );
+    },
+    async end() {
+      for (const { body } of loads) if (!body.destroyed) body.end();
+      await Promise.all(loads.map(({ sent }) => sent));
+    },
+    async abort(error) {
+      for (const { body } of loads) body.destroy(error);
+      await Promise.all(loads.map(({ sent }) => sent));
+    },
+  };
+}

@@ -1,0 +1,406 @@
+import { coreErrors, isCancellation, messageOf } from '../../../../core/errors';
+import type { PlannedChange } from '../../../../core/plan';
+import type { ChangeResult } from '../../../../core/model';
+import type { ItemisedAdapter, RunContext } from '../../../../core/ports';
+import { isActiveChange } from '../../../../core/restoreChoices';
+import type { NodeEngine } from '../../../shared/docker/cluster/engines';
+import { RunHelpers } from '../../../shared/docker/cluster/helperContainers';
+import type { SwarmHead } from '../../archive/headReader';
+import type { Definition } from '../../archive/layout';
+import { walkSwarmArchive, type ContentSink } from '../../archive/walkArchive';
+import type { SwarmConnections } from '../../connections';
+import { applyContainer, applyLocalNetwork, type NodeChangeTask } from '../../containers/apply';
+import { containerFacts } from '../../containers/facts';
+import { replaceJournalFolder, ReplaceJournal } from '../../containers/replace';
+import { applyMountedFile, isMountedFileChange } from '../../containers/applyFile';
+import { containerDependencies } from '../../containers/scope';
+import { loadImage } from './loadImage';
+import { applyDumps, areDumpChanges } from '../../dumps/restoreDumps';
+import { applyNetwork } from './applyNetwork';
+import {
+  applySecretOrConfig,
+  applyNode,
+  applyService,
+  createSwarm,
+  serviceDependencies,
+  targetIds,
+  TargetNames,
+  updateSwarm,
+} from './applyObjects';
+import { isInMemoryVolume } from '../plan/decideVolume';
+import { applyFiles, areVolumeFileChanges } from '../volumes/restoreFiles';
+import { serviceImage } from '../plan/decideService';
+import type { RestoreSource } from '../model';
+import { namedServices, nameUnnamedVolumes } from '../volumes/nameVolumes';
+import { findImages } from '../plan/planChanges';
+import { targetNodeFor } from '../plan/planner';
+import { checkApplied, RestoreResults, reportUnnamedMounts, reportRunningTasks } from './results';
+import { buildRestoreSource } from '../source';
+import { StoppedServices } from './stoppedServices';
+import { readTarget, type LiveTarget } from '../target';
+import {
+  volumeRestoredMessage,
+  createTargetVolume,
+  VolumeSink,
+  type VolumeTask,
+} from '../volumes/volumeSink';
+import { VolumeRestoreJournal } from '../volumes/volumeState';
+import type { ChangeTask } from './changeTask';
+
+type Request = Parameters<ItemisedAdapter['applyChanges']>[0];
+
+/** One run of a restore. */
+class RestoreRun {
+  private readonly results: RestoreResults;
+  private readonly active: PlannedChange[];
+  private readonly journal: VolumeRestoreJournal;
+  private readonly helpers: RunHelpers;
+  private readonly stoppedServices: StoppedServices;
+  private source!: RestoreSource;
+  private live!: LiveTarget;
+  private definitions!: ReadonlyMap<string, Definition>;
+  private replacing: Promise<ReplaceJournal> | undefined;
+
+  constructor(
+    private readonly swarm: SwarmConnections,
+    private readonly request: Request,
+    private readonly context: RunContext,
+  ) {
+    this.results = new RestoreResults(request.changes);
+    this.active = request.changes.filter(isActiveChange);
+    this.journal = new VolumeRestoreJournal(swarm.state);
+    this.helpers = new RunHelpers(swarm.journals, 'restore', context.log);
+    this.stoppedServices = new StoppedServices(swarm, context);
+  }
+
+  async run(): Promise<ChangeResult[]> {
+    try {
+      await walkSwarmArchive(this.request.stream, {
+        head: (head) => this.begin(head),
+        content: (folder) => this.openContentSink(folder),
+        end: async () => {
+          await this.restoreServices();
+          await this.restoreContainers();
+        },
+      });
+      await this.restartFreedServices();
+      await this.verifyRestored();
+    } catch (error) {
+      this.handleAbort(error);
+    } finally {
+      await this.stoppedServices.close();
+      await this.helpers.close();
+      await this.closeReplaceJournal();
+    }
+    return this.results.all();
+  }
+
+  /** Handles an error that ended the run. It is reported for each remaining change, or thrown if nothing was done. */
+  private handleAbort(error: unknown): void {
+    if (this.context.signal.aborted || isCancellation(error)) {
+      const done = this.results.doneIds();
+      throw coreErrors.cancelled({
+        message:
+          done.length === 0
+            ? 'The restore was cancelled before anything was changed.'
+            : `The restore was cancelled. Done before: ${done.join(', ')}.`,
+        next: 'Restored objects stay. To restore the rest, restore again.',
+        cause: error,
+      });
+    }
+    if (this.results.doneIds().length === 0) throw error;
+    this.results.markRestNotReached(messageOf(error));
+  }
+
+  /** Restores the objects that do not need the archive's contents. */
+  private async begin(head: SwarmHead): Promise<void> {
+    const { request, context } = this;
+    this.source = buildRestoreSource(head, request.content);
+    this.definitions = new Map(this.source.definitions.map((one) => [one.id, one]));
+    let reached = await this.swarm.reach(context.signal, context.log);
+    const definition = this.definitions.get('swarm');
+    const address = request.choices.answers?.['initSwarm'] ?? '';
+    const create = async (): Promise<string> => {
+      context.progress({ phase: 'Creating a swarm' });
+      reached = await createSwarm(this.swarm, reached, definition, this.source, address, context);
+      return `A swarm was created on ${reached.main.node}; other nodes can join it.`;
+    };
+    const init = this.active.find(({ kind, action }) => kind === 'swarm' && action === 'create');
+    if (init !== undefined) {
+      await this.applyChange(init, create);
+      if (this.results.failure(init.id) !== undefined) {
+        const reason = 'The swarm was not created.';
+        for (const { id, kind } of this.active)
+          if (kind !== 'volume') this.results.notReached(id, reason);
+      }
+    } else if (address !== '' && definition === undefined && reached.manager === undefined) {
+      // A backup of selected objects does not contain the swarm's settings.
+      await create();
+    }
+    this.live = await readTarget(reached, context);
+    const { target } = this.live;
+    const named = namedServices(this.source, request.changes);
+    this.source = nameUnnamedVolumes(
+      { source: this.source, target, choices: request.choices },
+      named,
+    );
+    this.definitions = new Map(this.source.definitions.map((one) => [one.id, one]));
+    for (const change of this.active) {
+      if (change.kind === 'swarm' && change.action === 'update')
+        await this.applyChange(change, () => updateSwarm(this.changeTask(change)));
+      const apply = APPLY_BEFORE_VOLUMES[change.kind];
+      if (change.kind === 'network' && this.definition(change.id).node !== undefined) {
+        await this.applyChange(change, () => applyLocalNetwork(this.nodeTask(change)));
+      } else if (apply !== undefined && !isMountedFileChange(change))
+        await this.applyChange(change, () => apply(this.changeTask(change)));
+    }
+    for (const change of this.active) {
+      if (change.kind !== 'volume' || this.source.contents.has(change.id)) continue;
+      await this.applyChange(change, async () => {
+        const work = this.volumeTask(change);
+        await this.stopVolumeUsers(change, work);
+        await createTargetVolume(work);
+        return isInMemoryVolume(work.definition)
+          ? 'Created. It is in memory, so it is empty.'
+          : 'Created without content: the backup has none.';
+      });
+    }
+  }
+
+  /** Applies one change. A failure is recorded, and the other changes continue. */
+  private async applyChange(change: PlannedChange, apply: () => Promise<string>): Promise<void> {
+    const { id } = change;
+    if (this.results.has(id)) return;
+    this.context.progress({
+      phase: `Restoring ${id}`,
+      done: this.results.count,
+      total: this.request.changes.length,
+      unit: 'records',
+    });
+    try {
+      this.results.done(id, await apply());
+    } catch (error) {
+      if (this.context.signal.aborted || isCancellation(error)) throw error;
+      this.context.log.error(`${id}: ${messageOf(error)}`);
+      this.results.failed(id, messageOf(error));
+    }
+  }
+
+  private async openContentSink(folder: string): Promise<ContentSink | undefined> {
+    const id = [...this.source.contents].find(([, content]) => content.folder === folder)?.[0];
+    const change = this.active.find((one) => one.id === id);
+    await this.restartFreedServices();
+    const image = this.source.manifest.images?.find((one) => one.folder === folder);
+    if (image !== undefined) return this.openImageSink(image.name);
+    if (change === undefined || this.results.has(change.id)) return undefined;
+    let work: VolumeTask;
+    try {
+      work = this.volumeTask(change);
+      await this.stopVolumeUsers(change, work);
+    } catch (error) {
+      if (this.context.signal.aborted || isCancellation(error)) throw error;
+      this.results.failed(change.id, messageOf(error));
+      return undefined;
+    }
+    const fill = new VolumeSink(work, (failure) => {
+      if (failure === undefined) this.results.done(change.id, volumeRestoredMessage(change));
+      else this.results.failed(change.id, messageOf(failure));
+    });
+    return fill.begin();
+  }
+
+  private async stopVolumeUsers({ stops, target, name }: PlannedChange, { on }: VolumeTask) {
+    if (stops === undefined) return;
+    await this.stoppedServices.stop(stops, this.live);
+    await this.stoppedServices.waitUntilUnused(on, target ?? name);
+  }
+
+  /**
+   * Restarts the stopped services that no remaining change needs. Services that are updated start with their update.
+   */
+  private async restartFreedServices(): Promise<void> {
+    for (const service of this.stoppedServices.names) {
+      const stoppingChanges = this.active.filter(({ stops }) => stops?.includes(service));
+      const update = this.active.find(
+        ({ kind, name, target }) => kind === 'service' && (target ?? name) === service,
+      );
+      if (
+        [...stoppingChanges, ...(update === undefined ? [] : [update])].some(
+          ({ id }) => !this.results.has(id),
+        )
+      )
+        continue;
+      try {
+        await this.stoppedServices.start(service);
+        for (const { id, kind } of stoppingChanges) {
+          if (kind === 'volume')
+            this.results.appendMessage(id, `The service ${service} was started again.`);
+        }
+      } catch (error) {
+        const message = `The service ${service} could not be started again: ${messageOf(error)}`;
+        for (const { id } of stoppingChanges) this.results.failed(id, message);
+      }
+    }
+  }
+
+  /** Returns a sink that loads an image, if a restored service or container needs it and no engine has it. */
+  private async openImageSink(name: string): Promise<ContentSink | undefined> {
+    const { request, live, context } = this;
+    const isNeeded = this.active.some(({ id, kind }) => {
+      if (kind === 'container') return containerFacts(this.definition(id).value).image === name;
+      return kind === 'service' && serviceImage(this.definition(id), request) === name;
+    });
+    if (!isNeeded) return undefined;
+    const found = await findImages([name], live.reached, context);
+    if (found.get(name) === 'found') return undefined;
+    return loadImage(name, live.reached.all, context);
+  }
+
+  private volumeTask(change: PlannedChange): VolumeTask {
+    const definition = this.definition(change.id);
+    const { source, journal, helpers, context } = this;
+    const on = this.engineOf(definition);
+    const content = source.contents.get(change.id);
+    return { change, definition, names: source.names, on, content, journal, helpers, context };
+  }
+
+  /** Returns the target engine for an object that belongs to a single node. */
+  private engineOf({ node: from = '' }: Definition): NodeEngine {
+    const { source, live, request } = this;
+    const node = targetNodeFor(from, { source, target: live.target, choices: request.choices });
+    const on = node === undefined ? undefined : live.engines.get(node.name);
+    if (on !== undefined) return on;
+    throw coreErrors.planChanged({
+      message: `The engine of node ${from} is no longer connected.`,
+    });
+  }
+
+  /** Restores the services, which depend on everything else. Runs after the whole backup has been verified. */
+  private async restoreServices(): Promise<void> {
+    const { source, request, context } = this;
+    const services = this.active.filter(({ kind }) => kind === 'service');
+    if (services.length === 0) return;
+    this.live = await readTarget(await this.swarm.reach(context.signal, context.log), context);
+    const names = new TargetNames(request.changes);
+    const ids = targetIds(source, this.live, names, request.choices);
+    for (const change of services) {
+      const needed = serviceDependencies(this.definition(change.id), source);
+      // Only failed changes count: the plan has already found that the service works without objects that can't be
+      // restored.
+      const failed = needed.find(
+        (id) => this.active.some((one) => one.id === id) && this.results.failure(id) !== undefined,
+      );
+      if (failed !== undefined) {
+        this.results.notReached(
+          change.id,
+          `${failed} failed: ${this.results.failure(failed) ?? ''}`,
+        );
+      }
+      await this.applyChange(change, async () => {
+        if (change.stops !== undefined) await this.stoppedServices.stop(change.stops, this.live);
+        return applyService(this.changeTask(change), ids);
+      });
+    }
+  }
+
+  /** Restores standalone containers, each after the files and containers that it needs. */
+  private async restoreContainers(): Promise<void> {
+    const { source, swarm, context, results, request } = this;
+    const containers = this.active.filter(
+      (change) => change.kind === 'container' || isMountedFileChange(change),
+    );
+    if (containers.length === 0) return;
+    this.live = await readTarget(await swarm.reach(context.signal, context.log), context);
+    for (const change of containers) {
+      if (isMountedFileChange(change)) {
+        const payload = request.payloads[change.id] ?? source.secrets[change.id];
+        await this.applyChange(change, () =>
+          applyMountedFile(this.nodeTask(change), this.helpers, payload),
+        );
+        continue;
+      }
+      const needed = containerDependencies(this.definition(change.id), source.definitions);
+      const failed = needed.find(({ id }) => results.failure(id) !== undefined);
+      if (failed !== undefined) {
+        results.notReached(change.id, `${failed.id} failed: ${results.failure(failed.id) ?? ''}`);
+      }
+      await this.applyChange(change, () => applyContainer(this.nodeTask(change)));
+    }
+  }
+
+  /** Containers that could not be put back stay in the journal for the next run. */
+  private async closeReplaceJournal(): Promise<void> {
+    const journal = await this.replacing?.catch(() => undefined);
+    if (journal === undefined) return;
+    if (journal.entries.length === 0) await journal.clear();
+    else journal.leaveForCleanup();
+  }
+
+  private nodeTask(change: PlannedChange): NodeChangeTask {
+    const { source, live, context, request, swarm } = this;
+    const definition = this.definition(change.id);
+    return {
+      ...{ change, definition, source, live, context },
+      on: this.engineOf(definition),
+      changes: request.changes,
+      choices: request.choices,
+      journal: () =>
+        (this.replacing ??= ReplaceJournal.begin(
+          replaceJournalFolder(swarm.journals),
+          context.log,
+        )),
+    };
+  }
+
+  private async verifyRestored(): Promise<void> {
+    const { swarm, request, source, active, results, context } = this;
+    context.progress({ phase: 'Checking the restored objects' });
+    const live = await readTarget(await swarm.reach(context.signal, context.log), context);
+    const { choices, payloads } = request;
+    checkApplied({ source, target: live.target, choices, payloads }, active, results);
+    await reportRunningTasks(live.reached, active, results, context);
+    reportUnnamedMounts(source, active, results);
+  }
+
+  private changeTask(change: PlannedChange): ChangeTask {
+    const { source, live, context, request } = this;
+    const manager = live.reached.manager?.engine;
+    if (manager === undefined) {
+      throw coreErrors.planChanged({ message: 'No manager of the swarm is connected any more.' });
+    }
+    const { id, kind } = change;
+    const { choices, payloads } = request;
+    const payload = kind === 'secret' ? (payloads[id] ?? source.secrets[id]) : undefined;
+    const definition = this.definition(id);
+    return { change, definition, source, live, manager, choices, secretValue: payload, context };
+  }
+
+  private definition(id: string): Definition {
+    const found = this.definitions.get(id);
+    if (found !== undefined) return found;
+    throw coreErrors.planChanged({ message: `The backup does not contain ${id}.` });
+  }
+}
+
+const APPLY_BEFORE_VOLUMES: Readonly<Record<string, (work: ChangeTask) => Promise<string>>> = {
+  node: applyNode,
+  network: applyNetwork,
+  secret: applySecretOrConfig,
+  config: applySecretOrConfig,
+};
+
+/**
+ * Applies the chosen changes while the backup is streamed: first the swarm and objects without content, then volumes as
+ * they arrive, and services after the whole backup has been verified. Finally checks the result.
+ *
+ * @throws `core.cancelled`, or the error that ended the run before anything was done
+ */
+export async function applyChanges(
+  swarm: SwarmConnections,
+  request: Request,
+  context: RunContext,
+): Promise<ChangeResult[]> {
+  if (areDumpChanges(request.changes)) return applyDumps(swarm, request, context);
+  if (!areVolumeFileChanges(request.changes)) return new RestoreRun(swarm, request, context).run();
+  return applyFiles(swarm, request, context);
+}

@@ -1,0 +1,92 @@
+import type { ManualRestore, ManualStep } from '../../../core/ports';
+import { shellWord } from '../../../text/escape';
+import { engineEntries } from '../../shared/docker/engine/connectionFields';
+
+/** Returns the steps that restore as much of an archive as possible with the docker command alone. */
+export function swarmManualRestoreSteps({ plain, connection, env }: ManualRestore): ManualStep[] {
+  const docker = dockerCommand(connection, env);
+  return [
+    {
+      title: 'Unpack it',
+      commands: `mkdir -p parts/volumes\ntar -xf ${plain} -C parts`,
+    },
+    {
+      title: 'Make the engine a manager, if it is in no swarm',
+      commands: `${docker} info --format '{{.Swarm.LocalNodeState}}' | grep -qx active || ${docker} swarm init`,
+      note: 'If Docker asks for an address, add `--advertise-addr ADDRESS`. On an engine without a swarm (Docker Compose), skip this step.',
+    },
+    {
+      title: 'Create the configs and the secrets',
+      commands: `for file in parts/definitions/configs/*.json; do
+  name=$(basename "$file" .json)
+  [ -f "$file" ] && ! ${docker} config inspect "$name" >/dev/null 2>&1 || continue
+  sed -n 's/^ *"Data": "\\(.*\\)".*/\\1/p' "$file" | base64 --decode | ${docker} config create "$name" -
+done
+for file in parts/definitions/secrets/*.json; do
+  name=$(basename "$file" .json)
+  [ -f "$file" ] && ! ${docker} secret inspect "$name" >/dev/null 2>&1 || continue
+  if [ -f "parts/secrets/$name" ]; then ${docker} secret create "$name" "parts/secrets/$name"
+  else echo "Its value is not in the backup: $name"; fi
+done`,
+      note: `Create each secret whose value is not in the backup: \`${docker} secret create NAME FILE\`.`,
+    },
+    {
+      title: 'Create the networks that belong to no stack',
+      commands: `for file in parts/definitions/networks/*.json; do
+  name=$(basename "$file" .json)
+  [ -f "$file" ] && ! grep -q com.docker.stack.namespace "$file" || continue
+  ${docker} network inspect "$name" >/dev/null 2>&1 || ${docker} network create --driver overlay --attachable "$name"
+done`,
+      note: 'They get default settings. The settings that they had are in `parts/definitions/networks`.',
+    },
+    {
+      title: 'Fill the volumes of this node',
+      commands: `node=$(${docker} info --format '{{.Name}}')
+[ -d "parts/volumes/$node" ] || node=$(ls parts/volumes | head -n 1)
+image=$(tar --create --files-from /dev/null | ${docker} import -)
+for folder in "parts/volumes/$node"/*/; do
+  [ -d "$folder" ] || continue
+  volume=$(basename "$folder")
+  ${docker} volume create "$volume"
+  container=$(${docker} create --volume "$volume:/v" "$image" true)
+  cat "$folder"tar.* | ${docker} cp --archive - "$container:/v"
+  ${docker} rm "$container"
+done`,
+      note: 'Do the same for each other node that `ls parts/volumes` shows, with the address of its engine and `node=NAME`. Volumes with a name of 64 digits are used by no service afterwards.',
+    },
+    {
+      title: 'Start the stacks',
+      commands: `for file in parts/stacks/*.compose.yaml; do
+  [ -f "$file" ] || continue
+  ${docker} stack deploy --compose-file "$file" "$(basename "$file" .compose.yaml)"
+done`,
+      note: 'Services that belong to no such stack are not started: their settings are in `parts/definitions/services`. Dumps of databases are in `parts/dumps`: `cat parts/dumps/SERVICE/NAME/data.* > dump.sql`.',
+    },
+  ];
+}
+
+const DEFAULT_HOST = 'unix:///var/run/docker.sock';
+
+/** Builds the docker command for a cluster's engine: `docker --host tcp://node1:2376 --tlsverify …`. */
+function dockerCommand(
+  connection: unknown,
+  env: Readonly<Record<string, string | undefined>>,
+): string {
+  const [entry] = engineEntries(connection);
+  if (entry.context !== undefined) return `docker --context ${shellWord(entry.context)}`;
+  if (entry.clientBundle !== undefined) {
+    const file = (name: string) => shellWord(`${entry.clientBundle}/${name}`);
+    return `docker --host "$(. ${file('env.sh')} && echo "$DOCKER_HOST")" --tlsverify --tlscacert ${file('ca.pem')} --tlscert ${file('cert.pem')} --tlskey ${file('key.pem')}`;
+  }
+  const host = entry.host ?? (env['DOCKER_HOST'] || DEFAULT_HOST);
+  const files: [string, string | undefined][] = [
+    ['tlscacert', entry.caFile],
+    ['tlscert', entry.clientCert],
+    ['tlskey', entry.clientKey],
+  ];
+  const tls = files.flatMap(([name, file]) =>
+    file === undefined ? [] : ` --${name} ${shellWord(file)}`,
+  );
+  const verify = tls.length > 0 ? ` --tls${entry.insecureSkipVerify === true ? '' : 'verify'}` : '';
+  return `docker --host ${shellWord(host)}${verify}${tls.join('')}`;
+}

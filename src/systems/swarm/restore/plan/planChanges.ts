@@ -1,0 +1,213 @@
+import { isCancellation } from '../../../../core/errors';
+import type { BackupScope, ItemSelector } from '../../../../core/model';
+import type { CachedReads, PlannedChange } from '../../../../core/plan';
+import type { ItemisedAdapter, ItemisedPlan, RunContext } from '../../../../core/ports';
+import { isActiveChange } from '../../../../core/restoreChoices';
+import { mapLimited } from '../../../../vault/fs/files';
+import type { ReachedEngines } from '../../../shared/docker/cluster/engines';
+import { RunHelpers } from '../../../shared/docker/cluster/helperContainers';
+import { advertisableAddresses } from '../../../shared/docker/cluster/nodes';
+import { imagesSchema } from '../../../shared/docker/cluster/apiSchemas';
+import { unlessNotFound } from '../../../shared/docker/engine/errors';
+import { readSwarmHead } from '../../archive/walkArchive';
+import type { SwarmConnections } from '../../connections';
+import { compareMountedFiles, checkBindSources } from '../../containers/applyFile';
+import { containerFacts } from '../../containers/facts';
+import { selectsOnlyDumps, planDumps } from '../../dumps/restoreDumps';
+import { serviceImage } from './decideService';
+import { selectsVolumeFiles, planFiles } from '../volumes/restoreFiles';
+import { restorePlanNotices } from './notices';
+import { lostTimeNotices } from '../volumes/lostTimes';
+import { lostVolumes } from './lostData';
+import type { TargetFacts, PlanInput, RestoreSource } from '../model';
+import { nameUnnamedVolumes, servicesToName } from '../volumes/nameVolumes';
+import { targetNodeFor, planObjects } from './planner';
+import { buildRestoreSource } from '../source';
+import { readTarget, type LiveTarget } from '../target';
+import { unnamedVolumesByService } from '../volumes/unnamed';
+import { VolumeRestoreJournal, compareVolumes } from '../volumes/volumeState';
+
+const REGISTRY_TIMEOUT_SECONDS = 10;
+const IMAGE_LOOKUP_CONCURRENCY = 4;
+/** The image names that are safe in a URL path (distribution/reference). */
+const IMAGE_NAME = /^[\w][\w.:/@-]{0,510}$/;
+
+/**
+ * Looks for images in the engines' lists, then one by one on every engine (lists lack some spellings of a name), then
+ * in their registry. No credentials are sent, so an image that needs them counts as missing.
+ */
+export async function findImages(
+  names: readonly string[],
+  reached: ReachedEngines,
+  { signal, progress }: Pick<RunContext, 'signal' | 'progress'>,
+): Promise<TargetFacts['images']> {
+  const found = new Map<string, 'found' | 'missing'>();
+  const all = [...new Set(names)];
+  const total = all.length;
+  const listed = total === 0 ? new Set<string>() : await listImageNames(reached, signal);
+  for (const name of all) if (listed.has(normalizeImageName(name))) found.set(name, 'found');
+  const unlisted = all.filter((name) => !found.has(name));
+  await mapLimited(unlisted, IMAGE_LOOKUP_CONCURRENCY, async (name) => {
+    progress({ phase: 'Looking for images', done: found.size, total, unit: 'records' });
+    found.set(name, (await imageExists(name, reached, signal)) ? 'found' : 'missing');
+  });
+  return found;
+}
+
+/** Normalizes a name as image lists show it: `web` to `web:latest`, and `web:1@sha256:…` to `web@sha256:…`. */
+function normalizeImageName(name: string): string {
+  const [, path = name, tag, digest] = /^(.*?)(:[\w.-]+)?(@.*)?$/.exec(name) ?? [];
+  return path + (digest ?? tag ?? ':latest');
+}
+
+async function listImageNames({ all }: ReachedEngines, signal: AbortSignal): Promise<Set<string>> {
+  const lists = await Promise.all(
+    all.map(({ engine }) =>
+      engine.json('/images/json', { purpose: 'list its images', signal }, imagesSchema),
+    ),
+  );
+  const images = lists.flat();
+  return new Set(
+    images.flatMap(({ RepoTags, RepoDigests }) => [...(RepoTags ?? []), ...(RepoDigests ?? [])]),
+  );
+}
+
+async function imageExists(
+  name: string,
+  { main, all }: ReachedEngines,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (!IMAGE_NAME.test(name)) return false;
+  const request = { purpose: 'look for an image', signal };
+  for (const { engine } of all) {
+    const reply = await unlessNotFound(engine.stream(`/images/${name}/json`, request));
+    reply?.body.destroy();
+    if (reply !== undefined) return true;
+  }
+  try {
+    const { body } = await main.engine.stream(`/distribution/${name}/json`, {
+      purpose: 'ask the registry for an image',
+      signal,
+      timeout: REGISTRY_TIMEOUT_SECONDS,
+    });
+    body.destroy();
+    return true;
+  } catch (error) {
+    if (signal.aborted || isCancellation(error)) throw error;
+    return false;
+  }
+}
+
+type Request = Parameters<ItemisedAdapter['planChanges']>[0];
+
+/**
+ * Plans a restore, object by object. It changes nothing, except for a temporary container and empty image when a volume
+ * is read for comparison.
+ *
+ * @throws `core.planChanged` if the backup is not the one that was verified; `docker.*`
+ */
+export async function planChanges(
+  swarm: SwarmConnections,
+  request: Request,
+  context: RunContext,
+): Promise<ItemisedPlan> {
+  const source = buildRestoreSource(await readSwarmHead(await request.open()), request.content);
+  if (selectsOnlyDumps(request.choices.only)) return planDumps(swarm, source, request, context);
+  if (selectsVolumeFiles(request.choices.only, source))
+    return planFiles(swarm, source, request, context);
+  context.progress({ phase: 'Reading the cluster' });
+  const reached = await swarm.reach(context.signal, context.log);
+  const live = await readTarget(reached, context);
+  const helpers = new RunHelpers(swarm.journals, 'plan', context.log);
+  const journal = new VolumeRestoreJournal(swarm.state);
+  const planned = buildPlan(source, live, request, journal, helpers, context);
+  const { changes, input, looks } = await planned.finally(() => helpers.close());
+  const items = [
+    ...restorePlanNotices(input, changes, await advertisableAddresses(reached, context)),
+    ...lostTimeNotices(changes, source.contents),
+  ];
+  return { items, changes, safety: safetyBackupScope(changes, input), looks };
+}
+
+/** Plans in two steps, so that only images and volumes that affect the plan are inspected. */
+async function buildPlan(
+  source: RestoreSource,
+  live: LiveTarget,
+  { choices, payloads, open, looks: previousLooks }: Request,
+  journal: VolumeRestoreJournal,
+  helpers: RunHelpers,
+  context: RunContext,
+): Promise<{ changes: PlannedChange[]; input: PlanInput; looks: CachedReads }> {
+  let input: PlanInput = {
+    source,
+    target: live.target,
+    facts: { images: new Map(), contents: new Map() },
+    choices,
+    payloads,
+  };
+  const first = withNamedVolumes(input, unnamedAsSame(input));
+  const comparison = { source, open, live, choices, journal, helpers, looks: previousLooks };
+  const { states: contents, looks } = await compareVolumes(planObjects(first), comparison, context);
+  input = withNamedVolumes(input, contents);
+  const second = planObjects({ ...input, facts: { ...input.facts, contents } });
+  const definitions = new Map(source.definitions.map((one) => [one.id, one]));
+  const images = second.filter(isActiveChange).flatMap(({ id, kind }) => {
+    const definition = definitions.get(id);
+    if (definition === undefined) return [];
+    if (kind === 'container') return [containerFacts(definition.value).image];
+    return (kind === 'service' ? serviceImage(definition, input) : undefined) ?? [];
+  });
+  const stored = new Set(source.manifest.images?.map(({ name }) => name));
+  const found = await findImages(images, live.reached, context);
+  const loaded = images.filter((name) => found.get(name) === 'missing' && stored.has(name));
+  const facts = {
+    images: new Map([...found, ...loaded.map((name) => [name, 'stored'] as const)]),
+    contents,
+    paths: await checkBindSources(second, input, live, helpers, context),
+    files: await compareMountedFiles(input, live, helpers, context),
+  };
+  const finalInput = { ...input, facts };
+  return { changes: planObjects(finalInput), input: finalInput, looks };
+}
+
+/** Returns the input with names for the unnamed volumes that need one, given these content states. */
+function withNamedVolumes(input: PlanInput, contents: TargetFacts['contents']): PlanInput {
+  if (unnamedVolumesByService(input.source).size === 0) return input;
+  const changes = planObjects({ ...input, facts: { ...input.facts, contents } });
+  return { ...input, source: nameUnnamedVolumes(input, servicesToName(input, changes)) };
+}
+
+/** Unnamed volumes that still exist count as unchanged until they have been compared. */
+function unnamedAsSame({ source, target }: PlanInput): TargetFacts['contents'] {
+  const ids = [...unnamedVolumesByService(source).values()].flat().map(({ id }) => id);
+  return new Map(
+    ids.flatMap((id) => (target.definitions.some((one) => one.id === id) ? [[id, 'same']] : [])),
+  );
+}
+
+/**
+ * Returns the scope of the safety backup: everything that the restore changes. Definitions are small, and always
+ * included.
+ */
+function safetyBackupScope(changes: readonly PlannedChange[], input: PlanInput): BackupScope {
+  const touched = changes.filter((change) => isActiveChange(change) && change.action === 'update');
+  const lost = lostVolumes(changes, input.target).map(({ node, name }) => ({
+    kind: 'volume',
+    name: `${node}/${name}`,
+  }));
+  const volumes = touched.filter(({ kind }) => kind === 'volume');
+  if (volumes.length + lost.length === 0) return { parts: ['definitions'] };
+  return {
+    parts: ['definitions', 'volumes'],
+    only: [...touched.map((change) => targetSelector(change, input)), ...lost],
+  };
+}
+
+/** Returns the selector of a change's object on the target. */
+function targetSelector(change: PlannedChange, input: PlanInput): ItemSelector {
+  const { kind, name, id, target } = change;
+  if (kind !== 'volume') return { kind, name: target ?? name };
+  const definition = input.source.definitions.find((one) => one.id === id);
+  const node = targetNodeFor(definition?.node ?? '', input)?.name ?? '';
+  return { kind, name: `${node}/${target ?? name}` };
+}

@@ -1,0 +1,193 @@
+import type { Readable } from 'node:stream';
+import { coreErrors, isCancellation, toErrorInfo } from '../../../../core/errors';
+import type { ChangeResult, ItemSelector } from '../../../../core/model';
+import type { PlannedChange } from '../../../../core/plan';
+import { info } from '../../../../core/planLines';
+import type { ItemisedAdapter, ItemisedPlan, RunContext } from '../../../../core/ports';
+import { isActiveChange } from '../../../../core/restoreChoices';
+import { swarmErrors } from '../../../shared/docker/cluster/errors';
+import { RunHelpers } from '../../../shared/docker/cluster/helperContainers';
+import { walkSwarmArchive } from '../../archive/walkArchive';
+import type { SwarmConnections } from '../../connections';
+import { decideFiles } from '../plan/decideFiles';
+import { FilesSink } from './filesSink';
+import { VolumeFiles } from './liveFiles';
+import type { RestoreSource } from '../model';
+import { targetNodeFor } from '../plan/planner';
+import { inactiveResult } from '../apply/results';
+import { fileId, FileSelection, FILE_RESTORE_LIMITS, readSavedFiles } from './savedFiles';
+import { buildRestoreSource } from '../source';
+import { readTarget } from '../target';
+
+type Request = Pick<Parameters<ItemisedAdapter['planChanges']>[0], 'choices' | 'content'>;
+
+/** Whether the selection is of files inside volumes, whose paths extend a volume's ID. */
+export function selectsVolumeFiles(
+  only: readonly ItemSelector[] | undefined,
+  source: RestoreSource,
+): boolean {
+  const isFile = ({ kind, name }: ItemSelector) =>
+    [...source.contents.keys()].some((id) => `${kind}/${name}`.startsWith(`${id}/`));
+  if (only?.some(isFile) !== true) return false;
+  if (only.every(isFile)) return true;
+  throw swarmErrors.unknownItem({
+    message: 'Files of volumes and whole objects can’t be restored together.',
+    next: 'Restore the files separately.',
+  });
+}
+
+/** Plans the restore of single files and folders by comparing each with the existing one. */
+export async function planFiles(
+  swarm: SwarmConnections,
+  source: RestoreSource,
+  { choices, content, open }: Request & { open: () => Promise<Readable> },
+  context: RunContext,
+): Promise<ItemisedPlan> {
+  context.progress({ phase: 'Looking for the files in the backup' });
+  const volumes = await openVolumes(swarm, source, { choices, kind: 'plan' }, context);
+  const changes: PlannedChange[] = [];
+  try {
+    for (const [id, saved] of await readSavedFiles(open, content, choices.only)) {
+      if (saved.files.size === 0) continue;
+      context.progress({ phase: `Comparing the files of ${id}` });
+      try {
+        const { paths } = new FileSelection(id, choices.only);
+        const live = await (await volumes.open(id)).readCurrent(saved, paths.keys());
+        for (const change of decideFiles(id, saved, live, choices)) changes.push(change);
+      } catch (error) {
+        if (context.signal.aborted || isCancellation(error)) throw error;
+        const reason = toErrorInfo(error).message;
+        for (const [path, { type }] of saved.files) {
+          const file = fileId(id, path, type === 'directory');
+          const chosen = choices.except?.includes(file) !== true;
+          const common = { id: file, kind: 'volume', name: file.slice('volume/'.length), chosen };
+          changes.push({ ...common, action: 'cannot', code: 'notReached', reason });
+        }
+      }
+    }
+  } finally {
+    await volumes.close();
+  }
+  const replaced = changes.filter((change) => isActiveChange(change) && change.action === 'update');
+  const touched = new Set(replaced.flatMap(({ id }) => volumes.nameOf(volumeIdOf(id)) ?? []));
+  return {
+    changes,
+    items: [
+      info(
+        'swarm.rest',
+        'All other files stay as they are',
+        'Restart programs that have one of these files open, because they still use the old file.',
+      ),
+    ],
+    safety:
+      touched.size === 0
+        ? { parts: ['definitions'] }
+        : { parts: ['volumes'], only: [...touched].map((name) => ({ kind: 'volume', name })) },
+  };
+}
+
+/** Whether these changes come from `planFiles`. A volume's own ID has only three segments. */
+export function areVolumeFileChanges(changes: readonly PlannedChange[]): boolean {
+  return changes.some(({ id, kind }) => kind === 'volume' && id.split('/').length > 3);
+}
+
+/** Returns `volume/node1/data` for `volume/node1/data/etc/app.conf`. */
+function volumeIdOf(id: string): string {
+  return id.split('/').slice(0, 3).join('/');
+}
+
+/** Restores files while the backup is streamed, and reads them back to check the result. */
+export async function applyFiles(
+  swarm: SwarmConnections,
+  { choices, changes, content, stream }: Parameters<ItemisedAdapter['applyChanges']>[0],
+  context: RunContext,
+): Promise<ChangeResult[]> {
+  const results = new Map<string, ChangeResult>();
+  let source: RestoreSource | undefined;
+  let volumes: Awaited<ReturnType<typeof openVolumes>> | undefined;
+  let failure = 'It was not in the backup.';
+  try {
+    await walkSwarmArchive(stream, {
+      limits: FILE_RESTORE_LIMITS,
+      async head(head) {
+        source = buildRestoreSource(head, content);
+        volumes = await openVolumes(swarm, source, { choices, kind: 'restore' }, context);
+      },
+      async content(folder) {
+        const found = [...(source?.contents ?? [])].find(([, one]) => one.folder === folder);
+        const [id = '', checked] = found ?? [];
+        const volumeChanges = changes.filter(
+          (change) => change.chosen && volumeIdOf(change.id) === id,
+        );
+        if (volumes === undefined || !volumeChanges.some(isActiveChange)) return undefined;
+        context.progress({ phase: `Restoring files of ${id}` });
+        const report = (result: ChangeResult) => void results.set(result.id, result);
+        try {
+          const files = await volumes.open(id);
+          return new FilesSink(
+            { volume: id, changes: volumeChanges, choices, checked, files },
+            report,
+          );
+        } catch (error) {
+          if (context.signal.aborted || isCancellation(error)) throw error;
+          const { message } = toErrorInfo(error);
+          for (const change of volumeChanges.filter(isActiveChange)) {
+            report({ id: change.id, result: 'failed', message });
+          }
+          return undefined;
+        }
+      },
+    });
+  } catch (error) {
+    // If some files were already restored, the error is reported along with their results.
+    if (context.signal.aborted || isCancellation(error) || results.size === 0) throw error;
+    failure = toErrorInfo(error).message;
+  } finally {
+    await volumes?.close();
+  }
+  return changes
+    .filter(({ chosen, action }) => chosen && action !== 'leave')
+    .map((change) => {
+      const { id } = change;
+      const missing: ChangeResult = { id, result: 'notReached', message: failure };
+      return results.get(id) ?? (isActiveChange(change) ? missing : inactiveResult(change));
+    });
+}
+
+/** Gives access to the files of volumes, through one helper container per volume. */
+async function openVolumes(
+  swarm: SwarmConnections,
+  source: RestoreSource,
+  { choices, kind }: Pick<Request, 'choices'> & { kind: 'plan' | 'restore' },
+  context: RunContext,
+) {
+  const live = await readTarget(await swarm.reach(context.signal, context.log), context);
+  const helpers = new RunHelpers(swarm.journals, kind, context.log);
+  const locate = (volume: string) => {
+    const definition = source.definitions.find(({ id }) => id === volume);
+    const node = targetNodeFor(definition?.node ?? '', { source, target: live.target, choices });
+    return { definition, node };
+  };
+  return {
+    /** Returns a volume's name on the cluster: `node1/data`. */
+    nameOf(volume: string): string | undefined {
+      const { definition, node } = locate(volume);
+      return definition && node && `${node.name}/${definition.name}`;
+    },
+    async open(volume: string): Promise<VolumeFiles> {
+      const { definition, node } = locate(volume);
+      const on = node && live.engines.get(node.name);
+      if (definition === undefined || on === undefined) {
+        throw coreErrors.planChanged({
+          message: `The engine of ${volume} is not reached.`,
+          next: 'Choose a replacement node with --answer node:OLD=NEW.',
+        });
+      }
+      const engineHelpers = await helpers.on(on.engine);
+      const mount = { volume: definition.name, writable: kind === 'restore' };
+      const container = await engineHelpers.create(mount, context.signal);
+      return new VolumeFiles(on.engine, container, context.signal);
+    },
+    close: () => helpers.close(),
+  };
+}

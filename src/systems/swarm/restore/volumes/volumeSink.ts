@@ -1,0 +1,231 @@
+import { randomUUID } from 'node:crypto';
+import { PassThrough } from 'node:stream';
+import { coreErrors } from '../../../../core/errors';
+import { asError } from '../../../../core/util/failures';
+import { POOL_BUFFER_BYTES, releaseBuffer, acquireBuffer } from '../../../../core/util/bufferPool';
+import type { PlannedChange } from '../../../../core/plan';
+import { isFound } from '../../../shared/docker/engine/errors';
+import type { ContentSink } from '../../archive/walkArchive';
+import { objectAt } from '../../archive/jsonValues';
+import { RESTORED_LABEL, type ContentSummary } from '../../archive/layout';
+import type { NameMap } from '../../archive/portable';
+import type { NodeEngine } from '../../../shared/docker/cluster/engines';
+import {
+  HELPER_MOUNT,
+  removeEngineObject,
+  removeHelpersAt,
+  type RunHelpers,
+} from '../../../shared/docker/cluster/helperContainers';
+import { engineId, readVolumeIdentity, type VolumeRestoreJournal } from './volumeState';
+import { BLOCKER_CODES, type SourceContent } from '../model';
+import { TopFolderRenamer } from './topFolderRenamer';
+import { NO_IDS } from '../plan/decideSwarm';
+import { buildCreateRequest } from '../../archive/createRequest';
+import { assertContentUnchanged } from '../source';
+import type { ChangeTask } from '../apply/changeTask';
+
+export interface VolumeTask extends Pick<ChangeTask, 'change' | 'definition' | 'context'> {
+  names: NameMap;
+  /** The target engine. */
+  on: NodeEngine;
+  content: SourceContent | undefined;
+  journal: VolumeRestoreJournal;
+  helpers: RunHelpers;
+}
+
+/** The time that an engine gets to create a volume. */
+const CREATE_TIMEOUT_MS = 60_000;
+/** The time that an engine gets to finish writing after the stream has ended. */
+const FLUSH_TIMEOUT_SECONDS = 600;
+
+const volumeApiPath = (name: string): string => `/volumes/${encodeURIComponent(name)}`;
+
+/**
+ * Creates a volume to restore into. An existing one is deleted first if the plan says so, or if an earlier run left it
+ * incomplete.
+ *
+ * @param onCreated called as soon as this run has created the volume, and so may delete it again
+ */
+export async function createTargetVolume(
+  { change, definition, names, on, content, journal, context: { signal } }: VolumeTask,
+  onCreated: () => void = () => undefined,
+): Promise<void> {
+  const { engine } = on;
+  const name = change.target ?? change.name;
+  const record = await journal.read(engineId(on), name);
+  const request = { purpose: 'look for a volume', signal };
+  const exists = await isFound(engine.json(volumeApiPath(name), request));
+  if (change.action === 'update' && change.code === BLOCKER_CODES.volumeInUse) {
+    if (!exists) throw volumeChangedError(change);
+    return;
+  }
+  if (exists) {
+    const isOurs =
+      record?.state === 'begun' &&
+      record.identity === (await readVolumeIdentity(engine, name, signal));
+    if (change.action === 'create' && !isOurs) throw volumeChangedError(change);
+    await removeHelpersAt(engine, name, signal);
+    await removeEngineObject(engine, volumeApiPath(name));
+  }
+  await journal.forget(engineId(on), name);
+  const { body } = buildCreateRequest(definition, names, NO_IDS, { name });
+  const identity = randomUUID();
+  const begun = { node: on.node, volume: name, identity, state: 'begun' } as const;
+  signal.throwIfAborted();
+  // Record it first, so that after a crash the volume is recognized as ours.
+  if (content?.sha256 !== undefined) {
+    await journal.write(engineId(on), { ...begun, sha256: content.sha256 });
+  }
+  await engine.json('/volumes/create', {
+    method: 'POST',
+    body: { ...body, Labels: { ...objectAt(body, 'Labels'), [RESTORED_LABEL]: identity } },
+    purpose: `create the volume ${name}`,
+    // Not cancellable, because it would then be unknown whether the volume was created.
+    signal: AbortSignal.timeout(CREATE_TIMEOUT_MS),
+  });
+  // The engine gives the same response if someone else has created a volume with this name meanwhile.
+  if (
+    (await readVolumeIdentity(engine, name, AbortSignal.timeout(CREATE_TIMEOUT_MS))) !== identity
+  ) {
+    throw volumeChangedError(change);
+  }
+  onCreated();
+}
+
+function volumeChangedError({ name, action }: PlannedChange): Error {
+  const found = action === 'create' ? 'was created' : 'was removed';
+  return coreErrors.planChanged({
+    message: `The volume ${name} ${found} after the plan was made.`,
+  });
+}
+
+/**
+ * Restores the content of one volume. It never fails the archive walk: errors are reported at its end, and other
+ * volumes continue.
+ */
+export class VolumeSink implements ContentSink {
+  private readonly renamer: TopFolderRenamer;
+  private readonly body = new PassThrough({ highWaterMark: 1 << 18 });
+  private readonly stop = new AbortController();
+  private sending: Promise<unknown> = Promise.resolve();
+  private failure: unknown;
+  private isCreated = false;
+  /** Called when the body has room again, or has been closed. */
+  private resumeWriting = (): void => undefined;
+
+  /** @param onDone receives the error, or undefined on success */
+  constructor(
+    private readonly work: VolumeTask,
+    private readonly onDone: (failure: unknown) => void,
+  ) {
+    this.renamer = new TopFolderRenamer(HELPER_MOUNT, `The content of ${work.change.id}`);
+    // The request that sends the body reports the error.
+    this.body.on('error', () => undefined);
+    for (const event of ['drain', 'close']) this.body.on(event, () => this.resumeWriting());
+  }
+
+  /** Creates the volume and starts sending. */
+  async begin(): Promise<this> {
+    try {
+      await createTargetVolume(this.work, () => (this.isCreated = true));
+      this.sending = this.send();
+      this.sending.catch((error: unknown) => {
+        this.failure ??= error;
+        this.body.destroy();
+      });
+    } catch (error) {
+      this.failure = error;
+    }
+    return this;
+  }
+
+  async write(chunk: Buffer): Promise<void> {
+    if (this.failure !== undefined) return;
+    try {
+      const part = joinParts(chunk, this.renamer.push(chunk));
+      if (part === undefined || this.body.destroyed) return;
+      if (!this.body.write(part)) await this.drained();
+    } catch (error) {
+      this.failure ??= error;
+      this.body.destroy(asError(error));
+    }
+  }
+
+  async end(summary: ContentSummary): Promise<void> {
+    const { content, journal, on, change } = this.work;
+    try {
+      if (this.failure !== undefined) throw asError(this.failure);
+      assertContentUnchanged(change.id, summary, content);
+      this.body.end();
+      await this.sending;
+      const volume = change.target ?? change.name;
+      const signal = AbortSignal.timeout(30_000);
+      const identity = await readVolumeIdentity(on.engine, volume, signal);
+      const record = { node: on.node, volume, identity, sha256: summary.sha256 };
+      await journal.write(engineId(on), { ...record, state: 'done' });
+      this.onDone(undefined);
+    } catch (error) {
+      await this.abort(asError(error));
+    }
+  }
+
+  /** Deletes the incomplete volume if this run created it, so that the next run starts over. */
+  async abort(error: Error): Promise<void> {
+    this.failure ??= error;
+    this.stop.abort();
+    this.body.destroy(error);
+    await this.sending.catch(() => undefined);
+    const { change, on, journal, context } = this.work;
+    const name = change.target ?? change.name;
+    try {
+      if (this.isCreated) {
+        await removeEngineObject(on.engine, volumeApiPath(name));
+        await journal.forget(engineId(on), name);
+      }
+    } catch (removeError) {
+      // The journal marks the volume as incomplete, so the next run deletes it.
+      context.log.warn(
+        `The volume ${name} is incomplete and could not be removed: ${String(removeError)}`,
+      );
+    }
+    this.onDone(this.failure);
+  }
+
+  private async send(): Promise<void> {
+    const { on, change, helpers, context } = this.work;
+    const volume = change.target ?? change.name;
+    const signal = AbortSignal.any([context.signal, this.stop.signal]);
+    const engineHelpers = await helpers.on(on.engine);
+    await engineHelpers.use({ volume, writable: true }, signal, (container) =>
+      engineHelpers.write(container, this.body, { timeout: FLUSH_TIMEOUT_SECONDS, signal }),
+    );
+  }
+
+  private drained(): Promise<void> {
+    return new Promise((resolve) => (this.resumeWriting = resolve));
+  }
+}
+
+/**
+ * Joins the parts into one buffer. Small files produce thousands of headers. Queued separately in the body, they would
+ * outlive V8's young generation and fill the memory until the next full collection.
+ */
+function joinParts(chunk: Buffer, parts: Buffer[]): Buffer | undefined {
+  if (parts.length < 2) return parts[0];
+  const bytes = parts.reduce((sum, { length }) => sum + length, 0);
+  const all =
+    bytes > POOL_BUFFER_BYTES ? Buffer.allocUnsafe(bytes) : acquireBuffer(bytes).subarray(0, bytes);
+  let at = 0;
+  for (const part of parts) at += part.copy(all, at);
+  releaseBuffer(chunk);
+  return all;
+}
+
+/** Returns the result message for a restored volume. */
+export function volumeRestoredMessage({ code, action }: PlannedChange): string {
+  if (code === BLOCKER_CODES.volumeInUse)
+    return 'Its content was restored. Files that are not in the backup stayed.';
+  return action === 'update'
+    ? 'Deleted and created again with its content.'
+    : 'Created with its content.';
+}

@@ -1,0 +1,273 @@
+import { createHash } from 'node:crypto';
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Readable } from 'node:stream';
+import * as z from 'zod';
+import { isCancellation } from '../../../../core/errors';
+import type { RestoreChoices } from '../../../../core/model';
+import type { CachedReads, PlannedChange } from '../../../../core/plan';
+import type { RunContext } from '../../../../core/ports';
+import { conflictPolicyOf } from '../../../../core/restoreChoices';
+import { rm, writeFileAtomic } from '../../../../vault/fs/retryingFs';
+import { readSmallText } from '../../../../vault/fs/smallFile';
+import type { NodeEngine } from '../../../shared/docker/cluster/engines';
+import type { RunHelpers } from '../../../shared/docker/cluster/helperContainers';
+import { labelledSchema } from '../../../shared/docker/cluster/apiSchemas';
+import type { DockerEngine } from '../../../shared/docker/engine/engine';
+import { InnerTar } from '../../archive/contentVerifier';
+import { definitionId, RESTORED_LABEL } from '../../archive/layout';
+import { matchesRestoredContent } from './lostTimes';
+import { candidateNames, type SourceContent, type VolumeState } from '../model';
+import { targetNodeFor } from '../plan/planner';
+import type { ChangeTask } from '../apply/changeTask';
+
+const recordSchema = z.object({
+  version: z.literal(2),
+  /** Only for people who read the file. */
+  node: z.string(),
+  volume: z.string(),
+  /** Distinguishes the volume from others with the same name. */
+  identity: z.string(),
+  /** `begun`: the content may be incomplete. */
+  state: z.enum(['begun', 'done']),
+  /** The checksum of the restored content. */
+  sha256: z.string(),
+});
+type VolumeRecord = z.infer<typeof recordSchema>;
+
+/**
+ * Records the progress of volume restores, in one file per volume. A volume's labels can't be changed after creation,
+ * and its content does not show whether it is complete. A record applies only to the exact volume it was written for.
+ */
+export class VolumeRestoreJournal {
+  private readonly folder: string;
+
+  /** @param state the user's state folder */
+  constructor(state: string) {
+    this.folder = join(state, 'swarm-restores');
+  }
+
+  /** @param engine the ID that the engine reports */
+  async read(engine: string, volume: string): Promise<VolumeRecord | undefined> {
+    try {
+      return recordSchema.parse(JSON.parse(await readSmallText(this.file(engine, volume))));
+    } catch {
+      // The file is missing or not ours, so nothing is known.
+      return undefined;
+    }
+  }
+
+  async write(engine: string, record: Omit<VolumeRecord, 'version'>): Promise<void> {
+    await mkdir(this.folder, { recursive: true, mode: 0o700 });
+    const text = `${JSON.stringify({ version: 2, ...record }, undefined, 2)}\n`;
+    await writeFileAtomic(this.file(engine, record.volume), text, { mode: 0o600 });
+  }
+
+  async forget(engine: string, volume: string): Promise<void> {
+    await rm(this.file(engine, volume), { force: true });
+  }
+
+  private file(engine: string, volume: string): string {
+    const name = createHash('sha256').update(`${engine}\0${volume}`).digest('hex').slice(0, 32);
+    return join(this.folder, `${name}.json`);
+  }
+}
+
+/** The default limit on the volume bytes that are read for comparison. */
+const DEFAULT_COMPARE_BYTES = 2 ** 30;
+/** How long a comparison is reused for plans with other choices. It is short because volumes keep being written to. */
+const COMPARISON_MAX_AGE_MS = 60_000;
+/** A longer tar contains more than one folder. */
+const MAX_EMPTY_TAR_BYTES = 64 << 10;
+
+const volumeSchema = labelledSchema.extend({ CreatedAt: z.string().nullish() });
+
+/** Returns what distinguishes a volume from others of the same name: our label, or else its creation time. */
+export async function readVolumeIdentity(
+  engine: DockerEngine,
+  volume: string,
+  signal: AbortSignal,
+): Promise<string> {
+  const path = `/volumes/${encodeURIComponent(volume)}`;
+  const { CreatedAt, Labels } = await engine.json(
+    path,
+    { purpose: 'describe a volume', signal },
+    volumeSchema,
+  );
+  return Labels?.[RESTORED_LABEL] ?? CreatedAt ?? '';
+}
+
+/** Returns an engine's ID, or its host name if it has none. */
+export function engineId({ info, node }: NodeEngine): string {
+  return typeof info['ID'] === 'string' && info['ID'] !== '' ? info['ID'] : node;
+}
+
+interface Comparison extends Pick<ChangeTask, 'source' | 'live' | 'choices'> {
+  /** Opens the backup, for volumes that can't be compared by checksum. */
+  open: () => Promise<Readable>;
+  journal: VolumeRestoreJournal;
+  helpers: RunHelpers;
+  looks?: CachedReads | undefined;
+}
+
+/** The state of each volume by its ID on the target, and the comparisons that can be reused. */
+export interface VolumeComparison {
+  states: Map<string, VolumeState>;
+  looks: CachedReads;
+}
+
+/**
+ * Compares existing volumes with the backup by reading them, up to a size limit. The answer `compareVolumes` overrides
+ * the limit: `all` reads every volume, and `none` reads none. The journal only explains why a volume differs, because
+ * restored content may have changed since.
+ *
+ * @param looks the comparisons of an earlier plan; recent ones are not repeated
+ */
+export async function compareVolumes(
+  changes: readonly PlannedChange[],
+  { source, open, live, choices, journal, helpers, looks: previous = {} }: Comparison,
+  context: RunContext,
+): Promise<VolumeComparison> {
+  const states = new Map<string, VolumeState>();
+  const looks: Record<string, CachedReads[string]> = {};
+  const answer = choices.answers?.['compareVolumes'];
+  let budget = answer === 'all' ? Infinity : answer === 'none' ? 0 : DEFAULT_COMPARE_BYTES;
+  for (const { id, name, chosen, target } of changes) {
+    const content = source.contents.get(id);
+    const definition = source.definitions.find((one) => one.id === id);
+    if (!chosen || definition?.kind !== 'volume') continue;
+    const node = targetNodeFor(definition.node ?? '', { source, target: live.target, choices });
+    const engine = node === undefined ? undefined : live.engines.get(node.name);
+    if (node === undefined || engine === undefined) continue;
+    for (const volumeName of namesToCompare({ id, name, target }, choices)) {
+      const targetId = definitionId('volume', volumeName, node.name);
+      if (states.has(targetId) || !live.target.definitions.some((one) => one.id === targetId))
+        continue;
+      const expected = content?.bytes;
+      if (content?.sha256 === undefined || expected === undefined) continue;
+      const identity = await readVolumeIdentity(engine.engine, volumeName, context.signal);
+      const recorded = await recordedState(journal, engine, volumeName, identity, content.sha256);
+      const key = [engineId(engine), volumeName, identity, content.sha256].join(' ');
+      const cached = freshState(previous[key], context);
+      if (cached === undefined && expected > budget) {
+        if (recorded !== undefined) states.set(targetId, recorded);
+        continue;
+      }
+      if (cached === undefined) budget -= expected;
+      const at = context.clock.now().getTime();
+      const found =
+        cached ?? (await compareVolume(engine, volumeName, content, { helpers, open }, context));
+      const prefersJournal = found === 'differs' || found === 'unknown' || recorded === 'begun';
+      states.set(targetId, found !== 'same' && prefersJournal ? (recorded ?? found) : found);
+      // Keep the time of the original read, so that repeated plans do not keep the result fresh.
+      looks[key] = cached === undefined ? { found, at } : (previous[key] ?? { found, at });
+    }
+  }
+  return { states, looks };
+}
+
+/**
+ * Lists the names whose existing volumes affect the decision. With an explicit new name, the old name does not matter.
+ */
+function namesToCompare(
+  { id, name, target }: { id: string; name: string; target: string | undefined },
+  choices: RestoreChoices,
+): Set<string> {
+  const explicit = choices.rename?.[id];
+  const names =
+    explicit !== undefined
+      ? [explicit]
+      : conflictPolicyOf(choices, id) === 'rename'
+        ? [name, candidateNames(name).next().value]
+        : [name];
+  return new Set(target === undefined ? names : [...names, target]);
+}
+
+const COMPARED_STATES = ['same', 'differs', 'empty'] as const;
+
+/** Returns the result of a recent comparison, if there is one. */
+function freshState(comparison: CachedReads[string] | undefined, { clock }: RunContext) {
+  if (
+    comparison === undefined ||
+    Math.abs(clock.now().getTime() - comparison.at) > COMPARISON_MAX_AGE_MS
+  )
+    return undefined;
+  return COMPARED_STATES.find((state) => state === comparison.found);
+}
+
+async function recordedState(
+  journal: VolumeRestoreJournal,
+  engine: NodeEngine,
+  volume: string,
+  identity: string,
+  sha256: string,
+): Promise<'begun' | 'restored' | undefined> {
+  const record = await journal.read(engineId(engine), volume);
+  if (record?.identity !== identity) return undefined;
+  if (record.state === 'begun') return 'begun';
+  return record.sha256 === sha256 ? 'restored' : undefined;
+}
+
+async function compareVolume(
+  { engine, node }: NodeEngine,
+  volume: string,
+  content: SourceContent,
+  { helpers, open }: { helpers: RunHelpers; open: () => Promise<Readable> },
+  { signal, log, progress }: RunContext,
+): Promise<VolumeState> {
+  const phase = `Comparing the volume ${volume} on ${node}`;
+  const total = content.bytes ?? 0;
+  const reportProgress = (done: number) => progress({ phase, done, total, unit: 'bytes' });
+  try {
+    reportProgress(0);
+    const engineHelpers = await helpers.on(engine);
+    return await engineHelpers.use({ volume }, signal, async (container) => {
+      const state = await compareVolumeTar(
+        await engineHelpers.read(container, signal),
+        volume,
+        content,
+        reportProgress,
+      );
+      if (state !== 'differs' || content.lostTimes === undefined) return state;
+      const isSame = await matchesRestoredContent(
+        open,
+        content,
+        await engineHelpers.read(container, signal),
+      );
+      return isSame ? 'same' : state;
+    });
+  } catch (error) {
+    if (signal.aborted || isCancellation(error)) throw error;
+    log.warn(`The volume ${volume} could not be compared: ${String(error)}`);
+    return 'unknown';
+  }
+}
+
+/** @throws `snapshot.truncated` if the tar is cut off before its first file */
+export async function compareVolumeTar(
+  body: Readable,
+  volume: string,
+  { bytes: expected = 0, sha256 }: SourceContent,
+  reportProgress: (bytes: number) => void,
+): Promise<VolumeState> {
+  const hash = createHash('sha256');
+  const tar = new InnerTar(volume);
+  let bytes = 0;
+  for await (const chunk of body as AsyncIterable<Buffer>) {
+    bytes += chunk.length;
+    // A tar that is larger than the backup's differs, whatever follows.
+    if (bytes > Math.max(expected, MAX_EMPTY_TAR_BYTES)) {
+      body.destroy();
+      return 'differs';
+    }
+    hash.update(chunk);
+    tar.push(chunk);
+    reportProgress(bytes);
+  }
+  if (hash.digest('hex') === sha256) return 'same';
+  const { files, links, special, directories } = tar.counts;
+  if (files + links + special > 0 || directories > 1) return 'differs';
+  // If the engine dies, its response ends just like a complete one.
+  tar.finish();
+  return 'empty';
+}

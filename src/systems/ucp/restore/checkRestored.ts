@@ -1,0 +1,95 @@
+import type { RestoreCheck, RunContext, WholeRestoreRequest } from '../../../core/ports';
+import { pauseFor } from '../../shared/retry';
+import type { UcpConnections } from '../api/connections';
+import { ucpErrors } from '../errors';
+import { checkManagersHealth, reachManagers, type ManagersHealth } from '../health/managerHealth';
+import { pingResultText } from '../health/ping';
+
+const POLL_INTERVAL_MS = 2000;
+
+/**
+ * Waits after a restore until every manager with UCP is healthy.
+ *
+ * @throws `ucp.notHealthy` if that takes longer than `timeouts.healthy`
+ */
+export async function checkRestored(
+  ucp: UcpConnections,
+  { content }: Pick<WholeRestoreRequest, 'content'>,
+  context: RunContext,
+): Promise<RestoreCheck[]> {
+  const { expected, skipped } = await waitUntilHealthy(ucp, context, content.facts);
+  return [
+    { name: 'Healthy managers', expected: expected.length, found: expected.length },
+    ...skipped.map(({ name, why }) => ({
+      name: `Manager ${name}: ${why}`,
+      expected: 0,
+      found: undefined,
+    })),
+  ];
+}
+
+/**
+ * Polls the managers until all expected ones are healthy.
+ *
+ * @param facts `SnapshotReport.facts` of the restored backup, if known
+ */
+export async function waitUntilHealthy(
+  ucp: UcpConnections,
+  context: RunContext,
+  facts?: Readonly<Record<string, unknown>>,
+): Promise<ManagersHealth> {
+  const { timeouts } = ucp.connection;
+  const deadline = performance.now() + timeouts.healthy * 1000;
+  for (;;) {
+    // Connect again each time: a restore may have created the swarm, and engines return errors meanwhile.
+    const health = await pollHealth();
+    if ('expected' in health) {
+      const { expected } = health;
+      const done = expected.filter(({ answer }) => answer.state === 'healthy').length;
+      context.progress({
+        phase: 'Waiting for healthy managers',
+        done,
+        total: expected.length,
+        unit: 'records',
+      });
+      if (expected.length > 0 && done === expected.length) return health;
+    }
+    if (performance.now() > deadline) throw notHealthyError(health, timeouts.healthy);
+    await pauseFor(POLL_INTERVAL_MS, context.signal);
+  }
+
+  async function pollHealth(): Promise<ManagersHealth | { failure: unknown }> {
+    try {
+      return await checkManagersHealth(ucp, await reachManagers(ucp, context), context, facts);
+    } catch (failure) {
+      context.signal.throwIfAborted();
+      return { failure };
+    }
+  }
+}
+
+function notHealthyError(health: ManagersHealth | { failure: unknown }, seconds: number) {
+  if ('failure' in health) {
+    const why = health.failure instanceof Error ? ` ${health.failure.message}` : '';
+    return ucpErrors.notHealthy({
+      message: `The managers did not report their health within ${seconds} seconds.${why}`,
+      cause: health.failure,
+    });
+  }
+  const unhealthy = health.expected.filter(({ answer }) => answer.state !== 'healthy');
+  if (unhealthy.length === 0) {
+    return ucpErrors.notHealthy({
+      message: `No manager started a controller within ${seconds} seconds.`,
+    });
+  }
+  const details = unhealthy.map(
+    ({ name, address, answer }) => `${name} (${address}) ${pingResultText(answer)}`,
+  );
+  const untrusted = unhealthy.every(({ answer }) => answer.state === 'untrusted');
+  return ucpErrors.notHealthy({
+    message: `Not every manager was healthy within ${seconds} seconds: ${details.join('; ')}.`,
+    ...(untrusted && {
+      next: 'The restore itself is complete. Check /_ping by hand, and set `apiCaFile` to the file of the CA that signed the controllers’ certificate.',
+    }),
+  });
+}

@@ -1,0 +1,51 @@
+import type { ConnectedCluster } from '../../../core/ports';
+import { loadTlsTrust } from '../../shared/http/caFile';
+import type { HttpSettings } from '../../shared/http/client';
+import { jsonSettings } from '../../shared/http/jsonApi';
+import { UpsunApi } from './upsunApi';
+import { upsunConnectionSchema } from '../definition';
+import { upsunErrors } from '../errors';
+
+/** During *Add Cluster*, there is no project yet. */
+const partialSchema = upsunConnectionSchema.partial({ project: true, token: true });
+
+/** One project's connection: opened when first used, shared by all parts of the adapter. */
+export class UpsunConnections {
+  readonly connection;
+  #api: Promise<UpsunApi> | undefined;
+
+  constructor(readonly cluster: ConnectedCluster) {
+    this.connection = partialSchema.parse(cluster.connection);
+  }
+
+  /** @throws `upsun.badConnection`, `http.badCaFile` */
+  api(): Promise<UpsunApi> {
+    return (this.#api ??= this.#open());
+  }
+
+  async close(): Promise<void> {
+    const opened = this.#api;
+    this.#api = undefined;
+    const api = await opened?.catch(() => undefined);
+    await api?.close();
+  }
+
+  async #open(): Promise<UpsunApi> {
+    const { name, secrets } = this.cluster;
+    const { apiAddress, authAddress, caFile, timeouts, parallel, project } = this.connection;
+    const token = secrets['token'] ?? '';
+    if (token === '') {
+      throw upsunErrors.badConnection({
+        message: `Cluster "${name}" has no API token: \`token\` is missing in the configuration, or its secret is empty.`,
+      });
+    }
+    const where = `Upsun "${name}" at ${apiAddress}`;
+    const tls = await loadTlsTrust(where, caFile);
+    const settings = (address: string): HttpSettings => ({
+      ...jsonSettings(address, `Upsun "${name}" at ${address}`, tls, timeouts),
+      connections: parallel,
+    });
+    const [api, auth] = [settings(apiAddress), settings(authAddress)];
+    return new UpsunApi({ api, auth, token, project, cluster: name, timeouts });
+  }
+}

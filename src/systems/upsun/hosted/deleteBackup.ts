@@ -1,0 +1,69 @@
+import type { HostedBackup, HostedRef } from '../../../core/model';
+import type { PlanLine, RemovePlan } from '../../../core/plan';
+import { blocker, warning, info } from '../../../core/planLines';
+import type { RunContext } from '../../../core/ports';
+import { runActivity } from '../api/activities';
+import { toHostedBackup, isKept, checkRestorable } from './backupState';
+import type { UpsunConnections } from '../api/connections';
+import { findUpsunBackup } from './findBackup';
+import { encodePath } from '../api/links';
+import { backupLabel } from './quota';
+
+/** Plans the deletion of a backup. @throws `upsun.unknownBackup` */
+export async function planUpsunRemove(
+  upsun: UpsunConnections,
+  ref: HostedRef,
+  context: RunContext,
+): Promise<RemovePlan<HostedBackup>> {
+  const { backup, environment, environmentBackups } = await findUpsunBackup(upsun, ref, context);
+  const items: PlanLine[] = [];
+  if (!isKept(backup)) {
+    items.push(blocker('upsun.goingAlready', `The backup ${backup.id} is already being deleted`));
+  }
+  items.push(
+    warning(
+      'upsun.removed',
+      `There is no other copy of ${backupLabel(backup)} of ${environment}`,
+      'Backups on this platform can’t be downloaded.',
+      { destructive: true },
+    ),
+  );
+  const isLast = !environmentBackups.some(
+    (each) => each.id !== backup.id && checkRestorable(each) === true,
+  );
+  if (isLast && checkRestorable(backup) === true) {
+    items.push({
+      severity: 'warning',
+      code: 'upsun.lastRestorable',
+      title: `This is the last backup of ${environment} that can be restored`,
+      destructive: true,
+    });
+  }
+  if (backup.automated === true) {
+    items.push(
+      info(
+        'upsun.automated',
+        "It was made by the platform's schedule",
+        `It would be deleted automatically${backup.expires_at === undefined ? '' : ` on ${backup.expires_at}`}. The schedule does not change if you delete it now.`,
+      ),
+    );
+  }
+  return { backup: toHostedBackup(backup, environment), items };
+}
+
+/** Deletes a backup, and waits until that is done. @throws the errors of `runActivity` */
+export async function removeUpsunBackup(
+  upsun: UpsunConnections,
+  ref: HostedRef,
+  context: RunContext,
+): Promise<void> {
+  const api = await upsun.api();
+  const { backup, environment } = await findUpsunBackup(upsun, ref, context);
+  await runActivity(api, context, {
+    subject: `the deletion of ${backup.id}`,
+    method: 'DELETE',
+    path: api.environment(environment) + encodePath('backups', backup.id),
+    type: 'environment.backup.delete',
+    environment,
+  });
+}

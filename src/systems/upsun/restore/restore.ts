@@ -1,0 +1,205 @@
+import { defined } from '../../../core/util/defined';
+import type { HostedBackup } from '../../../core/model';
+import type { PlanLine } from '../../../core/plan';
+import { applicableLines, blocker, info, warning } from '../../../core/planLines';
+import type { HostedRestoreLines, HostedRestoreRequest, RunContext } from '../../../core/ports';
+import { ensureEnvironmentReady } from '../environments/activate';
+import { runActivity } from '../api/activities';
+import type { UpsunApi } from '../api/upsunApi';
+import { CONSISTENT_MODE, tryReadSettings } from '../hosted/createBackup';
+import { toHostedBackup, checkRestorable } from '../hosted/backupState';
+import type { UpsunConnections } from '../api/connections';
+import { isActive, lacksBackupLink, readEnvironmentWithLinks } from '../environments/environments';
+import { upsunErrors } from '../errors';
+import { findUpsunBackup } from '../hosted/findBackup';
+import type { FoundBackup } from '../hosted/findBackup';
+import { environmentStateLine } from '../environments/stateLine';
+import { encodePath } from '../api/links';
+import { RESTORE_ACTIVITY } from '../hosted/listBackups';
+import { forecastQuota, limitsText, backupsAtRisk, backupLabel, quotaLine } from '../hosted/quota';
+import {
+  invalidAnswerLines,
+  codeLines,
+  restoreBody,
+  targetLines,
+  resolveRestoreTarget,
+} from './answers';
+import type { RestoreTarget } from './answers';
+import type { Environment, ProjectSettings } from '../api/apiSchemas';
+
+/**
+ * Plans a restore: its target, what is replaced, and whether a safety backup is possible without replacing the backup
+ * to be restored.
+ *
+ * @throws `upsun.unknownBackup`, and the API's errors
+ */
+export async function planUpsunRestore(
+  upsun: UpsunConnections,
+  { ref, choices, safetyBackup }: HostedRestoreRequest,
+  context: RunContext,
+): Promise<HostedRestoreLines> {
+  const { signal } = context;
+  const api = await upsun.api();
+  const answers = choices.answers ?? {};
+  const [found, all, settings] = await Promise.all([
+    findUpsunBackup(upsun, ref, context),
+    api.environments(signal),
+    tryReadSettings(api, signal),
+  ]);
+  const { backup, environment: sourceId } = found;
+  const source = all.find(({ id }) => id === sourceId) ?? sourceId;
+  const target = resolveRestoreTarget(answers, sourceId, all);
+  if (target.existing !== undefined && lacksBackupLink(target.existing)) {
+    target.existing = await readEnvironmentWithLinks(api, target.existing.id, signal);
+  }
+  const safety = await planSafetyBackup(api, target, found, settings, signal);
+  const { existing } = target;
+  const restorability = checkRestorable(backup);
+  const makesSafetyBackup = safetyBackup && safety.why === undefined;
+  return {
+    backup: toHostedBackup(backup, source),
+    items: applicableLines(
+      restorability !== true &&
+        blocker('upsun.notRestorable', `The backup ${backup.id} can't be restored`, restorability),
+      ...targetLines(target, answers, sourceId, all),
+      ...invalidAnswerLines(answers),
+      existing === undefined
+        ? costLine(target)
+        : environmentStateLine(existing, answers, 'restored to'),
+      existing && replacedLine(found, existing, answers['code'] !== 'no'),
+      ...codeLines(backup, answers, settings?.sizing_api_enabled === true),
+      missingBranchLine(target, all),
+      ...(makesSafetyBackup ? safety.items : []),
+    ),
+    ...(target.id !== undefined && { safety: { mode: CONSISTENT_MODE, on: target.id } }),
+    ...defined({ noSafetyBackup: safety.why }),
+  };
+}
+
+/** Resources are billed by use (upsun.com/pricing), and fixed plans limit the number of environments. */
+function costLine({ id }: RestoreTarget): PlanLine | undefined {
+  if (id === undefined) return undefined;
+  return warning(
+    'upsun.costs',
+    `${id} is a new environment, and may cost money until it is deleted`,
+    'It uses resources of the project, like every other environment.',
+  );
+}
+
+function replacedLine(
+  { backup, environment: sourceId }: FoundBackup,
+  { id, type }: Environment,
+  withCode: boolean,
+): PlanLine {
+  const replaced = withCode ? 'data and deployed code' : 'data';
+  const other = id === sourceId ? '' : `, which was made on ${sourceId}`;
+  return warning(
+    'upsun.replaces',
+    `All ${replaced} of ${id} (${type ?? 'type unknown'}) are replaced by those of ${backupLabel(backup)}${other}`,
+    'Data written since the backup is lost. The environment is deployed again, and its site does not respond until that is done.',
+    { destructive: true },
+  );
+}
+
+/** With a source integration, the platform immediately deletes an environment that has no branch. */
+function missingBranchLine(
+  { id, existing }: RestoreTarget,
+  all: readonly Environment[],
+): PlanLine | undefined {
+  const hasRemote = ({ has_remote: remote }: Environment) => remote === true;
+  if (id === undefined || !all.some(hasRemote)) return undefined;
+  if (existing !== undefined && hasRemote(existing)) return undefined;
+  return warning(
+    'upsun.noBranch',
+    `The project uses an external repository, which has no branch ${id}`,
+    'With a source integration (GitHub, GitLab, Bitbucket), the platform immediately deletes an environment without a branch. First push a branch with this name.',
+  );
+}
+
+/** Plans the safety backup: returns its plan lines, or the reason why it is not possible. */
+async function planSafetyBackup(
+  api: UpsunApi,
+  { id, existing }: RestoreTarget,
+  { backup, environment: sourceId, environmentBackups }: FoundBackup,
+  settings: ProjectSettings | undefined,
+  signal: AbortSignal,
+): Promise<{ items: PlanLine[]; why?: string }> {
+  const none = (why: string) => ({ items: [], why });
+  if (id === undefined || existing === undefined) {
+    return none('The target is a new environment, so no data is replaced.');
+  }
+  if (!isActive(existing)) {
+    return none(`${id} is not active, so it can’t be backed up.`);
+  }
+  if (lacksBackupLink(existing)) {
+    return none(
+      `The platform does not allow a backup of ${id}: the user of the API token lacks the role.`,
+    );
+  }
+  const backups = id === sourceId ? environmentBackups : await api.backups(id, signal);
+  const quota = forecastQuota(backups, settings, existing.type);
+  if (quota.kind === 'keepsNone') {
+    return none(`The retention settings keep no manual backups of ${id}.`);
+  }
+  if (backupsAtRisk(quota).some(({ id: evictedId }) => evictedId === backup.id)) {
+    const [replaces, why] =
+      quota.kind === 'evicts'
+        ? ['would replace', limitsText(quota)]
+        : ['might replace', 'The platform does not report how many manual backups it keeps.'];
+    return none(`It ${replaces} the backup that you want to restore. ${why}`);
+  }
+  return {
+    items: [
+      info(
+        'upsun.safetyBackup',
+        `A safety backup of ${id} is made first, in mode "consistent"`,
+        'This pauses its site for 15 to 30 seconds. The restore interrupts the site anyway, and all data in a safety backup should be from the same moment.',
+      ),
+      quotaLine(quota, id, 'The safety backup'),
+    ],
+  };
+}
+
+/**
+ * Restores a backup to the chosen environment, and waits until the restore ends.
+ *
+ * @returns the backup as it is listed afterwards
+ * @throws `upsun.refused` if the backup can't be restored, `upsun.inactive`, and the errors of `runActivity`
+ */
+export async function restoreUpsunBackup(
+  upsun: UpsunConnections,
+  { ref, choices }: HostedRestoreRequest,
+  context: RunContext,
+): Promise<HostedBackup> {
+  const { signal } = context;
+  const api = await upsun.api();
+  const answers = choices.answers ?? {};
+  const [{ backup, environment: sourceId }, all] = await Promise.all([
+    findUpsunBackup(upsun, ref, context),
+    api.environments(signal),
+  ]);
+  const restorability = checkRestorable(backup);
+  const target = resolveRestoreTarget(answers, sourceId, all);
+  const { id } = target;
+  if (restorability !== true || id === undefined) {
+    const why = restorability === true ? 'The new environment has no name.' : restorability;
+    throw upsunErrors.refused({ message: `The backup ${backup.id} can't be restored: ${why}` });
+  }
+  if (target.existing !== undefined) await ensureEnvironmentReady(api, id, answers, context);
+  const href = backup._links['#restore'];
+  const path = `${api.environment(sourceId)}${encodePath('backups', backup.id)}/restore`;
+  await runActivity(api, context, {
+    subject: `the restore of ${backup.id} to ${id}`,
+    path: href === undefined ? path : api.path(href),
+    body: restoreBody({ ...target, id }, answers),
+    type: RESTORE_ACTIVITY,
+    affectedEnvironment: id,
+  });
+  const after = await api.backup(sourceId, backup.id, signal).catch((error: unknown) => {
+    // The restore has succeeded. Only the backup's current state is unknown.
+    context.log.warn(`The backup could not be read afterwards: ${String(error)}`);
+    return undefined;
+  });
+  const source = all.find((each) => each.id === sourceId) ?? sourceId;
+  return toHostedBackup(after ?? backup, source);
+}

@@ -1,0 +1,104 @@
+import type { PlanLine } from '../../../core/plan';
+import { blocker, warning, info } from '../../../core/planLines';
+import { earlierDeletions } from '../../../core/retention/forecast';
+import type { EarlierDeletion } from '../../../core/retention/forecast';
+import { policyProblems } from '../../../core/retention/settings';
+import type { RetentionPolicy, RetainedBackup } from '../../../core/retention/settings';
+import { counted, truncatedListText } from '../../../text/figures';
+
+/** The facts about a change to the policy of one environment type. */
+export interface ChangeFacts {
+  kind: string;
+  /** Undefined if the platform does not report the current policy. */
+  before: RetentionPolicy | undefined;
+  after: RetentionPolicy;
+  editable: true | string;
+  /** Whether the change has no effect. */
+  same: boolean;
+  /** Undefined if the backups could not be read. */
+  existing: readonly RetainedBackup[] | undefined;
+  now: Date;
+}
+
+/** How many names a title shows. The others are counted. */
+const MAX_NAMES = 4;
+const YEAR_MS = 366 * 86_400_000;
+
+/** Returns the plan lines for a change of the retention. */
+export function retentionPlanLines(facts: ChangeFacts): PlanLine[] {
+  const { kind, after, editable, same } = facts;
+  const items: PlanLine[] = [];
+  if (editable !== true) {
+    items.push(blocker('upsun.retentionLocked', editable));
+  }
+  for (const { severity, field, text } of policyProblems(after)) {
+    const title = text.replace(/\.$/, '');
+    const detail = `In ${fieldText(field)}.`;
+    items.push({ severity, code: 'upsun.retentionPolicy', title, detail });
+  }
+  if (items.some(({ severity }) => severity === 'blocker')) return items;
+  if (same) {
+    const title = `Nothing would change: ${kind} already has these settings`;
+    return [...items, blocker('upsun.retentionSame', title)];
+  }
+  if (after.schedules.length === 0) {
+    const title = `No more automatic backups of ${kind} will be made`;
+    items.push(warning('upsun.retentionNoSchedule', title));
+  }
+  return [...items, ...earlierDeletionLines(facts), EXPERIMENTAL_LINE];
+}
+
+function earlierDeletionLines({ kind, before, after, existing, now }: ChangeFacts): PlanLine[] {
+  const unknown =
+    existing === undefined
+      ? 'they could not be read'
+      : before === undefined
+        ? 'the platform does not report how long it keeps them now'
+        : undefined;
+  if (existing === undefined || before === undefined) {
+    const title = `It is not known which backups of ${kind} will be deleted earlier: ${unknown ?? ''}`;
+    return [{ severity: 'warning', code: 'upsun.retentionUnknown', title, destructive: true }];
+  }
+  const time = { from: now, until: new Date(now.getTime() + YEAR_MS) };
+  const sooner = earlierDeletions({ before, after }, existing, time);
+  const environments = [...new Set(sooner.map(({ backup }) => backup.group))];
+  return environments.map((environment) => {
+    const affected = sooner.filter(({ backup }) => backup.group === environment);
+    return warning(
+      'upsun.retentionGoes',
+      `${counted(affected.length, 'backup')} of ${environment ?? kind} will be deleted earlier: ${deletionSummary(affected, now)}`,
+      `${affected.map((one) => describeDeletion(one, now)).join('. ')}. This is a forecast: the platform does not report when it deletes backups.`,
+      { destructive: true },
+    );
+  });
+}
+
+function deletionSummary(affected: readonly EarlierDeletion[], now: Date): string {
+  const names = affected.map(({ backup, after }) => `${backup.id} ${whenText(after, now)}`);
+  return truncatedListText(names, MAX_NAMES);
+}
+
+function describeDeletion({ backup, before, after, why }: EarlierDeletion, now: Date): string {
+  const date = (time: Date) => time.toISOString().slice(0, 10);
+  const made = `${backup.id} (${backup.created.slice(0, 10)}, ${backup.automated ? 'automatic' : 'manual'})`;
+  const deleted = whenText(after, now);
+  const kept = before === undefined ? 'permanently' : `until ${date(before)}`;
+  return `${made} will be deleted ${deleted}: ${why}. Currently it is kept ${kept}`;
+}
+
+function whenText(time: Date, now: Date): string {
+  return time <= now ? 'immediately' : `on ${time.toISOString().slice(0, 10)}`;
+}
+
+const EXPERIMENTAL_LINE = info(
+  'upsun.retentionExperimental',
+  'The new settings are read again afterwards and compared',
+  'The platform marks them as experimental and does not document how it merges changes, so all settings are sent.',
+);
+
+/** Names a field for messages: "schedule 2". */
+function fieldText(field: string): string {
+  const [, row] = /^schedules\.(\d+)/.exec(field) ?? [];
+  if (row !== undefined) return `schedule ${Number(row) + 1}`;
+  return field === 'maxBackups' ? 'the limit of all backups' : 'the limit of manual backups';
+}

@@ -1,0 +1,220 @@
+import { createHash } from 'node:crypto';
+import pLimit from 'p-limit';
+import { coreErrors, isCancellation, throwIfCancelled } from '../../../core/errors';
+import type { HostedRetention, RunContext } from '../../../core/ports';
+import type {
+  RetainedBackup,
+  RetentionChange,
+  RetentionPlan,
+  RetentionSettings,
+} from '../../../core/retention/settings';
+import { hasHttpStatus } from '../../shared/http/jsonApi';
+import { pauseFor } from '../../shared/retry';
+import { followActivities } from '../api/activities';
+import type { UpsunApi } from '../api/upsunApi';
+import type { UpsunConnections } from '../api/connections';
+import { upsunErrors } from '../errors';
+import { retentionPlanLines } from './planLines';
+import {
+  applyRetentionChange,
+  findDifferences,
+  environmentTypesOf,
+  policyOf,
+  retentionSchema,
+  retentionText,
+  sortKeysDeep,
+} from './dataRetention';
+import type { DataRetention } from './dataRetention';
+import type { Environment } from '../api/apiSchemas';
+
+/** How long to wait for sent settings to appear, and the polling interval, in milliseconds. */
+export interface ReadBack {
+  limit: number;
+  pause: number;
+}
+
+const READ_BACK: ReadBack = { limit: 15_000, pause: 1000 };
+/** Statuses that mean that nothing was changed. */
+const REFUSAL_STATUSES = [400, 401, 403, 404, 409, 422, 429];
+const LOCKED_MESSAGE = 'The platform does not allow changes to the backup policy of this project';
+
+/** The retention of a project's backups: `data_retention` in its settings, by environment type. */
+export class UpsunRetention implements HostedRetention {
+  constructor(
+    private readonly upsun: UpsunConnections,
+    private readonly readBack: ReadBack = READ_BACK,
+  ) {}
+
+  async read(context: RunContext): Promise<RetentionSettings> {
+    return (await this.#read(await this.upsun.api(), context)).known;
+  }
+
+  async plan(change: RetentionChange, context: RunContext): Promise<RetentionPlan> {
+    const api = await this.upsun.api();
+    const { settings, known } = await this.#read(api, context);
+    const kind = known.kinds.find(({ id }) => id === change.kind);
+    if (kind === undefined) {
+      throw coreErrors.unsupported({
+        message: `The environment type "${change.kind}" does not exist. Existing types: ${known.kinds.map(({ id }) => id).join(', ')}.`,
+        next: 'Choose one of them.',
+      });
+    }
+    const after = applyRetentionChange(settings, change);
+    const items = retentionPlanLines({
+      kind: change.kind,
+      before: kind.isDefault ? undefined : kind.policy,
+      after: policyOf(after, change.kind).policy,
+      editable: known.editable,
+      same: findDifferences(after, settings ?? {}).length === 0,
+      existing: kind.existing,
+      now: context.clock.now(),
+    });
+    return {
+      change,
+      before: retentionText(settings),
+      after: retentionText(after),
+      request: `PATCH ${api.project}/settings\n${retentionText(after)}`,
+      items,
+      fingerprint: fingerprintOf(api, settings),
+    };
+  }
+
+  /**
+   * Sends the change once, waits for the activities that the platform names, and reads the settings back.
+   *
+   * @throws `core.planChanged`; `upsun.retentionDiffers` if the platform stores other values; `core.cancelled`, which
+   *   says that the change was sent; the errors of `followActivities`
+   */
+  async write(plan: RetentionPlan, context: RunContext): Promise<RetentionSettings> {
+    const { signal } = context;
+    const api = await this.upsun.api();
+    const settings = await readDataRetention(api, signal);
+    const sent = applyRetentionChange(settings, plan.change);
+    const request = `PATCH ${api.project}/settings\n${retentionText(sent)}`;
+    if (fingerprintOf(api, settings) !== plan.fingerprint || request !== plan.request) {
+      throw coreErrors.planChanged({
+        message: `The backup policy of ${api.where} was changed by somebody else after the plan was made. Nothing was sent.`,
+      });
+    }
+    const task = api.task('the change of the backup policy', context, {
+      isRefusal: (error) => REFUSAL_STATUSES.some((status) => hasHttpStatus(error, status)),
+      search: { attempts: 1, patient: false },
+      next: 'check the current policy',
+    });
+    const path = `${api.project}/settings`;
+    const starting = task.start({
+      send: () =>
+        api.send('PATCH', path, { data_retention: sent }, 'set the backup policy', signal),
+      find: async () => {
+        // If this fails too, the first failure is reported.
+        const stored = await readDataRetention(api, signal).catch(() => undefined);
+        return findDifferences(sent, stored).length === 0 ? [] : undefined;
+      },
+      unconfirmed: (lost) => lost,
+    });
+    await followActivities(api, task, await starting.catch(rethrowAfterSending));
+    await this.#waitUntilStored(api, sent, context).catch(rethrowAfterSending);
+    return this.read(context).catch(rethrowAfterSending);
+  }
+
+  async #read(
+    api: UpsunApi,
+    { signal, log }: RunContext,
+  ): Promise<{ settings: DataRetention; known: RetentionSettings }> {
+    const [settings, editable, environments] = await Promise.all([
+      readDataRetention(api, signal),
+      checkEditable(api, signal),
+      api.environments(signal),
+    ]);
+    const limit = pLimit(this.upsun.connection.parallel);
+    const kinds = environmentTypesOf(settings).map(async (kind) => {
+      const existing = await Promise.all(
+        environments
+          .filter(({ type }) => type === kind.id)
+          .map((environment) => limit(() => listRetainedBackups(api, environment, signal))),
+      ).catch((error: unknown) => {
+        throwIfCancelled(signal);
+        log.warn(`Backups of ${kind.id} could not be read: ${String(error)}`);
+        return undefined;
+      });
+      const { policy, isDefault } = policyOf(settings, kind.id);
+      return {
+        ...kind,
+        policy,
+        isDefault,
+        ...(existing && { existing: newestFirst(existing) }),
+      };
+    });
+    return { settings, known: { kinds: await Promise.all(kinds), editable } };
+  }
+
+  /** Waits until the platform returns the sent settings. Its response only confirms that it accepted them. */
+  async #waitUntilStored(
+    api: UpsunApi,
+    sent: DataRetention,
+    { signal, progress }: RunContext,
+  ): Promise<void> {
+    const { limit, pause: intervalMs } = this.readBack;
+    const started = performance.now();
+    progress({ phase: 'Reading the new settings' });
+    for (;;) {
+      const differing = findDifferences(sent, await readDataRetention(api, signal));
+      if (differing.length === 0) return;
+      if (performance.now() - started >= limit) {
+        throw upsunErrors.retentionDiffers({
+          message: `${api.where} accepted the backup policy, but stored other values: ${differing.join('; ')}.`,
+        });
+      }
+      await pauseFor(intervalMs, signal);
+    }
+  }
+}
+
+function rethrowAfterSending(cause: unknown): never {
+  if (!isCancellation(cause)) throw cause;
+  throw coreErrors.cancelled({
+    message:
+      'Cancelled while the backup policy was being sent, so the platform may have stored it.',
+    next: 'Check the current policy, and change it back if necessary.',
+    cause,
+  });
+}
+
+async function readDataRetention(api: UpsunApi, signal: AbortSignal): Promise<DataRetention> {
+  const path = `${api.project}/settings`;
+  const { data_retention: settings } = await api.get(
+    path,
+    retentionSchema,
+    'show the backup policy',
+    signal,
+  );
+  return settings;
+}
+
+async function checkEditable(api: UpsunApi, signal: AbortSignal): Promise<true | string> {
+  const { data_retention: retention } = await api.readCapabilities(signal);
+  return retention?.enabled === true ? true : LOCKED_MESSAGE;
+}
+
+async function listRetainedBackups(
+  api: UpsunApi,
+  { id: group }: Environment,
+  signal: AbortSignal,
+): Promise<RetainedBackup[]> {
+  const backups = await api.backups(group, signal);
+  return backups.flatMap(({ id, created_at: created, status, automated, expires_at: expires }) => {
+    if (created === undefined || status === 'DELETING' || status === 'DELETED') return [];
+    const isAutomated = automated ?? expires !== undefined;
+    return [{ id, created, automated: isAutomated, group, ...(expires && { expires }) }];
+  });
+}
+
+function newestFirst(lists: readonly RetainedBackup[][]): RetainedBackup[] {
+  return lists.flat().sort((a, b) => Date.parse(b.created) - Date.parse(a.created));
+}
+
+/** Hashes all settings, independent of their order. */
+function fingerprintOf(api: UpsunApi, settings: DataRetention): string {
+  const json = JSON.stringify([api.projectId, sortKeysDeep(settings ?? null)]);
+  return createHash('sha256').update(json).digest('hex');
+}

@@ -1,0 +1,206 @@
+import * as vscode from 'vscode';
+import { dirname } from 'node:path';
+import { readKeyFile, resolveCluster } from '../../../app/config/resolvedCluster';
+import { addCluster as addToText } from '../../../core/config/edit';
+import { parseConfig } from '../../../core/config/parse';
+import { secretNeeds } from '../../../core/config/secretNeeds';
+import { configErrors } from '../../../core/config/configErrors';
+import { isCancellation, toErrorInfo } from '../../../core/errors';
+import type { ClusterStatus } from '../../../core/model';
+import { systems } from '../../../systems/registry';
+import { askPassphrase } from '../../secrets/askPassphrase';
+import { commands } from '../../../ids';
+import { readConfigText } from '../../configText';
+import { withProgress } from '../../ui/progress';
+import type { Services } from '../../services';
+import { ClusterWizard, targetFiles } from './clusterWizard';
+import type { WizardInputs, NewCluster } from './clusterWizard';
+import type { Probe } from './probeAddress';
+import type { OptionLoader } from './wizardSteps';
+import { resolveDraft, writeClusterEntry } from './draftCluster';
+
+const CHANGE = 'Change Settings';
+const TRY_AGAIN = 'Try Again';
+const ADD_ANYWAY = 'Add Anyway';
+
+/** *Add Cluster…*: asks for the settings, tests the connection, writes the configuration and reveals the new row. */
+export async function addCluster(services: Services): Promise<void> {
+  const { ui, store } = services;
+  const questions = new ClusterWizard(ui, {
+    files: targetFiles(store.configFiles()),
+    takenNames: store.entries.map((e) => e.config.name),
+    loadOptions: createOptionLoader(services),
+    probe: createProbe(services),
+    discovered: await findClusters(services),
+  });
+  let cluster: NewCluster | undefined;
+  let summary: string | undefined;
+  do {
+    cluster = await questions.ask();
+    if (cluster === undefined || !(await confirmPassphrase(services, cluster))) return;
+    summary = await testConnectionWithRetry(services, cluster);
+    if (summary === undefined) return;
+    if (summary === CHANGE) questions.back();
+  } while (summary === CHANGE);
+  if (!(await confirmPublicKeys(services, cluster))) return;
+  await writeClusterEntry(cluster);
+  for (const { need, value } of secretsToStore(cluster)) {
+    if ('secret' in need.reference) {
+      await services.secrets.store(need.reference.secret, need.binding, value);
+    }
+  }
+  await store.reload();
+  const { name, file } = cluster;
+  const entry = store.entries.find(({ config }) => config.name === name && config.file === file);
+  const backUp = 'Back Up Now…';
+  const open = 'Open Configuration';
+  void ui.info(`Added ${name}: ${summary}`, backUp, open).then((answer) => {
+    if (answer === backUp) void vscode.commands.executeCommand(commands.createBackup, { entry });
+    if (answer === open) void vscode.window.showTextDocument(vscode.Uri.file(file));
+  });
+  if (entry !== undefined) await services.reveal(entry);
+}
+
+/** @returns a summary of the cluster's status, `CHANGE` to edit the settings, or undefined if the user cancels */
+async function testConnectionWithRetry(
+  services: Services,
+  cluster: NewCluster,
+): Promise<string | undefined> {
+  for (;;) {
+    try {
+      return describeStatus(await testConnection(services, cluster));
+    } catch (error) {
+      if (isCancellation(error)) throw error;
+      const { message, next, code } = toErrorInfo(error);
+      services.log.warn(`Add cluster ${cluster.name}: ${code}: ${message}`);
+      const answer = await services.ui.decide({
+        message: `The connection test for ${cluster.name} failed.`,
+        detail: `${message} ${next} [${code}]`,
+        buttons: [CHANGE, TRY_AGAIN, ADD_ANYWAY],
+      });
+      if (answer === ADD_ANYWAY) return 'not reachable yet';
+      if (answer !== TRY_AGAIN) return answer;
+    }
+  }
+}
+
+/** Finds the clusters that are set up on this machine but not configured yet. */
+async function findClusters({ store, log }: Services): Promise<WizardInputs['discovered']> {
+  const found = await Promise.all(
+    systems.map(async (system) => {
+      const clusters = await system.find?.(process.env).catch((error: unknown) => {
+        log.debug(`Looking for clusters of ${system.title}: ${toErrorInfo(error).message}`);
+        return [];
+      });
+      return (clusters ?? []).map((cluster) => ({ system, cluster }));
+    }),
+  );
+  const isConfigured = ({ system, cluster }: WizardInputs['discovered'][number]) =>
+    store.entries.some(
+      ({ config: { connection }, definition }) =>
+        definition.id === system.id &&
+        Object.keys(cluster.fields).length > 0 &&
+        Object.entries(cluster.fields).every(([field, value]) => connection[field] === value),
+    );
+  return found.flat().filter((one) => !isConfigured(one));
+}
+
+/** Returns a probe that uses only the address, to identify the cluster and see whether it needs a login. */
+function createProbe({ client }: Services): Probe {
+  return async (draft, signal) => {
+    const cluster = await resolveDraft(draft, () => Promise.resolve(undefined));
+    const status = await client.call('status', { cluster }, { signal });
+    const { version, datacenter, health } = status;
+    const facts = [version, datacenter, health].filter((fact) => fact !== undefined);
+    return { text: `connected: ${facts.join(', ')}`, name: datacenter };
+  };
+}
+
+/** Confirms the passphrase: it must open the vault's backups of that name, or be entered twice. */
+async function confirmPassphrase(services: Services, cluster: NewCluster): Promise<boolean> {
+  const typed = cluster.secrets.find(({ field }) => field === 'encryption.passphrase');
+  if (typed === undefined) return true;
+  const text = addToText(await readConfigText(cluster.file), cluster.name, cluster.entry);
+  const { vault: defaultVault } = services.store.folders;
+  const { clusters } = parseConfig(text, cluster.file, { systems, defaultVault });
+  const config = clusters.find(({ name }) => name === cluster.name) ?? parseEntry(cluster);
+  const need = secretNeeds(config, cluster.system).find(({ field }) => field === typed.field);
+  if (need === undefined) return true;
+  const { tryPassphrase } = services.secrets;
+  const value = await askPassphrase(services.ui, need, tryPassphrase, typed.value);
+  if (value === undefined) return false;
+  typed.value = value;
+  return true;
+}
+
+/**
+ * Returns a loader that uses the answers so far, including secrets. Nothing is stored until all questions are answered.
+ */
+function createOptionLoader({ client, secrets }: Services): OptionLoader {
+  return async (draft, field, signal) => {
+    const cluster = await resolveDraft(draft, (reference) =>
+      'env' in reference
+        ? secrets.stored({ field, reference, binding: '', title: field })
+        : Promise.resolve(undefined),
+    );
+    return client.call('setupOptions', { cluster, field }, { signal });
+  };
+}
+
+/** Shows warnings about the public keys before anything is written. Returns false if the user cancels. */
+async function confirmPublicKeys(services: Services, cluster: NewCluster): Promise<boolean> {
+  const { publicKeys } = (cluster.entry.encryption ?? {}) as { publicKeys?: string[] };
+  if (publicKeys === undefined) return true;
+  const encryption = {
+    kind: 'openpgp' as const,
+    publicKeys: await Promise.all(publicKeys.map(readKeyFile)),
+  };
+  const warnings = await services.client.call('encryptionWarnings', { encryption });
+  if (warnings.length === 0) return true;
+  const text = warnings.map(({ message, next }) => `${message} ${next}`).join(' ');
+  return (await services.ui.warn(text, 'Add Anyway')) !== undefined;
+}
+
+async function testConnection(services: Services, cluster: NewCluster): Promise<ClusterStatus> {
+  const secrets = secretsToStore(cluster);
+  const resolved = await resolveCluster(parseEntry(cluster), cluster.system, (need) => {
+    const typed = secrets.find((s) => s.need.field === need.field)?.value;
+    return typed === undefined ? services.secrets.stored(need) : Promise.resolve(typed);
+  });
+  return withProgress(`Connecting to ${cluster.name}`, ({ signal }) =>
+    services.client.call('status', { cluster: resolved }, { signal }),
+  );
+}
+
+/** Parses the new entry exactly as it will be parsed from the configuration file. */
+function parseEntry(cluster: NewCluster) {
+  const text = addToText('', cluster.name, cluster.entry);
+  const parsed = parseConfig(text, cluster.file, { systems, defaultVault: dirname(cluster.file) });
+  const config = parsed.clusters[0];
+  if (config === undefined) {
+    const problems = parsed.problems.map((p) => p.message).join(' ');
+    throw configErrors.invalid({ message: `These settings are not valid: ${problems}` });
+  }
+  return config;
+}
+
+function secretsToStore(cluster: NewCluster) {
+  const needs = secretNeeds(parseEntry(cluster), cluster.system);
+  return cluster.secrets.flatMap(({ field, value }) => {
+    const need = needs.find((n) => n.field === field);
+    return need === undefined ? [] : [{ need, value }];
+  });
+}
+
+function describeStatus(status: ClusterStatus): string {
+  // A managed platform lists no servers, so a missing leader is normal.
+  const leaderless = status.servers.length === 0 ? undefined : 'no leader';
+  const facts = [
+    status.title,
+    status.version === undefined ? undefined : `version ${status.version}`,
+    status.leader === undefined ? leaderless : `leader ${status.leader}`,
+    status.datacenter === undefined ? undefined : `datacenter ${status.datacenter}`,
+    status.health,
+  ];
+  return facts.filter((f) => f !== undefined).join(', ');
+}

@@ -1,0 +1,49 @@
+import type { PlanLine } from '../../../core/plan';
+import type { Decision } from '../../ui/ui';
+import { noticeText } from '../../../core/sheet';
+import { planNotice, planNotices } from '../../../sheets/planLines';
+
+/** The button that starts the backup without its companion. */
+export const BACK_UP = 'Back Up';
+
+/** Joins the blockers of a backup into one message. Returns undefined if there are none. */
+export function backupBlockedText(cluster: string, items: readonly PlanLine[]): string | undefined {
+  const blockers = items.filter(({ severity }) => severity === 'blocker');
+  if (blockers.length === 0) return undefined;
+  return `Cluster "${cluster}" can't be backed up now: ${blockers.map(planLineText).join(' ')}`;
+}
+
+/**
+ * Builds the dialog for a backup plan with warnings.
+ *
+ * @param companion the label of the button that also backs up the companion cluster
+ */
+export function backupWarningDialog(
+  title: string,
+  items: readonly PlanLine[],
+  companion: string | undefined,
+): Decision {
+  const notices = planNotices(items.filter(({ severity }) => severity !== 'blocker'));
+  return {
+    message: `${title}?`,
+    detail: notices
+      .map((one) => (one.tone === 'warning' ? 'Warning: ' : '') + noticeText(one))
+      .join('\n\n'),
+    buttons: companion === undefined ? [BACK_UP] : [BACK_UP, companion],
+  };
+}
+
+export function hasWarnings(items: readonly PlanLine[]): boolean {
+  return items.some(({ severity }) => severity === 'warning');
+}
+
+/** Returns the progress text to show until the first data arrives. */
+export function initialProgressText(items: readonly PlanLine[]): string | undefined {
+  const titles = items.map(({ title }) => noticeText({ tone: 'info', title }));
+  return titles.length === 0 ? undefined : titles.join(' ');
+}
+
+/** Formats a plan line as sentences: its title and its detail. */
+export function planLineText(line: PlanLine): string {
+  return noticeText(planNotice(line));
+}

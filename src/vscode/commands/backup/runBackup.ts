@@ -1,0 +1,120 @@
+import * as vscode from 'vscode';
+import type { Backup, HostedBackup, MadeBackup } from '../../../core/model';
+import { isHostedMode } from '../../../core/policy/hostedPolicy';
+import { commands } from '../../../ids';
+import { applicableEntries } from '../../../core/sheet';
+import { backedUpTitle, newBackupSheet, newHostedSheet } from '../../../sheets/result';
+import { askApproval } from '../../secrets/approvals';
+import { initialProgressText, hasWarnings } from './backupPlanText';
+import { notifyResult } from '../../ui/notifyResult';
+import { runCommand } from '../runCommand';
+import { runOperation } from '../runOperation';
+import type { Services } from '../../services';
+import type { ConfirmedBackup } from './askBackup';
+import { spanText } from '../../../text/figures';
+import { toErrorInfo, coreErrors } from '../../../core/errors';
+import type { Ui } from '../../ui/ui';
+import type { ClusterEntry } from '../../../app/clusterEntry';
+
+const OPEN = 'Open';
+const USE_AS_NEW = 'Use as New Passphrase';
+
+/** A backup that is ready to run. */
+export interface BackupRun extends ConfirmedBackup {
+  /** The user has confirmed a passphrase that does not open the newest backup. */
+  isNewPassphrase?: boolean;
+  /** Offered when the backup is done. */
+  companion?: { title: string; start: () => Promise<unknown> } | undefined;
+}
+
+/** Runs a backup with cancellable progress, and reports the result. */
+export async function runBackup(services: Services, run: BackupRun): Promise<void> {
+  const { entry, cluster, choices, items } = run;
+  const { mode, scope, on } = choices;
+  const title = on === undefined ? run.title : `${run.title} on ${on}`;
+  if (!(await askApproval(services, cluster, scope))) return;
+  const start = performance.now();
+  const took = () => spanText((performance.now() - start) / 1000);
+  const isHosted = isHostedMode(entry, mode);
+  const newVault = isHosted ? undefined : await confirmNewVault(services, entry);
+  const params = { ...choices, cluster, newVault, knownPassphrase: run.isNewPassphrase === true };
+  const abort = new AbortController();
+  let made: MadeBackup;
+  try {
+    made = await runOperation(services, title, 'backup', params, abort, initialProgressText(items));
+  } catch (error) {
+    const { code, message } = toErrorInfo(error);
+    if (code !== 'config.otherPassphrase') throw error;
+    const answer = await services.ui.decide({
+      message,
+      detail:
+        'If the passphrase is mistyped, select Cancel and correct it. A new passphrase applies only to new backups: existing backups still need the previous one.',
+      buttons: [USE_AS_NEW],
+    });
+    if (answer !== USE_AS_NEW) throw error;
+    await runBackup(services, { ...run, isNewPassphrase: true });
+    return;
+  } finally {
+    // The platform also lists backups that failed or are still running.
+    if (isHosted) void services.hosted.refresh(entry);
+    void services.store.refreshHealth(entry);
+  }
+  if (made.backup === undefined) {
+    notifyHostedBackupDone(services, run, made.hosted, took());
+    return;
+  }
+  notifyBackupDone(services, run, made.backup, took());
+  // Copying gets its own notification, because the backup is already done.
+  void runCommand(services, commands.copyBackups, async () =>
+    (await import('../disasterReadiness')).copyNewBackup(services, entry),
+  );
+}
+
+function notifyBackupDone(services: Services, run: BackupRun, backup: Backup, took: string): void {
+  const { entry, subject, companion, items } = run;
+  // If there was a warning, its dialog already offered the companion.
+  const offered = companion !== undefined && !hasWarnings(items) ? [companion.title] : [];
+  const sheet = newBackupSheet(backedUpTitle(subject, entry.definition.capabilities), backup, took);
+  void notifyResult(services.ui, sheet, OPEN, ...offered).then(async (answer) => {
+    if (answer === OPEN) {
+      await vscode.commands.executeCommand(commands.openBackup, { entry, backup });
+    } else if (answer !== undefined) await companion?.start();
+  });
+}
+
+function notifyHostedBackupDone(
+  services: Services,
+  { entry, subject }: BackupRun,
+  hosted: HostedBackup,
+  took: string,
+): void {
+  const downloads = entry.definition.capabilities.hosted?.fetch;
+  const context = { cluster: entry.config.name, downloads, took };
+  const sheet = newHostedSheet(backedUpTitle(`${subject} as ${hosted.name}`), hosted, context);
+  const buttons = applicableEntries(sheet.actions).map(({ title }) => title);
+  void notifyResult(services.ui, sheet, ...buttons).then(async (answer) => {
+    if (answer === undefined) return;
+    await vscode.commands.executeCommand(commands.fetchHosted, { entry, hosted });
+  });
+}
+
+/**
+ * Asks before backing up to a vault that existed before and is missing now, because its share may not be mounted.
+ *
+ * @returns true to create a new vault, or undefined if the vault is not missing
+ * @throws `core.cancelled` if the user declines
+ */
+export async function confirmNewVault(
+  { ui }: { ui: Pick<Ui, 'confirm'> },
+  { vaultError }: ClusterEntry,
+): Promise<true | undefined> {
+  if (vaultError?.code !== 'vault.notMounted') return undefined;
+  const isConfirmed = await ui.confirm({
+    message: vaultError.message,
+    detail:
+      'Cancel, mount the disk or share, and back up again. If you create a new vault here now, it will be hidden as soon as the disk or share is mounted.',
+    accept: 'Create New Vault',
+  });
+  if (isConfirmed) return true;
+  throw coreErrors.cancelled({ message: 'No vault was created.' });
+}

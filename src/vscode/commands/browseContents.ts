@@ -1,0 +1,401 @@
+import { basename } from 'node:path';
+import * as vscode from 'vscode';
+import { defined } from '../../core/util/defined';
+import type { SourceRef } from '../../app/createClusterParts';
+import { formatValue } from '../../core/contents/formatValue';
+import { countByKind, totalDifferences } from '../../core/contents/compare';
+import type { Difference } from '../../core/contents/compare';
+import type { ObjectVersion } from '../../core/contents/history';
+import { coreErrors, isClusterBackupError } from '../../core/errors';
+import { parseSelector } from '../../core/model';
+import type { Backup } from '../../core/model';
+import type { DecryptionSecrets } from '../../core/ports';
+import { changesText } from '../../sheets/backup';
+import { counted } from '../../text/figures';
+import { configuredDecryption, withDecryption } from '../secrets/decryption';
+import {
+  readWithDecryption,
+  cacheComparisonTexts,
+  openReadOnlyText,
+  withReadProgress,
+} from '../editors/definitionContent';
+import { definitionUri } from '../editors/definitionUris';
+import type { DefinitionQuery } from '../editors/definitionUris';
+import { commands } from '../../ids';
+import { findBackupByPath } from '../store/findByPath';
+import { runCommand } from './runCommand';
+import type { Services } from '../services';
+import { shortTimeText } from '../ui/text';
+import { backupSourceOf } from '../../app/clusterEntry';
+import type { ClusterEntry } from '../store/clusterStore';
+import { backupName } from '../tree/backupItem';
+import { backupPick, chooseBackup } from './choose';
+import type { ClusterArgument } from './choose';
+import { openBackup } from './manageBackup';
+import { restoreBackup } from './restoreBackup';
+
+/** The maximum number of differences in one comparison. */
+const MAX_DIFFERENCES = 200;
+/** The maximum number of objects in one exported document. */
+const MAX_EXPORTED_OBJECTS = 5_000;
+const SHOW_SECRETS = 'Show Secrets';
+
+/** The browsable contents of a backup or a cluster. */
+export interface BrowsableContents {
+  /** The backup's file. Undefined for a live cluster. */
+  readonly file?: string;
+  readonly name: string;
+  /** The secrets that decrypted the backup. */
+  readonly decryption: DecryptionSecrets;
+  withSession<T>(question: (session: number) => Promise<T>): Promise<T>;
+}
+
+interface OpenContents extends BrowsableContents {
+  session: number;
+  close(): void;
+}
+
+const canBrowse = ({ definition }: ClusterEntry) => definition.capabilities.inside !== undefined;
+
+/** Opens a backup at its contents, where objects can be found, opened, compared and restored. */
+export async function browseContents(
+  services: Services,
+  argument?: ClusterArgument,
+): Promise<void> {
+  const question = 'Select a backup to browse';
+  const chosen = await chooseBackup(services, argument, question, isPresent, canBrowse);
+  if (chosen === undefined) return;
+  await openBackup(services, chosen);
+  (await import('../editors/backupPanel')).revealContents(chosen.backup.path);
+}
+
+/** Shows the actions for an object or a folder of an open backup, and runs the selected one. */
+export async function showObjectActions(
+  services: Services,
+  contents: BrowsableContents,
+  { path, isFolder }: { path: string; isFolder: boolean },
+): Promise<void> {
+  // A file that belongs to no cluster can only be viewed.
+  const owner =
+    contents.file === undefined ? undefined : findBackupByPath(services.store, contents.file);
+  const { live, restores } = owner?.entry.definition.capabilities.inside ?? {};
+  const selector = restores === true ? parseSelector(path) : undefined;
+  const item = (icon: string, label: string, run: () => unknown) => ({ icon, label, run });
+  const items = [];
+  if (owner && !isFolder) {
+    const compare = () => compareObjectWithLive(services, owner.entry, contents, path);
+    const history = () => showHistory(services, owner.entry, contents.decryption, path);
+    if (live !== undefined) items.push(item('diff', 'Compare with Current Cluster', compare));
+    items.push(item('versions', 'Show History across Backups', history));
+  }
+  if (owner && selector) {
+    const options = { dryRun: false, choices: { only: [selector] } };
+    items.push(
+      item('history', 'Restore Only This…', () => restoreBackup(services, owner, options)),
+    );
+  }
+  const share = () => exportFolderAsJson(services, contents, path);
+  if (isFolder) items.push(item('export', 'Export as JSON, without Secrets', share));
+  items.push(item('copy', 'Copy Path', () => vscode.env.clipboard.writeText(path)));
+  await (await services.ui.pick(items, { title: path, placeHolder: 'Select an action' }))?.run();
+}
+
+/**
+ * *Compare Backups…*: shows the differences between two backups, or between a backup and the live cluster, in VS Code's
+ * diff editor.
+ *
+ * @param second the other backup, of any cluster; the user picks one if it is omitted
+ */
+export async function compareBackup(
+  services: Services,
+  argument?: ClusterArgument,
+  second?: ClusterArgument,
+): Promise<void> {
+  const question = 'Select a backup to compare';
+  const chosen = await chooseBackup(services, argument, question, isPresent, canBrowse);
+  if (chosen === undefined) return;
+  const { entry, backup } = chosen;
+  const { id } = backup.manifest;
+  const now = { icon: 'pulse', label: `${entry.config.name} now`, other: undefined };
+  const others = entry.backups.filter((one) => isPresent(one) && one.manifest.id !== id);
+  const items = [
+    ...(entry.definition.capabilities.inside?.live !== undefined ? [now] : []),
+    ...others.map((other) => ({ ...backupPick(other), other })),
+  ];
+  const picked =
+    second?.backup === undefined
+      ? await services.ui.pick(items, { placeHolder: 'Select what to compare the backup with' })
+      : { other: second.backup };
+  if (picked === undefined) return;
+  const first = await openBackupContents(services, entry, backup);
+  if (first === undefined) return;
+  const { other } = picked;
+  let opened: OpenContents | undefined;
+  try {
+    opened = other
+      ? await openBackupContents(services, second?.entry ?? entry, other)
+      : await openLiveContents(services, entry);
+    // The older one is on the left.
+    const isOlder = other === undefined || other.manifest.created > backup.manifest.created;
+    if (opened) await showDifferences(services, isOlder ? [first, opened] : [opened, first]);
+  } finally {
+    first.close();
+    opened?.close();
+  }
+}
+
+/** Reads an object's text again for a document that VS Code reopens, for example after a window reload. */
+export async function reloadObjectText(
+  services: Services,
+  { file, path, secrets }: Extract<DefinitionQuery, { of: 'thing' }>,
+): Promise<string> {
+  if (file === undefined) {
+    throw coreErrors.unknownBackup({ message: 'The source of this document no longer exists.' });
+  }
+  const opened = await readWithDecryption(services, file, (decryption) =>
+    openSource(services, { kind: 'file', path: file }, { file, name: basename(file), decryption }),
+  );
+  try {
+    return (await readObject(services, opened, path, secrets))?.text ?? '';
+  } finally {
+    opened.close();
+  }
+}
+
+async function showDifferences(services: Services, [before, after]: [OpenContents, OpenContents]) {
+  const { client, ui } = services;
+  const { differences, next } = await client.call('contentsCompare', {
+    before: before.session,
+    after: after.session,
+    limit: MAX_DIFFERENCES,
+  });
+  if (differences.length === 0) {
+    void ui.info(`${before.name} and ${after.name} are identical.`);
+    return;
+  }
+  const texts = new Map<string, string>();
+  const loadSide = async ({ path }: Difference, of: OpenContents, exists: boolean) => {
+    const object = exists ? await readObject(services, of, path) : undefined;
+    if (object === undefined) return undefined;
+    texts.set(object.uri.toString(), object.text);
+    return object.uri;
+  };
+  const changes: [vscode.Uri, vscode.Uri | undefined, vscode.Uri | undefined][] = [];
+  for (const one of differences) {
+    const left = await loadSide(one, before, one.change !== 'added');
+    const right = await loadSide(one, after, one.change !== 'removed');
+    const label = right ?? left;
+    if (label !== undefined) changes.push([label, left, right]);
+  }
+  cacheComparisonTexts(texts);
+  const title = `${before.name} ↔ ${after.name}: ${changesText(totalDifferences(countByKind(differences)))}`;
+  await vscode.commands.executeCommand('vscode.changes', title, changes);
+  if (next !== undefined) {
+    void ui.info(
+      `The first ${MAX_DIFFERENCES} differences are shown. "cluster-backup diff" lists all of them.`,
+    );
+  }
+}
+
+/** Opens an object as a read-only document. Its secrets are masked until the user asks for them. */
+export async function openObject(
+  services: Services,
+  contents: BrowsableContents,
+  path: string,
+  secrets?: true,
+): Promise<void> {
+  const object = await readObject(services, contents, path, secrets);
+  if (object === undefined) return;
+  const uri = await openReadOnlyText(object.title, object.query, object.text);
+  await vscode.window.showTextDocument(uri, { preview: true });
+  if (!object.isMasked) return;
+  // Not awaited, because the user may never answer.
+  void services.ui
+    .info(`Secrets in ${path} are masked.`, SHOW_SECRETS)
+    .then((answer) =>
+      answer === undefined
+        ? undefined
+        : runCommand(services, commands.lookInside, () =>
+            openObject(services, contents, path, true),
+          ),
+    );
+}
+
+async function compareObjectWithLive(
+  services: Services,
+  entry: ClusterEntry,
+  contents: BrowsableContents,
+  path: string,
+): Promise<void> {
+  const now = await openLiveContents(services, entry);
+  try {
+    const [before, after] = [
+      await readObject(services, contents, path),
+      await readObject(services, now, path),
+    ];
+    if (before === undefined) return;
+    const left = await openReadOnlyText(before.title, before.query, before.text);
+    const right =
+      after === undefined
+        ? await openReadOnlyText(`${path} (not in ${now.name})`, { of: 'nothing' }, '')
+        : await openReadOnlyText(after.title, after.query, after.text);
+    const title = `${path}: ${contents.name} ↔ ${now.name}`;
+    await vscode.commands.executeCommand('vscode.diff', left, right, title);
+  } finally {
+    now.close();
+  }
+}
+
+/** Exports everything in a folder, without secrets, as a new JSON document. */
+async function exportFolderAsJson(
+  { client, ui }: Services,
+  contents: BrowsableContents,
+  folder: string,
+): Promise<void> {
+  const query = { folder, limit: MAX_EXPORTED_OBJECTS, secrets: false };
+  const { things, next } = await withReadProgress(folder, (options) =>
+    contents.withSession((session) => client.call('contentsShare', { session, ...query }, options)),
+  );
+  const content = `${JSON.stringify({ from: contents.name, things }, null, 2)}\n`;
+  const document = await vscode.workspace.openTextDocument({ content, language: 'json' });
+  await vscode.window.showTextDocument(document);
+  if (next !== undefined) {
+    void ui.info(
+      `The document contains the first ${MAX_EXPORTED_OBJECTS} objects. To export all of them, use "cluster-backup cat --all".`,
+    );
+  }
+}
+
+/** Lists the versions of an object, newest first, and compares the selected one with the version before it. */
+async function showHistory(
+  { client, ui }: Services,
+  { config: { vault, name: cluster }, backups }: ClusterEntry,
+  decryption: DecryptionSecrets,
+  path: string,
+): Promise<void> {
+  const { versions, unread } = await withReadProgress(path, (options) =>
+    client.call('contentsHistory', { vault, cluster, path, texts: true, decryption }, options),
+  );
+  const items = versions
+    .map((version, at) => ({
+      icon: VERSION_ICONS[version.change],
+      label: versionText(version),
+      description: `in the backup of ${shortTimeText(version.created, new Date())}`,
+      version,
+      before: versions[at - 1],
+    }))
+    .reverse();
+  const missing =
+    unread.length === 0 ? '' : `, ${counted(unread.length, 'backup')} could not be read`;
+  const picked = await ui.pick(items, {
+    title: `${path}: ${counted(versions.length, 'version')}${missing}`,
+    placeHolder: 'Select a change to see the difference',
+  });
+  if (picked === undefined) return;
+  const { version, before } = picked;
+  const loadSide = async (one: ObjectVersion | undefined) => {
+    if (one?.content === undefined)
+      return openReadOnlyText(`${path} (does not exist)`, { of: 'nothing' }, '');
+    const { text, form } = formatValue(Buffer.from(one.content.bytes));
+    const file = backups.find(({ manifest }) => manifest.id === one.id)?.path;
+    const query = { of: 'thing', path, form, ...defined({ file }) } as const;
+    return openReadOnlyText(`${path} (${shortTimeText(one.created, new Date())})`, query, text);
+  };
+  await vscode.commands.executeCommand(
+    'vscode.diff',
+    await loadSide(before),
+    await loadSide(version),
+    `${path}: ${versionText(version)}, ${shortTimeText(version.created, new Date())}`,
+  );
+}
+
+const VERSION_ICONS = { added: 'diff-added', changed: 'diff-modified', removed: 'diff-removed' };
+
+/** `deleted after 3 December, 03:00`. */
+function versionText({ change, after }: ObjectVersion): string {
+  if (after === undefined) return 'already in the oldest backup';
+  const words = { added: 'added', changed: 'changed', removed: 'deleted' } as const;
+  return `${words[change]} after ${shortTimeText(after.created, new Date())}`;
+}
+
+/** Reads an object as text. Returns undefined if it does not exist. */
+async function readObject(
+  { client }: Services,
+  contents: BrowsableContents,
+  path: string,
+  secrets?: true,
+) {
+  try {
+    const query = { path, secrets: secrets === true };
+    const { file, name } = contents;
+    const { bytes, masked } = await contents.withSession((session) =>
+      client.call('contentsRead', { session, ...query }),
+    );
+    const { form, text } = formatValue(Buffer.from(bytes));
+    const documentQuery = {
+      ...({ of: 'thing', path, form } as const),
+      ...defined({ file, secrets }),
+    };
+    const title = `${path} (${name}${secrets === true ? ', with secrets' : ''})`;
+    const isMasked = masked === true;
+    // The URI has the same name on both sides, or the diff would show a renamed file.
+    return { text, title, isMasked, query: documentQuery, uri: definitionUri(path, documentQuery) };
+  } catch (error) {
+    if (isClusterBackupError(error) && error.code === 'contents.notThere') return undefined;
+    throw error;
+  }
+}
+
+/** Returns undefined if the backup is encrypted and the user cancels. */
+async function openBackupContents(
+  services: Services,
+  entry: ClusterEntry,
+  backup: Backup,
+): Promise<OpenContents | undefined> {
+  const { path, manifest } = backup;
+  const source = backupSourceOf(entry, manifest.id);
+  const configured = await configuredDecryption(services, entry);
+  return withDecryption(services, path, configured, (decryption) =>
+    openSource(services, source, { file: path, name: backupName(backup), decryption }),
+  );
+}
+
+async function openSource(
+  services: Services,
+  source: SourceRef,
+  details: Omit<BrowsableContents, 'withSession'>,
+) {
+  const session = await withReadProgress(details.file ?? details.name, (options) =>
+    services.client.call('contentsOpen', { source, decryption: details.decryption }, options),
+  );
+  return opened(services, { ...details, session });
+}
+
+async function openLiveContents(services: Services, entry: ClusterEntry): Promise<OpenContents> {
+  const { name } = entry.config;
+  const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
+  const session = await withReadProgress(name, (options) =>
+    services.client.call('contentsOpenLive', { cluster }, options),
+  );
+  return opened(services, { session, name: `${name} now`, decryption: {} });
+}
+
+function opened(
+  { client, log }: Services,
+  details: Omit<OpenContents, 'withSession' | 'close'>,
+): OpenContents {
+  const { session } = details;
+  return {
+    ...details,
+    withSession: (question) => question(session),
+    close() {
+      client
+        .call('contentsClose', { session })
+        .catch((error: unknown) => log.debug(`${details.name}: ${String(error)}`));
+    },
+  };
+}
+
+function isPresent({ state }: Backup): boolean {
+  return state === 'present';
+}

@@ -1,0 +1,206 @@
+import * as vscode from 'vscode';
+import { writeFile } from 'node:fs/promises';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { locationText } from '../../core/copies/copyAddress';
+import { describeCopyRemotes } from '../../app/copyRemotes';
+import { rememberSheet } from '../../app/state/printedSheets';
+import { userFolders } from '../../app/environment/userFolders';
+import {
+  isPresentAndIntact,
+  recoverySheet,
+  recoverySheetCluster,
+} from '../../core/recovery/recoverySheet';
+import { toErrorInfo } from '../../core/errors';
+import type { HostedBackup } from '../../core/model';
+import type { PlanLine } from '../../core/plan';
+import { spanText } from '../../text/figures';
+import { planLineText } from './backup/backupPlanText';
+import { copiedText, copyTargets } from '../copyLocations';
+import { configuredDecryption, withDecryption } from '../secrets/decryption';
+import { runOperation } from './runOperation';
+import type { Services } from '../services';
+import { backupSourceOf } from '../../app/clusterEntry';
+import type { ClusterEntry } from '../store/clusterStore';
+import { chooseBackup, chooseCluster } from './choose';
+import type { BackupArgument, ClusterArgument } from './choose';
+
+const rehearsesOnPlatform = ({ definition }: ClusterEntry): boolean =>
+  definition.capabilities.hosted?.rehearse === true;
+const canRehearse = (entry: ClusterEntry): boolean =>
+  entry.definition.loadRehearsal !== undefined || rehearsesOnPlatform(entry);
+const hasCopies = (entry: ClusterEntry): boolean => copyTargets(entry).length > 0;
+
+/** *Rehearse Restore…*: rehearses the selected backup, or a cluster's newest one. */
+export async function rehearseRestore(
+  services: Services,
+  argument?: BackupArgument,
+): Promise<void> {
+  const cluster = await chooseCluster(
+    services,
+    argument,
+    'Select a cluster to rehearse a restore for',
+    canRehearse,
+  );
+  if (cluster === undefined) return;
+  if (rehearsesOnPlatform(cluster)) {
+    await rehearseHosted(services, cluster, argument?.hosted);
+    return;
+  }
+  // On a cluster's row, use its newest good backup. From the palette, ask.
+  const preselected =
+    argument?.backup ?? (argument?.entry && cluster.backups.find(isPresentAndIntact));
+  const chosen = await chooseBackup(
+    services,
+    { entry: cluster, ...(preselected && { backup: preselected }) },
+    'Select a backup to rehearse with',
+    isPresentAndIntact,
+    canRehearse,
+  );
+  if (chosen === undefined) return;
+  const { entry, backup } = chosen;
+  const { manifest, path } = backup;
+  const name = manifest.label ?? manifest.file;
+  const configured = await configuredDecryption(services, entry);
+  const rehearsal = await withDecryption(services, path, configured, (decryption) =>
+    runOperation(services, `Rehearse the restore of ${name}`, 'rehearse', {
+      source: backupSourceOf(entry, manifest.id),
+      cluster: entry.config,
+      decryption,
+    }),
+  );
+  if (rehearsal === undefined) return;
+  const { result, seconds = 0, message = '' } = rehearsal;
+  if (result === 'ok') {
+    const note = message === '' ? '' : ` ${message}`;
+    void services.ui.info(
+      `${name} can be restored: the rehearsal took ${spanText(seconds)}, and the result matches the backup.${note}`,
+    );
+    return;
+  }
+  void services.ui.error(
+    `The restore of ${name} failed in the rehearsal. ${message} Make a new backup and rehearse again.`,
+  );
+}
+
+/** Shows the plan, restores into a new environment on the platform, and offers to remove that environment. */
+async function rehearseHosted(
+  services: Services,
+  entry: ClusterEntry,
+  hosted: HostedBackup | undefined,
+): Promise<void> {
+  const { name } = entry.config;
+  const title = `Rehearse a restore of ${name}`;
+  const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
+  const ref = hosted && { id: hosted.id, group: hosted.group };
+  const plan = await runOperation(services, title, 'planHostedRehearsal', { cluster, ref });
+  const { rehearsedIn: place, source: backup } = plan;
+  const linesOf = (severity: PlanLine['severity']) =>
+    plan.items.filter((line) => line.severity === severity).map(planLineText);
+  if (!plan.possible) {
+    void services.ui.error(`The restore can't be rehearsed now. ${linesOf('blocker').join(' ')}`);
+    return;
+  }
+  const isConfirmed = await services.ui.confirm({
+    message: `Restore ${backup} into the new environment ${place}?`,
+    detail: linesOf('warning').join('\n\n'),
+    accept: 'Rehearse Restore',
+  });
+  if (!isConfirmed) return;
+  const source = { kind: 'hosted' as const, id: plan.backup.id };
+  const start = performance.now();
+  let outcome: string;
+  try {
+    await runOperation(services, title, 'restore', { source, cluster, plan });
+    const took = spanText((performance.now() - start) / 1000);
+    outcome = `${backup} can be restored: the rehearsal took ${took}.`;
+  } catch (error) {
+    outcome = `The restore of ${backup} failed in the rehearsal. ${toErrorInfo(error).message}`;
+  }
+  const shouldRemove = await services.ui.confirm({
+    message: outcome,
+    detail: `The environment ${place} uses resources until you remove it. To inspect it first, select Cancel and remove it later with: cluster-backup rehearse ${name} --remove ${place}`,
+    accept: 'Remove Environment',
+  });
+  if (!shouldRemove) return;
+  await runOperation(services, `Remove ${place}`, 'removeRehearsal', { cluster, place });
+  void services.ui.info(`${place} was removed.`);
+}
+
+/**
+ * *Update Backup Copies Now*: copies missing backups to the configured locations. Failures are shown as they happen.
+ */
+export async function copyBackupsNow(
+  services: Services,
+  argument?: ClusterArgument,
+  /** Shows failures only. */
+  isQuiet = false,
+): Promise<void> {
+  const entry = await chooseCluster(
+    services,
+    argument,
+    'Select a cluster to update its backup copies',
+    hasCopies,
+  );
+  if (entry === undefined) return;
+  const { name, vault, policy } = entry.config;
+  const reports = await runOperation(services, `Copy backups of ${name}`, 'copyBackups', {
+    ...{ vault, cluster: name, policy },
+    targets: copyTargets(entry),
+    onReport: ({ to, error }) => {
+      if (error === undefined || error.code === 'vault.locked') return;
+      void services.ui.error(
+        `Backups of ${name} could not be copied to ${locationText(to)}. ${error.message} ${error.next}`,
+      );
+    },
+  });
+  if (reports === undefined) {
+    if (isQuiet) return;
+    void services.ui.info(`Backups of ${name} are already being copied.`);
+    return;
+  }
+  const done = reports.filter(({ error }) => error === undefined).map(({ to }) => to);
+  if (done.length === 0 || isQuiet) return;
+  void services.ui.info(copiedText(entry, done));
+}
+
+/** Copies a manual backup in the background, and shows only failures. */
+export async function copyNewBackup(services: Services, entry: ClusterEntry): Promise<void> {
+  if (hasCopies(entry)) await copyBackupsNow(services, { entry }, true);
+}
+
+/** *Save Recovery Sheet…*: saves the sheet for one cluster or for all. */
+export async function saveRecoverySheet(
+  services: Services,
+  argument?: ClusterArgument,
+): Promise<void> {
+  const entries = argument?.entry === undefined ? services.store.entries : [argument.entry];
+  const file = await services.ui.saveFile({
+    title: 'Save the recovery sheet',
+    saveLabel: 'Save',
+    // By default VS Code would suggest the vault's folder, but the sheet is needed when that folder is lost.
+    defaultUri: vscode.Uri.file(join(homedir(), 'cluster-backup-recovery.md')),
+    filters: { Markdown: ['md'] },
+  });
+  if (file === undefined) return;
+  const { env } = process;
+  const copies = entries.flatMap(({ config }) => config.policy?.copies?.map(({ to }) => to) ?? []);
+  const remotes = await describeCopyRemotes(copies, env);
+  const clusters = entries.map(({ config, definition, backups, vaultError }) =>
+    recoverySheetCluster(config, definition, {
+      backups: vaultError?.message ?? backups,
+      remotes,
+      env,
+    }),
+  );
+  const missing =
+    argument?.entry === undefined
+      ? services.store.problems.flatMap(({ cluster }) => cluster ?? [])
+      : [];
+  await writeFile(file.fsPath, recoverySheet(clusters, new Date(), missing), { mode: 0o600 });
+  await rememberSheet(userFolders(env).state, clusters, new Date());
+  // The Markdown preview is an extension, which may be disabled.
+  await vscode.commands
+    .executeCommand('markdown.showPreview', file)
+    .then(undefined, () => vscode.window.showTextDocument(file));
+}

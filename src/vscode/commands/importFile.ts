@@ -1,0 +1,121 @@
+import { basename } from 'node:path';
+import * as vscode from 'vscode';
+import { isBackupWithGenericEnding } from '../../app/vaultOptions';
+import { commands } from '../../ids';
+import { formatOfFile } from '../../systems/formats';
+import { bytesText } from '../../text/figures';
+import { editorErrors } from '../editorErrors';
+import { findBackupByPath } from '../store/findByPath';
+import { runOperation } from './runOperation';
+import type { Services } from '../services';
+import type { ClusterEntry } from '../store/clusterStore';
+import { restoresFromVault } from '../../sheets/vault';
+import { chooseCluster } from './choose';
+import { restoreFile } from './restoreBackup';
+
+const OPEN = 'Open';
+
+/** Handles a file that was dropped on a cluster: restores from it, or imports it into the cluster's vault. */
+export async function handleDroppedFile(
+  services: Services,
+  entry: ClusterEntry,
+  path: string,
+): Promise<void> {
+  await assertMatchesCluster(path, entry);
+  const { config, definition } = entry;
+  const isInVault = findBackupByPath(services.store, path)?.entry.key === entry.key;
+  const items = [
+    ...(restoresFromVault(definition)
+      ? [
+          {
+            id: 'restore',
+            icon: 'history',
+            label: 'Restore from This File…',
+            detail: 'Shows a plan before anything is changed',
+          },
+        ]
+      : []),
+    ...(isInVault
+      ? []
+      : [
+          {
+            id: 'take',
+            icon: 'archive',
+            label: 'Import into Vault',
+            detail: `Copies the file to ${config.vault} and verifies it`,
+          },
+        ]),
+  ];
+  const picked = await services.ui.pick(items, {
+    placeHolder: `What do you want to do with ${basename(path)}?`,
+  });
+  if (picked?.id === 'restore') await restoreFile(services, path, undefined, entry);
+  else if (picked?.id === 'take') await importIntoVault(services, entry, path);
+}
+
+/** Imports a backup file into the vault of a cluster that the user picks. */
+export async function importFile(services: Services, path: string): Promise<void> {
+  const format = formatOfFile(path);
+  const matches = ({ definition }: ClusterEntry) =>
+    format === undefined
+      ? definition.capabilities.looseEndings !== undefined
+      : format === definition.format?.id;
+  const entry = await chooseCluster(
+    services,
+    undefined,
+    'Select a cluster to import the backup into its vault',
+    matches,
+  );
+  if (entry === undefined) return;
+  await assertMatchesCluster(path, entry);
+  await importIntoVault(services, entry, path);
+}
+
+/** @throws `editor.notItsBackup` */
+async function assertMatchesCluster(
+  path: string,
+  { config, definition }: ClusterEntry,
+): Promise<void> {
+  const format = formatOfFile(path);
+  const matches =
+    format === undefined
+      ? await isBackupWithGenericEnding(path, definition)
+      : format === definition.format?.id;
+  if (matches) return;
+  throw editorErrors.notItsBackup({
+    message: `${basename(path)} is not a backup that "${config.name}" (${definition.title}) can use.`,
+  });
+}
+
+/** Copies the file into the vault and verifies it. Cancelling leaves nothing behind. */
+async function importIntoVault(
+  services: Services,
+  entry: ClusterEntry,
+  path: string,
+): Promise<void> {
+  const { name, system, vault } = entry.config;
+  const file = basename(path);
+  const cluster = { name, system };
+  const title = `Import ${file} into the vault of ${name}`;
+  const params = { vault, cluster, path };
+  const backup = await runOperation(services, title, 'importFile', params);
+  const { verification, bytes } = backup.manifest;
+  const imported = `${file} is now in the vault of ${name}`;
+  const notification =
+    verification?.result === 'damaged'
+      ? services.ui.warn(
+          `${imported}, but it is damaged. ${verification.message ?? ''}`.trim(),
+          OPEN,
+        )
+      : verification === undefined
+        ? services.ui.info(
+            `${imported}. It is encrypted, so it is not verified yet. Open it to verify it.`,
+            OPEN,
+          )
+        : services.ui.info(`${imported}: ${bytesText(bytes)}, verified.`, OPEN);
+  void notification.then(async (answer) => {
+    if (answer === OPEN) {
+      await vscode.commands.executeCommand(commands.openBackup, { entry, backup });
+    }
+  });
+}

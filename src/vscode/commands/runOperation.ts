@@ -1,0 +1,69 @@
+import { ulid } from 'ulid';
+import type { Operations, ActivityParams } from '../../app/operations';
+import { withProgress } from '../ui/progress';
+import { progressText, RateMeter } from '../ui/progressText';
+import type { Services } from '../services';
+
+type RecordedMethod =
+  | 'backup'
+  | 'verify'
+  | 'restore'
+  | 'exportBackup'
+  | 'importFile'
+  | 'recover'
+  | 'fetchHosted'
+  | 'remove'
+  | 'writeRetention'
+  | 'prune'
+  | 'copyBackups'
+  | 'rehearse'
+  | 'removeRehearsal';
+type LongMethod =
+  RecordedMethod | 'planRestore' | 'planHostedRehearsal' | 'planHostedRemove' | 'planPrune';
+type Params<M extends LongMethod> = Parameters<Operations[M]>[0];
+type Result<M extends LongMethod> = Awaited<ReturnType<Operations[M]>>;
+
+/**
+ * Runs a long operation in its own process and lists it in the Activity view. A cancellable notification shows the
+ * phase, amount and rate.
+ */
+export async function runOperation<M extends LongMethod>(
+  services: Services,
+  title: string,
+  method: M,
+  params: Omit<Params<M>, keyof ActivityParams>,
+  /** Lets the caller cancel too. */
+  abort = new AbortController(),
+  /** Shown until the first progress update. */
+  initialMessage?: string,
+): Promise<Result<M>> {
+  const activityId = ulid();
+  const ownership = services.activities.track(activityId, abort);
+  const rate = new RateMeter();
+  const running = withProgress(
+    title,
+    ({ report }) => {
+      if (initialMessage !== undefined) report(initialMessage);
+      let percent = 0;
+      let phase = '';
+      return services.client.call(method, { ...params, activityId } as unknown as Params<M>, {
+        own: true,
+        signal: abort.signal,
+        progress: (update) => {
+          services.activities.progress(activityId, update);
+          const perSecond = rate.update(update);
+          if (update.phase !== phase) percent = 0;
+          phase = update.phase;
+          const { done = 0, unit, total = unit === 'percent' ? 100 : 0 } = update;
+          const currentPercent = total === 0 ? undefined : Math.min(100, (100 * done) / total);
+          const increment =
+            currentPercent === undefined ? undefined : Math.max(0, currentPercent - percent);
+          report(progressText(update, perSecond), increment);
+          percent = Math.max(percent, currentPercent ?? percent);
+        },
+      });
+    },
+    abort,
+  );
+  return services.store.refreshAfter(running.finally(() => void ownership.dispose()));
+}

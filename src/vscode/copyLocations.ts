@@ -1,0 +1,34 @@
+import { locationText } from '../core/copies/copyAddress';
+import type { CopyTarget } from '../core/config/policy';
+import { whyNotCopied } from '../core/policy/hostedPolicy';
+import { listText } from '../text/figures';
+import type { ClusterEntry } from './store/clusterStore';
+import { vaultLabels } from '../sheets/vault';
+
+type ClusterInfo = Pick<ClusterEntry, 'config' | 'definition'>;
+
+/**
+ * Returns the locations that a cluster's backups are copied to. Empty if the platform stores all of them, even if the
+ * configuration names locations for all clusters.
+ */
+export function copyTargets({ config, definition }: ClusterInfo): readonly CopyTarget[] {
+  return vaultLabels(definition) === undefined ? [] : (config.policy?.copies ?? []);
+}
+
+/**
+ * Describes what was copied, and what can't be copied.
+ *
+ * @param locations the addresses that the whole vault was copied to
+ */
+export function copiedText(
+  { config, definition, backups }: ClusterInfo & Pick<ClusterEntry, 'backups'>,
+  locations: readonly string[],
+): string {
+  const noun = vaultLabels(definition)?.plural.toLowerCase() ?? 'backups';
+  const done =
+    backups.length === 0
+      ? `Nothing was copied: there are no ${noun} of ${config.name} in the vault.`
+      : `The ${noun} of ${config.name} in the vault are also stored at ${listText(locations.map(locationText))}.`;
+  const onPlatform = whyNotCopied(definition, config.policy?.mode);
+  return onPlatform === undefined ? done : `${done} ${onPlatform}`;
+}

@@ -1,0 +1,152 @@
+// Loaded only when this window starts to run schedules.
+import { existsSync } from 'node:fs';
+import { ulid } from 'ulid';
+import type * as vscode from 'vscode';
+import { createAgentConfiguration, findMissingSecrets } from '../../app/agent/agentConfiguration';
+import { createAgentWork } from '../../app/agent/agentWork';
+import type { AgentOperations } from '../../app/agent/agentWork';
+import { createHooks } from '../../app/agent/hooks';
+import { systemClock } from '../../app/agent/systemClock';
+import { createAgent } from '../../core/agent/agent';
+import type { Agent } from '../../core/agent/ports';
+import type { SecretNeed } from '../../core/config/secrets';
+import type { Log, RunContext } from '../../core/ports';
+import { assertApproved } from '../secrets/approvals';
+import type { Services } from '../services';
+
+type AgentServices = Omit<Services, 'schedules'>;
+
+/**
+ * Creates an agent that uses this window's operations and stored secrets. It never prompts: a missing secret is
+ * reported once, with a button to enter it.
+ *
+ * @param signal cancels its notifications; the agent itself is stopped by the signal passed to `run`
+ */
+export function createEditorAgent(
+  services: AgentServices,
+  signal: AbortSignal,
+): { agent: Agent; dispose(): void } {
+  const { store, secrets } = services;
+  const log = withLogPrefix(services.log);
+  const lookup = secrets.stored;
+  const configuration = createAgentConfiguration({
+    files: () => store.configFiles().filter((file) => existsSync(file)),
+    defaultVault: store.folders.vault,
+    log,
+  });
+  const work = createAgentWork({
+    configuration,
+    operations: createAgentOperations(services),
+    runner: 'editor',
+    lookup,
+    clock: systemClock,
+    log,
+  });
+  const hooks = createHooks({ configuration, lookup, env: process.env, log, signal });
+  const agent = createAgent({ work, hooks, clock: systemClock, log, random: Math.random });
+  const reported = new Set<string>();
+  const reportMissingSecrets = async () => {
+    for (const { config } of store.entries) {
+      if (config.policy === undefined) continue;
+      for (const { need, message } of await findMissingSecrets(config, lookup)) {
+        const key = JSON.stringify([need.reference, need.binding]);
+        if (signal.aborted || reported.has(key)) continue;
+        reported.add(key);
+        void notifyMissingSecret(services, config.name, need, message).then((wasEntered) => {
+          if (wasEntered) agent.wake();
+        });
+      }
+    }
+  };
+  const subscriptions: vscode.Disposable[] = [
+    // The configuration was reloaded.
+    store.onDidChange((entry) => {
+      if (entry !== undefined || store.state === 'loading') return;
+      agent.wake();
+      void reportMissingSecrets();
+    }),
+    secrets.onDidChange(() => agent.wake()),
+  ];
+  void reportMissingSecrets();
+  return {
+    agent,
+    dispose: () => {
+      for (const subscription of subscriptions) subscription.dispose();
+    },
+  };
+}
+
+/** Runs long operations in their own process, so that they can be cancelled in the Activity view. */
+function createAgentOperations(services: AgentServices): AgentOperations {
+  const { client, activities } = services;
+  const runAsActivity = async <T>(
+    { signal, progress }: RunContext,
+    run: (
+      activityId: string,
+      options: { own: true; signal: AbortSignal; progress: RunContext['progress'] },
+    ) => Promise<T>,
+  ): Promise<T> => {
+    const activityId = ulid();
+    const abort = new AbortController();
+    const ownership = activities.track(activityId, abort);
+    try {
+      return await run(activityId, {
+        own: true,
+        signal: AbortSignal.any([signal, abort.signal]),
+        progress: (update) => {
+          activities.progress(activityId, update);
+          progress(update);
+        },
+      });
+    } finally {
+      ownership.dispose();
+    }
+  };
+  return {
+    scheduledBackup: async (p, c) => {
+      await assertApproved(services, p.cluster, p.scope);
+      return runAsActivity(c, (activityId, o) =>
+        client.call('scheduledBackup', { ...p, activityId }, o),
+      );
+    },
+    prune: (p, c) =>
+      runAsActivity(c, (activityId, o) => client.call('prune', { ...p, activityId }, o)),
+    scheduledCheck: (p, c) =>
+      runAsActivity(c, (activityId, o) => client.call('scheduledCheck', { ...p, activityId }, o)),
+    rehearse: (p, c) =>
+      runAsActivity(c, (activityId, o) => client.call('rehearse', { ...p, activityId }, o)),
+    copyBackups: (p, c) =>
+      runAsActivity(c, (activityId, o) => client.call('copyBackups', { ...p, activityId }, o)),
+    cleanUpVault: (p, { signal }) => client.call('cleanUpVault', p, { signal }),
+    policyBackups: (p, { signal }) => client.call('policyBackups', p, { signal }),
+    resume: (p, { signal }) => client.call('resume', p, { signal }),
+  };
+}
+
+/** @returns whether the user entered the secret */
+async function notifyMissingSecret(
+  { ui, secrets, log }: AgentServices,
+  cluster: string,
+  need: SecretNeed,
+  message: string,
+): Promise<boolean> {
+  const text = `Schedules of ${cluster} can't run: ${message}`;
+  log.warn(text);
+  if ('env' in need.reference) {
+    void ui.warn(`${text} Set it, then restart VS Code.`);
+    return false;
+  }
+  const enter = 'Enter Secret…';
+  if ((await ui.warn(text, enter)) !== enter) return false;
+  return (await secrets.ask(need)) !== undefined;
+}
+
+function withLogPrefix(log: Log): Log {
+  const write = (level: keyof Log) => (message: string) => log[level](`Schedules: ${message}`);
+  return {
+    debug: write('debug'),
+    info: write('info'),
+    warn: write('warn'),
+    error: write('error'),
+  };
+}

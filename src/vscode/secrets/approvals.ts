@@ -1,0 +1,113 @@
+import { createHash } from 'node:crypto';
+import type { ResolvedCluster } from '../../app/config/resolvedCluster';
+import type { BackupScope } from '../../core/model';
+import type { SystemDefinition } from '../../core/ports';
+import { systemById } from '../../systems/registry';
+import { editorErrors } from '../editorErrors';
+import type { Services } from '../services';
+
+/**
+ * The parts of a backup that the user must approve, because anyone who can edit the configuration could request them.
+ */
+interface SensitiveAccess {
+  /** One line of text for each request. */
+  lines: string[];
+  /** Changes when a request changes, or the encryption does. */
+  fingerprint: string;
+}
+
+type ApprovalServices = Pick<Services, 'context' | 'ui'>;
+
+/**
+ * Asks the user to allow a backup to read secrets or to run commands in containers. An approval lasts until the request
+ * changes.
+ *
+ * @returns false if the user declines
+ */
+export async function askApproval(
+  services: ApprovalServices,
+  cluster: ResolvedCluster,
+  scope: BackupScope | undefined,
+): Promise<boolean> {
+  const sensitive = sensitiveAccessOf(cluster, scope);
+  if (sensitive === undefined || (await isApproved(services, cluster, sensitive))) return true;
+  const { name } = cluster.connected;
+  const allowed = await services.ui.confirm({
+    message: `Allow this for backups of "${name}"?`,
+    detail: [...sensitive.lines, describeWhoCanDecrypt(cluster)].join('\n'),
+    accept: 'Allow',
+  });
+  if (allowed) await services.context.secrets.store(approvalKey(cluster), sensitive.fingerprint);
+  return allowed;
+}
+
+/**
+ * Checks the approval of a scheduled backup, which can't prompt.
+ *
+ * @throws `editor.notAllowed` if the user has not approved it yet
+ */
+export async function assertApproved(
+  services: ApprovalServices,
+  cluster: ResolvedCluster,
+  scope: BackupScope | undefined,
+): Promise<void> {
+  const sensitive = sensitiveAccessOf(cluster, scope);
+  if (sensitive === undefined || (await isApproved(services, cluster, sensitive))) return;
+  throw editorErrors.notAllowed({
+    message: `Scheduled backups of "${cluster.connected.name}" wait for your permission. ${sensitive.lines.join(' ')}`,
+  });
+}
+
+async function isApproved(
+  { context }: Pick<ApprovalServices, 'context'>,
+  cluster: ResolvedCluster,
+  { fingerprint }: SensitiveAccess,
+): Promise<boolean> {
+  return (await context.secrets.get(approvalKey(cluster))) === fingerprint;
+}
+
+function sensitiveAccessOf(
+  { connected, encryption }: ResolvedCluster,
+  scope: BackupScope | undefined,
+): SensitiveAccess | undefined {
+  const definition = systemById(connected.system);
+  const parts = secretParts(definition, scope).map(({ title }) => `The backup contains: ${title}.`);
+  const commands = (definition?.commands?.(connected.connection) ?? []).map(
+    (command) => `A container runs: ${command}`,
+  );
+  const lines = [...parts, ...commands];
+  if (lines.length === 0) return undefined;
+  const fingerprint = createHash('sha256')
+    .update(JSON.stringify([lines, encryption]))
+    .digest('hex');
+  return { lines, fingerprint };
+}
+
+function secretParts(definition: SystemDefinition | undefined, scope: BackupScope | undefined) {
+  const { parts = [] } = definition?.capabilities ?? {};
+  return parts.filter(({ id, encrypted }) => encrypted === true && scope?.parts?.includes(id));
+}
+
+function describeWhoCanDecrypt({ encryption }: ResolvedCluster): string {
+  if (encryption.kind === 'none') return 'Anyone who can read the backup can open it.';
+  if (encryption.kind === 'passphrase') return 'Anyone who has the passphrase can open the backup.';
+  // Includes the checksum, because the file at the same path may contain another key by now.
+  const keys = encryption.publicKeys.map((key) =>
+    typeof key === 'string'
+      ? `a key (${shortChecksum(key)})`
+      : `${key.path} (${shortChecksum(key.bytes)})`,
+  );
+  return `The owners of these keys can open the backup: ${keys.join(', ')}.`;
+}
+
+/** Returns `SHA-256 7692c3ad3540bb80…`: the start of what `sha256sum` prints. */
+function shortChecksum(key: string | Uint8Array): string {
+  return `SHA-256 ${createHash('sha256').update(key).digest('hex').slice(0, 16)}…`;
+}
+
+/** Approvals are kept in VS Code's secret storage, because a configuration file can't write there. */
+function approvalKey({ connected, vault }: ResolvedCluster): string {
+  return `allowed:${createHash('sha256')
+    .update(JSON.stringify([connected.name, vault]))
+    .digest('hex')}`;
+}

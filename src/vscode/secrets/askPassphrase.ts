@@ -1,0 +1,86 @@
+import type { PassphraseTestResult } from '../../app/operations/passphraseOperations';
+import { secretProblem } from '../../core/config/secrets';
+import type { SecretNeed } from '../../core/config/secrets';
+import type { DecryptionSecrets } from '../../core/ports';
+import type { Ui } from '../ui/ui';
+
+/** Tries a passphrase on a cluster's newest encrypted backup. Returns undefined if there is none. */
+export type TryPassphrase = (
+  target: NonNullable<SecretNeed['opens']>,
+  decryption: DecryptionSecrets,
+) => Promise<PassphraseTestResult | undefined>;
+
+const TITLE = 'Cluster Backup: Passphrase';
+const USE_AS_NEW = 'Use as New Passphrase';
+const MISMATCH = Symbol('another one than before');
+/** Shown in the input box, because a user who is typing does not see notifications. */
+const MISMATCH_NOTE = 'The passphrases did not match. Try again. ';
+
+/**
+ * Asks for the passphrase that encrypts backups. It must open the newest backup or be typed twice, because a typo would
+ * make backups unreadable.
+ *
+ * @param first a passphrase that was already typed
+ * @returns undefined if the user cancels
+ */
+export async function askPassphrase(
+  ui: Ui,
+  need: SecretNeed,
+  tryPassphrase: TryPassphrase | undefined,
+  first?: string,
+): Promise<string | undefined> {
+  let note = '';
+  for (let typed = first; ; typed = undefined) {
+    typed ??= await askOnce(ui, `${note}Enter the ${need.title}.`);
+    if (!typed) return undefined;
+    const newest = need.opens && (await tryPassphrase?.(need.opens, { passphrase: typed }));
+    if (newest?.opens === 'present') return typed;
+    if (newest !== undefined) {
+      const answer = await ui.decide({
+        message: 'This passphrase does not open the newest backup.',
+        detail: `${newest.file} was encrypted with a different passphrase. A new passphrase applies to new backups. The previous one is kept for existing backups.`,
+        buttons: ['Enter Again', USE_AS_NEW],
+      });
+      if (answer === undefined) return undefined;
+      if (answer !== USE_AS_NEW) continue;
+    }
+    const confirmed = await askConfirmation(ui, typed);
+    if (confirmed !== MISMATCH) return confirmed;
+    note = MISMATCH_NOTE;
+  }
+}
+
+/** Asks for a new passphrase, twice. */
+export async function askNewPassphrase(ui: Ui, prompt: string): Promise<string | undefined> {
+  for (let note = ''; ; note = MISMATCH_NOTE) {
+    const typed = await askOnce(ui, note + prompt, 8);
+    if (!typed) return undefined;
+    const confirmed = await askConfirmation(ui, typed);
+    if (confirmed !== MISMATCH) return confirmed;
+  }
+}
+
+async function askOnce(ui: Ui, prompt: string, minLength = 1): Promise<string | undefined> {
+  return ui.input({
+    title: TITLE,
+    prompt,
+    password: true,
+    validateInput: (value) => {
+      const problem = secretProblem(value);
+      if (problem !== undefined) return `The passphrase ${problem}.`;
+      return value.length < minLength ? `Use at least ${minLength} characters.` : undefined;
+    },
+  });
+}
+
+async function askConfirmation(
+  ui: Ui,
+  typed: string,
+): Promise<string | typeof MISMATCH | undefined> {
+  const confirmed = await ui.input({
+    title: TITLE,
+    prompt: 'Enter the new passphrase again. Keep a copy: without it, nobody can open the backups.',
+    password: true,
+  });
+  return confirmed === undefined || confirmed === typed ? confirmed : MISMATCH;
+}

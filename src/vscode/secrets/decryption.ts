@@ -1,0 +1,108 @@
+import { defined } from '../../core/util/defined';
+import type { DecryptionSecrets } from '../../core/ports';
+import { readKeyFile } from '../../app/config/resolvedCluster';
+import { ENCRYPTION_BINDING } from '../../core/config/secrets';
+import { secretNeeds } from '../../core/config/secretNeeds';
+import type { Services } from '../services';
+import type { ClusterEntry } from '../store/clusterStore';
+import { basename } from 'node:path';
+import { toErrorInfo } from '../../core/errors';
+
+/** Returns the decryption secrets from a cluster's configuration, without prompting. */
+export async function configuredDecryption(
+  services: Services,
+  entry: ClusterEntry,
+): Promise<DecryptionSecrets> {
+  const { encryption } = entry.config;
+  if (encryption === 'none') return {};
+  const secrets: Record<string, string> = {};
+  let formerPassphrases: string[] = [];
+  try {
+    for (const need of secretNeeds(entry.config, entry.definition)) {
+      // Decryption does not need the connection's secrets.
+      if (need.binding !== ENCRYPTION_BINDING) continue;
+      if (need.opens) formerPassphrases = (await services.secrets.stored.previous?.(need)) ?? [];
+      const value = await services.secrets.stored(need);
+      if (value !== undefined) secrets[need.field] = value;
+    }
+    const passphrase = secrets['encryption.passphrase'];
+    const previous =
+      formerPassphrases.length === 0 ? {} : { previousPassphrases: formerPassphrases };
+    if (passphrase !== undefined) return { passphrase, ...previous };
+    if (!('publicKeys' in encryption) || encryption.privateKeyFile === undefined) return previous;
+    const keyPassphrase = secrets['encryption.privateKeyPassphrase'];
+    return {
+      privateKeys: [await readKeyFile(encryption.privateKeyFile)],
+      ...defined({ keyPassphrase }),
+    };
+  } catch (error) {
+    services.log.warn(`${entry.config.name}: ${toErrorInfo(error).message}`);
+    return formerPassphrases.length === 0 ? {} : { previousPassphrases: formerPassphrases };
+  }
+}
+
+/** Asks for the passphrase or key of an encrypted file, without storing it. Returns undefined if the user cancels. */
+export async function askDecryption(
+  services: Services,
+  path: string,
+  kind: 'passphrase' | 'openpgp',
+  isRetry: boolean,
+): Promise<DecryptionSecrets | undefined> {
+  const name = basename(path);
+  const title = `Cluster Backup: Open ${name}`;
+  if (kind === 'passphrase') {
+    const passphrase = await services.ui.input({
+      title,
+      prompt: isRetry
+        ? 'That passphrase was wrong. Try again.'
+        : `Enter the passphrase of ${name}.`,
+      password: true,
+    });
+    return passphrase ? { passphrase } : undefined;
+  }
+  const file = await services.ui.openFile({
+    title: isRetry
+      ? `${title}: This key does not open the backup. Select another one`
+      : `${title}: Select the private key`,
+    openLabel: 'Use Private Key',
+    filters: { 'OpenPGP keys': ['asc', 'key', 'pgp', 'gpg'], 'All files': ['*'] },
+  });
+  if (file === undefined) return undefined;
+  const privateKey = await readKeyFile(file.fsPath);
+  const keyPassphrase = await services.ui.input({
+    title,
+    prompt: `Enter the passphrase of ${basename(file.fsPath)}. Leave it empty if there is none.`,
+    password: true,
+  });
+  if (keyPassphrase === undefined) return undefined;
+  return { privateKeys: [privateKey], ...(keyPassphrase !== '' && { keyPassphrase }) };
+}
+
+/**
+ * Runs an operation on a source that may be encrypted. Tries the configured secrets first, then asks until the source
+ * opens or the user cancels.
+ */
+export async function withDecryption<T>(
+  services: Services,
+  path: string,
+  configured: DecryptionSecrets,
+  run: (secrets: DecryptionSecrets) => Promise<T>,
+): Promise<T | undefined> {
+  let secrets: DecryptionSecrets | undefined = configured;
+  for (let isRetry = false; ; isRetry = true) {
+    try {
+      return await run(secrets);
+    } catch (error) {
+      const { code } = toErrorInfo(error);
+      const isWrongPassphrase = code === 'openpgp.wrongPassphrase';
+      const needsKey = code === 'core.needsKey';
+      if (!isWrongPassphrase && !needsKey && code !== 'core.needsPassphrase') throw error;
+      const kind: 'openpgp' | 'passphrase' =
+        needsKey || (isWrongPassphrase && secrets.privateKeys !== undefined)
+          ? 'openpgp'
+          : 'passphrase';
+      secrets = await askDecryption(services, path, kind, isRetry || isWrongPassphrase);
+      if (secrets === undefined) return undefined;
+    }
+  }
+}

@@ -1,0 +1,32 @@
+import { basename } from 'node:path';
+import type { Backup } from '../../core/model';
+import { isInside, samePath } from '../../core/util/paths';
+import type { ClusterEntry, ClusterStore } from './clusterStore';
+
+const normalizeName = (name: string): string => name.normalize().toLowerCase();
+
+type Entries = Pick<ClusterStore, 'entries'>;
+
+/** Returns the backup with this path, and its cluster. */
+export function findBackupByPath(
+  { entries }: Entries,
+  path: string,
+): { entry: ClusterEntry; backup: Backup } | undefined {
+  // Compare names first: there may be 100,000 backups, and comparing paths is slower.
+  const name = normalizeName(basename(path));
+  for (const entry of entries) {
+    const backup = entry.backups.find(
+      (one) => normalizeName(one.manifest.file) === name && samePath(one.path, path),
+    );
+    if (backup !== undefined) return { entry, backup };
+  }
+  return undefined;
+}
+
+/** Returns the cluster that lists the file as a backup, or else one whose vault contains the file. */
+export function findClusterByPath(store: Entries, path: string): ClusterEntry | undefined {
+  return (
+    findBackupByPath(store, path)?.entry ??
+    store.entries.find(({ config }) => isInside(config.vault, path))
+  );
+}

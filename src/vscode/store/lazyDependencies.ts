@@ -1,0 +1,8 @@
+// Loaded together on first use, so that they do not slow down activation.
+export { systems } from '../../systems/registry';
+export { readConfigFile } from '../../app/config/configFiles';
+export { migrateFromSnap } from '../../app/environment/snapMigration';
+export { moveBackups } from '../../app/moveBackups';
+export { resolveCluster } from '../../app/config/resolvedCluster';
+export { vaultOptions } from '../../app/vaultOptions';
+export { openFolderVault } from '../../vault/folderVault';

@@ -1,0 +1,98 @@
+import type { ResolvedCluster } from '../../app/config/resolvedCluster';
+import { toErrorInfo } from '../../core/errors';
+import type { ErrorInfo } from '../../core/errors';
+import type { ContentsGroup, HostedListing } from '../../core/model';
+import type { SecretStore } from '../secrets/secretStore';
+import type { ClusterEntry, ClusterStore } from './clusterStore';
+import { Observable } from './observable';
+
+/** The state of a request to a cluster. */
+export interface LoadState {
+  asking: boolean;
+  /** Why the last request failed. */
+  error?: ErrorInfo;
+  /** The time of the last response, in milliseconds since 1970. */
+  answered?: number;
+}
+
+interface CacheEntry<T> {
+  /** The last response is kept if a later request fails. */
+  state: LoadState & Partial<T>;
+  /** The IDs of the expanded tree rows that show this data. */
+  open: Set<string>;
+  running?: Promise<void> | undefined;
+}
+
+/**
+ * Caches data that is loaded from a cluster when a tree row is expanded, and again after each health check. Nothing is
+ * loaded while no such row is expanded.
+ */
+export class OnDemandStore<T extends object> extends Observable<ClusterEntry> {
+  readonly #cache = new Map<string, CacheEntry<T>>();
+
+  constructor(
+    private readonly store: Pick<ClusterStore, 'resolve' | 'onDidCheck'>,
+    private readonly secrets: Pick<SecretStore, 'stored'>,
+    private readonly load: (cluster: ResolvedCluster) => Promise<T>,
+  ) {
+    super();
+    this.subscriptions.push(
+      store.onDidCheck((entry) => this.#cacheEntryFor(entry).open.size > 0 && this.refresh(entry)),
+    );
+  }
+
+  of(entry: ClusterEntry): LoadState & Partial<T> {
+    return this.#cacheEntryFor(entry).state;
+  }
+
+  /** Registers an expanded row, whose data is then kept up to date. */
+  open(entry: ClusterEntry, row: string): void {
+    const cached = this.#cacheEntryFor(entry);
+    cached.open.add(row);
+    if (!cached.state.answered && !cached.state.error) void this.refresh(entry);
+  }
+
+  close(entry: ClusterEntry, row: string): void {
+    this.#cacheEntryFor(entry).open.delete(row);
+  }
+
+  /** Loads the data, or joins a request that is already running. Never rejects. */
+  refresh(entry: ClusterEntry): Promise<void> {
+    const cached = this.#cacheEntryFor(entry);
+    cached.running ??= this.#load(entry, cached).finally(() => (cached.running = undefined));
+    return cached.running;
+  }
+
+  async #load(entry: ClusterEntry, cached: CacheEntry<T>): Promise<void> {
+    const { state } = cached;
+    state.asking = true;
+    try {
+      const cluster = await this.store.resolve(entry, this.secrets.stored);
+      Object.assign(state, await this.load(cluster));
+      state.answered = Date.now();
+      delete state.error;
+    } catch (error) {
+      state.error = toErrorInfo(error);
+    }
+    state.asking = false;
+    this.changed.fire(entry);
+  }
+
+  #cacheEntryFor({ key, config }: ClusterEntry): CacheEntry<T> {
+    // A cluster with the same name and another address is a different cluster.
+    const id = `${key}#${JSON.stringify(config.connection)}`;
+    let cached = this.#cache.get(id);
+    if (cached === undefined) {
+      cached = { state: { asking: false } as LoadState & Partial<T>, open: new Set() };
+      this.#cache.set(id, cached);
+    }
+    return cached;
+  }
+}
+
+/** The objects of clusters. */
+export type ContentsStore = OnDemandStore<{ groups: ContentsGroup[] }>;
+
+/** The backups on platforms. */
+export type HostedStore = OnDemandStore<HostedListing>;
+export type HostedListingState = LoadState & Partial<HostedListing>;

@@ -1,0 +1,157 @@
+import * as vscode from 'vscode';
+import type { Activity } from '../../core/operations/activity';
+import { toPolicyBackup } from '../../core/policy/policyBackup';
+import type { PolicyBackup } from '../../core/policy/policyBackup';
+import { policyKey } from '../../core/policy/effectivePolicy';
+import { policyStatusOf } from '../../core/policy/policyStatus';
+import type { LastRun, PolicyStatus } from '../../core/policy/policyStatus';
+import { backupDueOf } from '../../core/schedule/backupDue';
+import { decideRetention } from '../../core/retention/decide';
+import type { RetentionDecision } from '../../core/retention/decide';
+import { clusterState, hasFailed } from '../../sheets/clusterState';
+import type { ClusterState, IdleSchedules } from '../../sheets/clusterState';
+import { prunesOnPlatform } from '../pruning';
+import { areSchedulesEnabled } from '../settings';
+import type { ClusterEntry, ClusterStore } from './clusterStore';
+import type { HostedPolicyBackups } from './hostedPolicyBackups';
+import type { ScheduledRuns } from '../schedules/scheduledRuns';
+import { Observable } from './observable';
+
+/** How long a computed status is valid. A backup can become missed without any file changing. */
+const TICK_MS = 60_000;
+
+/** A cluster's computed status and its inputs, so that the same inputs are evaluated only once a minute. */
+interface CachedStatus {
+  backups: readonly PolicyBackup[];
+  inputs: readonly unknown[];
+  standing: PolicyStatus;
+  idle: IdleSchedules | undefined;
+  decisions?: ReadonlyMap<string, RetentionDecision>;
+}
+
+/**
+ * The current policy status of each cluster. Fires with the entry whose status changed, or undefined if the list of
+ * clusters changed.
+ */
+export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
+  readonly #cache = new WeakMap<ClusterEntry, CachedStatus>();
+  /** By the cluster's key: the state at the last event. */
+  readonly #reported = new Map<string, string>();
+
+  constructor(
+    private readonly store: Pick<ClusterStore, 'entries' | 'onDidChange'>,
+    private readonly runs: Pick<ScheduledRuns, 'lastFinished' | 'isRunning' | 'onDidChange'>,
+    private readonly hosted: Pick<HostedPolicyBackups, 'of' | 'onDidChange'>,
+  ) {
+    super();
+    this.subscriptions.push(
+      store.onDidChange((entry) =>
+        entry === undefined ? this.#reset() : this.#fireIfChanged(entry),
+      ),
+      runs.onDidChange(() => this.tick()),
+      hosted.onDidChange((entry) => this.#fireIfChanged(entry)),
+      vscode.workspace.onDidChangeConfiguration(() => this.tick()),
+    );
+    this.everyMinute(() => this.tick());
+  }
+
+  of(entry: ClusterEntry): ClusterState {
+    const cached = this.#computeStatus(entry);
+    return clusterState(entry, cached?.standing, cached?.idle);
+  }
+
+  /** Returns the policy's current decision for a backup in the vault, or undefined if no policy applies to it. */
+  decisionOf(entry: ClusterEntry, id: string): RetentionDecision | undefined {
+    const { policy } = entry.config;
+    if (policy === undefined || prunesOnPlatform(entry)) return undefined;
+    const cached = this.#computeStatus(entry);
+    if (cached === undefined) return undefined;
+    cached.decisions ??= new Map(
+      decideRetention(policy, cached.backups, new Date()).decisions.map((one) => [one.id, one]),
+    );
+    return cached.decisions.get(id);
+  }
+
+  /** Fires for every cluster whose status has changed. */
+  tick(): void {
+    for (const entry of this.store.entries) this.#fireIfChanged(entry);
+  }
+
+  #reset(): void {
+    this.#reported.clear();
+    for (const entry of this.store.entries)
+      this.#reported.set(entry.key, this.#serializeState(entry));
+    this.changed.fire(undefined);
+  }
+
+  #fireIfChanged(entry: ClusterEntry): void {
+    // The configuration was reloaded, and this entry was replaced.
+    if (!this.store.entries.includes(entry)) return;
+    const text = this.#serializeState(entry);
+    if (this.#reported.get(entry.key) === text) return;
+    this.#reported.set(entry.key, text);
+    this.changed.fire(entry);
+  }
+
+  #serializeState(entry: ClusterEntry): string {
+    return JSON.stringify(this.of(entry));
+  }
+
+  #computeStatus(entry: ClusterEntry): CachedStatus | undefined {
+    const { policy, vault, name } = entry.config;
+    const isHosted = prunesOnPlatform(entry);
+    const isListed = entry.listed === true && entry.vaultError === undefined;
+    const source = isHosted ? this.hosted.of(entry) : isListed ? entry.backups : undefined;
+    if (source === undefined) return undefined;
+    const now = new Date();
+    const run = policy && this.runs.lastFinished(name);
+    const running = this.runs.isRunning(name);
+    const runsInEditor = areSchedulesEnabled();
+    const minute = Math.floor(now.getTime() / TICK_MS);
+    const inputs = [source, policy, minute, run?.id, running, runsInEditor];
+    let cached = this.#cache.get(entry);
+    if (cached?.inputs.every((input, at) => input === inputs[at]) !== true) {
+      const backups = isHosted ? (this.hosted.of(entry) ?? []) : entry.backups.map(toPolicyBackup);
+      const last = toLastRun(run, running, backups);
+      const key = policyKey({ vault, name });
+      const standing = policyStatusOf(policy, key, backups, now, last);
+      const hasRunner = runsInEditor || running || last.failure !== undefined;
+      const idle =
+        hasRunner || policy === undefined
+          ? undefined
+          : detectIdleSchedules(policy, key, backups, now);
+      cached = { backups, inputs, standing, idle };
+      this.#cache.set(entry, cached);
+    }
+    return cached;
+  }
+}
+
+/**
+ * Detects that nothing runs the schedules: an agent would have made the first backup at once, and caught up on a missed
+ * one.
+ */
+function detectIdleSchedules(...args: Parameters<typeof backupDueOf>): IdleSchedules | undefined {
+  const due = backupDueOf(...args);
+  if (due === undefined) return undefined;
+  if (due.missedSince !== undefined) return { since: due.missedSince };
+  return due.missedFrom === undefined ? {} : undefined;
+}
+
+/** A failure counts until any good backup is made after it. */
+function toLastRun(
+  run: Activity | undefined,
+  running: boolean,
+  backups: readonly PolicyBackup[],
+): LastRun {
+  if (run === undefined || !hasFailed(run)) return { running };
+  const since = Date.parse(run.started);
+  if (backups.some(({ created, check }) => created > since && check === 'ok')) return { running };
+  return { running, failure: run.error ?? INTERRUPTED_ERROR };
+}
+
+const INTERRUPTED_ERROR = {
+  code: 'interrupted',
+  message: 'The run was interrupted: its process ended unexpectedly.',
+  next: 'The next scheduled run tries again.',
+};

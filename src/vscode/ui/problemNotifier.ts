@@ -1,0 +1,179 @@
+import * as vscode from 'vscode';
+import { basename } from 'node:path';
+import { commands } from '../../ids';
+import { policyKey } from '../../core/policy/effectivePolicy';
+import { hasFailed } from '../../sheets/clusterState';
+import type { Services } from '../services';
+import type { ClusterEntry } from '../store/clusterStore';
+import { Observable } from '../store/observable';
+import { CONFIG_FILE } from '../../app/environment/userFolders';
+import type { ConfigProblem } from '../../core/config/parse';
+
+/** The delay before a missed backup is reported, so that an agent can catch up after the machine wakes. */
+const MISSED_DELAY_MS = 2 * 60_000;
+/** More problems than this are combined into one notification. */
+const MAX_SEPARATE = 2;
+const SHOWN_STORAGE_KEY = 'notices.told';
+const MAX_REMEMBERED = 500;
+
+interface ProblemNotification {
+  /** Identifies the problem, so that it is shown only once across all windows. */
+  key: string;
+  severity: 'warning' | 'bad';
+  text: string;
+  action: [title: string, command: string, argument?: object];
+}
+
+/**
+ * Notifies the user of failed scheduled runs, and of damaged or missed backups. Each problem is shown once, in the
+ * focused window. Nothing is shown when it is resolved.
+ */
+export class ProblemNotifier extends Observable {
+  /** When each problem was first seen. */
+  readonly #firstSeen = new Map<string, number>();
+
+  constructor(
+    private readonly services: Pick<Services, 'store' | 'policyStatus' | 'runs' | 'ui'>,
+    /** Shared by all windows. */
+    private readonly memory: vscode.Memento,
+    private readonly options = {
+      settleMs: MISSED_DELAY_MS,
+      isFocused: () => vscode.window.state.focused,
+    },
+  ) {
+    super();
+    const { policyStatus, runs } = services;
+    this.subscriptions.push(
+      showConfigProblems(services),
+      policyStatus.onDidChange(() => this.check()),
+      runs.onDidChange(() => this.check()),
+      vscode.window.onDidChangeWindowState(() => this.check()),
+    );
+  }
+
+  /** Shows the notifications that are due. */
+  check(): void {
+    clearTimeout(this.timer);
+    const now = Date.now();
+    const all = this.services.store.entries.flatMap((entry) => this.#notificationsFor(entry));
+    for (const key of this.#firstSeen.keys()) {
+      if (!all.some((notification) => notification.key === key)) this.#firstSeen.delete(key);
+    }
+    const { settleMs, isFocused } = this.options;
+    if (!isFocused()) return;
+    const shown = new Set(this.memory.get<string[]>(SHOWN_STORAGE_KEY, []));
+    const pending = all.filter(({ key }) => !shown.has(key));
+    const due = pending.filter(({ key }) => {
+      const since = this.#firstSeen.get(key) ?? now;
+      this.#firstSeen.set(key, since);
+      return !key.startsWith('missed:') || now - since >= settleMs;
+    });
+    if (due.length < pending.length) this.timer = setTimeout(() => this.check(), settleMs).unref();
+    if (due.length === 0) return;
+    const kept = [...shown, ...due.map(({ key }) => key)].slice(-MAX_REMEMBERED);
+    void this.memory.update(SHOWN_STORAGE_KEY, kept);
+    if (due.length <= MAX_SEPARATE) for (const notification of due) void this.#show(notification);
+    else void this.#show(combineNotifications(due));
+  }
+
+  #notificationsFor(entry: ClusterEntry): ProblemNotification[] {
+    const { policyStatus, runs } = this.services;
+    const { name } = entry.config;
+    const { lines, newest } = policyStatus.of(entry);
+    const cluster = policyKey(entry.config);
+    const hasFailure = lines.some(({ code }) => code === 'failed');
+    const activity = runs.lastFinished(name);
+    return lines.flatMap(({ code, severity, text, next, id }): ProblemNotification | [] => {
+      const key = {
+        // A failure already explains why the backup was missed.
+        missed: !hasFailure && `${cluster}:${newest ?? 0}`,
+        damaged: id,
+        // A failed run is retried many times, so notify only once until a run succeeds.
+        failed:
+          activity && hasFailed(activity) && `${cluster}:${runs.lastSuccessful(name)?.id ?? ''}`,
+      }[code];
+      const action: ProblemNotification['action'] =
+        code === 'failed'
+          ? ['Show Log', commands.showActivityLog, { kind: 'activity', activity }]
+          : ['Show Cluster', commands.showState, { entry }];
+      return key
+        ? { key: `${code}:${key}`, severity, text: `${name}: ${text} ${next}`, action }
+        : [];
+    });
+  }
+
+  async #show({
+    severity,
+    text,
+    action: [action, ...command],
+  }: Omit<ProblemNotification, 'key'>): Promise<void> {
+    const { ui } = this.services;
+    const answer = severity === 'bad' ? await ui.error(text, action) : await ui.warn(text, action);
+    if (answer === action) await vscode.commands.executeCommand(...command);
+  }
+}
+
+function combineNotifications(
+  notifications: readonly ProblemNotification[],
+): Omit<ProblemNotification, 'key'> {
+  return {
+    severity: notifications.some(({ severity }) => severity === 'bad') ? 'bad' : 'warning',
+    text: `${notifications.length} backup problems need attention: ${notifications.map(({ text }) => text).join(' ')}`,
+    action: ['Show Clusters', commands.showState],
+  };
+}
+
+/** The pause in typing after which the text is checked. */
+const DEBOUNCE_MS = 400;
+
+/** Shows errors and warnings in the configuration files as diagnostics, including while they are edited. */
+function showConfigProblems({ store }: Pick<Services, 'store'>): vscode.Disposable {
+  const collection = vscode.languages.createDiagnosticCollection('Cluster Backup');
+  let timer: NodeJS.Timeout | undefined;
+  const updateDiagnostics = async () => {
+    if (!vscode.workspace.isTrusted) return;
+    const [{ systems }, { parseConfig }, { readConfigText }] = await Promise.all([
+      import('../store/lazyDependencies'),
+      import('../../core/config/parse'),
+      import('../configText'),
+    ]);
+    for (const file of store.configFiles()) {
+      const text = await readConfigText(file);
+      const options = { systems, defaultVault: store.folders.vault };
+      const { problems, warnings = [] } = parseConfig(text, file, options);
+      const { Error: error, Warning: warning } = vscode.DiagnosticSeverity;
+      collection.set(vscode.Uri.file(file), [
+        ...problems.map((problem) => toDiagnostic(text, problem, error)),
+        ...warnings.map((problem) => toDiagnostic(text, problem, warning)),
+      ]);
+    }
+  };
+  const scheduleUpdate = () => {
+    clearTimeout(timer);
+    // The tree already reports files that can't be read.
+    timer = setTimeout(() => void updateDiagnostics().catch(() => undefined), DEBOUNCE_MS);
+  };
+  return vscode.Disposable.from(
+    collection,
+    store.onDidChange((entry) => entry === undefined && scheduleUpdate()),
+    vscode.workspace.onDidChangeTextDocument(({ document }) => {
+      if (basename(document.uri.fsPath) === CONFIG_FILE) scheduleUpdate();
+    }),
+    { dispose: () => clearTimeout(timer) },
+  );
+}
+
+/** Marks the problem from its offset to the end of the line. */
+function toDiagnostic(
+  text: string,
+  { offset, line, message }: ConfigProblem,
+  severity: vscode.DiagnosticSeverity,
+): vscode.Diagnostic {
+  const start = text.lastIndexOf('\n', offset - 1) + 1;
+  const end = text.indexOf('\n', offset);
+  const length = (end < 0 ? text.length : end) - start;
+  const range = new vscode.Range(line - 1, offset - start, line - 1, length);
+  const shown = new vscode.Diagnostic(range, message, severity);
+  shown.source = 'Cluster Backup';
+  return shown;
+}

@@ -1,0 +1,306 @@
+import * as vscode from 'vscode';
+import { editorText, printable } from '../../text/escape';
+import { toQuickPickRows } from './quickPickItems';
+import type { PickItem, QuickPickRow } from './quickPickItems';
+
+/** A modal dialog with one button to continue. */
+export interface Confirmation {
+  message: string;
+  detail?: string;
+  /** The label of the button that continues. */
+  accept: string;
+}
+
+/** A modal dialog with several ways to continue. */
+export interface Decision {
+  message: string;
+  detail?: string;
+  /** The labels of the buttons that continue, the default first. */
+  buttons: readonly string[];
+  /** Replaces the "Cancel" label if closing the dialog cancels nothing. */
+  leave?: string;
+}
+
+/** A step of a wizard, with its number in the title and a Back button. */
+export interface Step {
+  title: string;
+  step: number;
+  canGoBack: boolean;
+  /** The result of the previous step, shown in the title. */
+  note?: string;
+  /** The label of the item that was picked the last time. */
+  chosen?: string | undefined;
+}
+
+/** Options of an input box. `validateInput` returns an error message. */
+export type InputOptions = Omit<vscode.InputBoxOptions, 'validateInput'> & {
+  validateInput?: (value: string) => string | undefined;
+};
+
+/** The result of a step when the user selects Back. */
+export const BACK = Symbol('back');
+
+/**
+ * All prompts and notifications. Commands never call VS Code's dialogs directly, so that tests can answer for the user
+ * and untrusted text is shown literally.
+ */
+export interface Ui {
+  /** @param moreItems items that are still loading, and are added while the list is open; must not reject */
+  pick<T extends PickItem>(
+    items: readonly T[] | Promise<readonly T[]>,
+    options: vscode.QuickPickOptions,
+    moreItems?: Promise<readonly T[]>,
+  ): Promise<T | undefined>;
+  /** A multi-select. Items with `picked` are checked initially. */
+  pickMany<T extends PickItem>(
+    items: readonly T[],
+    options: vscode.QuickPickOptions,
+  ): Promise<readonly T[] | undefined>;
+  input(options: InputOptions): Promise<string | undefined>;
+  pickStep<T extends PickItem>(
+    step: Step,
+    items: readonly T[],
+    placeholder: string,
+  ): Promise<T | typeof BACK | undefined>;
+  /** A multi-select step. The selection may be empty. */
+  pickManyStep<T extends PickItem>(
+    step: Step,
+    items: readonly T[],
+    placeholder: string,
+  ): Promise<readonly T[] | typeof BACK | undefined>;
+  /**
+   * Shows a busy step until `until` settles. The user can go back or cancel meanwhile.
+   *
+   * @throws the rejection of `until`
+   */
+  busyStep(
+    step: Step,
+    placeholder: string,
+    until: Promise<unknown>,
+  ): Promise<'loaded' | typeof BACK | undefined>;
+  inputStep(
+    step: Step,
+    options: Pick<vscode.InputBoxOptions, 'prompt' | 'placeHolder' | 'value' | 'password'> & {
+      problem?: (value: string) => string | undefined;
+    },
+  ): Promise<string | typeof BACK | undefined>;
+  confirm(confirmation: Confirmation): Promise<boolean>;
+  /** Returns the selected button, if any. */
+  decide(decision: Decision): Promise<string | undefined>;
+  openFile(options: vscode.OpenDialogOptions): Promise<vscode.Uri | undefined>;
+  saveFile(options: vscode.SaveDialogOptions): Promise<vscode.Uri | undefined>;
+  info(message: string, ...actions: string[]): Promise<string | undefined>;
+  warn(message: string, ...actions: string[]): Promise<string | undefined>;
+  error(message: string, ...actions: string[]): Promise<string | undefined>;
+}
+
+/**
+ * Keeps a prompt open until it is answered or Escape is pressed, because an editor that opens meanwhile takes the
+ * focus.
+ */
+const KEEP_OPEN = { ignoreFocusOut: true };
+
+/** The implementation with VS Code's dialogs. */
+export const editorUi: Ui = {
+  pick: pickOne,
+  pickMany,
+  input: async ({ prompt = '', validateInput, ...options }) =>
+    vscode.window.showInputBox({
+      ...options,
+      ...KEEP_OPEN,
+      prompt: editorText(prompt),
+      validateInput: (value) => escapeOptional(validateInput?.(value)),
+    }),
+  pickStep,
+  pickManyStep,
+  busyStep,
+  inputStep,
+  confirm: async ({ accept, ...question }) =>
+    (await editorUi.decide({ ...question, buttons: [accept] })) === accept,
+  async decide({ message, detail, buttons, leave }) {
+    // A dialog shows plain text.
+    const options = {
+      modal: true,
+      ...(detail !== undefined && { detail: printable(detail) }),
+    };
+    const items: vscode.MessageItem[] = buttons.map((title) => ({ title }));
+    if (leave !== undefined) items.push({ title: leave, isCloseAffordance: true });
+    const answer = await vscode.window.showWarningMessage(printable(message), options, ...items);
+    return answer?.isCloseAffordance === true ? undefined : answer?.title;
+  },
+  openFile: async (options) => (await vscode.window.showOpenDialog(options))?.[0],
+  saveFile: async (options) => vscode.window.showSaveDialog(options),
+  info: createNotifier((message, ...actions) =>
+    vscode.window.showInformationMessage(message, ...actions),
+  ),
+  warn: createNotifier((message, ...actions) =>
+    vscode.window.showWarningMessage(message, ...actions),
+  ),
+  error: createNotifier((message, ...actions) =>
+    vscode.window.showErrorMessage(message, ...actions),
+  ),
+};
+
+/** VS Code cuts a message without buttons to one line of about this many characters. */
+const MAX_ONE_LINE_CHARS = 56;
+
+function createNotifier(
+  show: (message: string, ...actions: string[]) => Thenable<string | undefined>,
+) {
+  return async (message: string, ...actions: string[]): Promise<string | undefined> => {
+    const text = editorText(message);
+    if (actions.length > 0 || message.length <= MAX_ONE_LINE_CHARS) return show(text, ...actions);
+    await show(text, 'OK');
+    return undefined;
+  };
+}
+
+const escapeOptional = (text: string | undefined) =>
+  text === undefined ? undefined : editorText(text);
+
+async function pickOne<T extends PickItem>(
+  items: readonly T[] | Promise<readonly T[]>,
+  options: vscode.QuickPickOptions,
+  moreItems?: Promise<readonly T[]>,
+): Promise<T | undefined> {
+  if (moreItems !== undefined) return pickWhileLoading(await items, options, moreItems);
+  const rows = Promise.resolve(items).then((all) => toQuickPickRows(all));
+  return (await vscode.window.showQuickPick<QuickPickRow<T>>(rows, { ...options, ...KEEP_OPEN }))
+    ?.item;
+}
+
+async function pickMany<T extends PickItem>(
+  items: readonly T[],
+  options: vscode.QuickPickOptions,
+): Promise<readonly T[] | undefined> {
+  const many = { ...options, ...KEEP_OPEN, canPickMany: true } as const;
+  const picked = await vscode.window.showQuickPick<QuickPickRow<T>>(toQuickPickRows(items), many);
+  return picked?.map(({ item }) => item);
+}
+
+async function pickWhileLoading<T extends PickItem>(
+  items: readonly T[],
+  {
+    title,
+    placeHolder,
+    matchOnDescription = false,
+    matchOnDetail = false,
+  }: vscode.QuickPickOptions,
+  moreItems: Promise<readonly T[]>,
+): Promise<T | undefined> {
+  const pick = vscode.window.createQuickPick<QuickPickRow<T>>();
+  Object.assign(pick, KEEP_OPEN, {
+    title,
+    matchOnDescription,
+    matchOnDetail,
+    keepScrollPosition: true,
+  });
+  pick.placeholder = placeHolder;
+  const rows = toQuickPickRows(items);
+  pick.items = rows;
+  pick.busy = true;
+  let isOpen = true;
+  void moreItems.then((more) => {
+    if (!isOpen) return;
+    const { activeItems } = pick;
+    pick.items = [...rows, ...toQuickPickRows(more)];
+    pick.activeItems = activeItems;
+    pick.busy = false;
+  });
+  try {
+    return await new Promise((resolve) => {
+      pick.onDidAccept(() => resolve(pick.selectedItems[0]?.item));
+      pick.onDidHide(() => resolve(undefined));
+      pick.show();
+    });
+  } finally {
+    isOpen = false;
+    pick.dispose();
+  }
+}
+
+async function pickStep<T extends PickItem>(
+  step: Step,
+  items: readonly T[],
+  placeholder: string,
+): Promise<T | typeof BACK | undefined> {
+  const pick = vscode.window.createQuickPick<QuickPickRow<T>>();
+  pick.placeholder = placeholder;
+  pick.items = toQuickPickRows(items);
+  const before = pick.items.find(({ item }) => item.label === step.chosen);
+  if (before !== undefined) pick.activeItems = [before];
+  return showStep(pick, step, () => pick.selectedItems[0]?.item);
+}
+
+async function pickManyStep<T extends PickItem>(
+  step: Step,
+  items: readonly T[],
+  placeholder: string,
+): Promise<readonly T[] | typeof BACK | undefined> {
+  const pick = vscode.window.createQuickPick<QuickPickRow<T>>();
+  pick.placeholder = placeholder;
+  pick.canSelectMany = true;
+  pick.items = toQuickPickRows(items);
+  return showStep(pick, step, () => pick.selectedItems.map(({ item }) => item));
+}
+
+async function busyStep(
+  step: Step,
+  placeholder: string,
+  until: Promise<unknown>,
+): Promise<'loaded' | typeof BACK | undefined> {
+  const pick = vscode.window.createQuickPick();
+  pick.placeholder = placeholder;
+  pick.busy = true;
+  const dismissed = showStep(pick, step, () => undefined);
+  const loaded = until.then(() => 'loaded' as const);
+  try {
+    return await Promise.race([loaded, dismissed]);
+  } finally {
+    // Hide it now, so that the next step shows at once. If the user left, it is already hidden.
+    pick.hide();
+    loaded.catch(() => undefined);
+  }
+}
+
+async function inputStep(
+  step: Step,
+  options: Parameters<Ui['inputStep']>[1],
+): Promise<string | typeof BACK | undefined> {
+  const input = vscode.window.createInputBox();
+  input.prompt = escapeOptional(options.prompt);
+  input.placeholder = options.placeHolder;
+  input.value = options.value ?? '';
+  input.password = options.password ?? false;
+  const check = () => {
+    input.validationMessage = escapeOptional(options.problem?.(input.value));
+    return input.validationMessage === undefined;
+  };
+  input.onDidChangeValue(check);
+  return showStep(input, step, () => (check() ? input.value : undefined));
+}
+
+/** Shows a step until the user answers, goes back or closes it. */
+async function showStep<T>(
+  input: vscode.QuickPick<vscode.QuickPickItem> | vscode.InputBox,
+  step: Step,
+  answer: () => T | undefined,
+): Promise<T | typeof BACK | undefined> {
+  Object.assign(input, KEEP_OPEN);
+  input.title = [step.title, step.note].filter(Boolean).join(' · ');
+  input.step = step.step;
+  input.buttons = step.canGoBack ? [vscode.QuickInputButtons.Back] : [];
+  try {
+    return await new Promise((resolve) => {
+      input.onDidTriggerButton(() => resolve(BACK));
+      input.onDidHide(() => resolve(undefined));
+      input.onDidAccept(() => {
+        const value = answer();
+        if (value !== undefined) resolve(value);
+      });
+      input.show();
+    });
+  } finally {
+    input.dispose();
+  }
+}

@@ -1,0 +1,180 @@
+import assert from 'node:assert/strict';
+import * as vscode from 'vscode';
+import { startConsul } from '../../../programs/consul/server';
+import type { RunningConsul } from '../../../programs/consul/server';
+import {
+  showObjectActions,
+  compareBackup,
+  openObject,
+} from '../../../../src/vscode/commands/browseContents';
+import { BackupDocument } from '../../../../src/vscode/editors/backupDocument';
+import { handlePlanRequest, shownPlanOf } from '../../../../src/vscode/panels/restorePlanPanel';
+import type { Services } from '../../../../src/vscode/services';
+import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
+import { editorUi } from '../../../../src/vscode/ui/ui';
+import { commands } from '../../../../src/ids';
+import {
+  activatedServices,
+  scriptedUi,
+  configure,
+  unconfigure,
+  until,
+} from '../../../support/editor/hostServices';
+import type { Answers } from '../../../support/editor/hostServices';
+
+describe('Looking inside a backup', function () {
+  this.timeout(120_000);
+  let services: Services;
+  let consul: RunningConsul;
+  const put = (key: string, body: string) => consul.request('PUT', `/v1/kv/${key}`, { body });
+
+  before(async () => {
+    services = await activatedServices();
+    consul = await startConsul();
+    await put('app/config', '{"a":1}');
+    await put('app/old', 'gone soon');
+    const prod = { system: 'consul', address: consul.address, vault: './vault' };
+    await configure(services, { clusters: { prod } });
+    services.ui = scriptedUi({ picks: ['Label', 'Back Up Now'], inputs: ['before'] });
+    await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
+    await put('app/config', '{"a":2}');
+    await consul.request('DELETE', '/v1/kv/app/old');
+    await put('app/new', 'x');
+  });
+  after(async () => {
+    await unconfigure(services);
+    await consul.stop();
+  });
+  afterEach(async () => {
+    services.ui = editorUi;
+    await vscode.commands.executeCommand('workbench.action.closeAllEditors');
+  });
+
+  const entry = () => {
+    const [found] = services.store.entries;
+    assert.ok(found);
+    return found;
+  };
+  const argument = () => ({ entry: entry(), backup: entry().backups.at(-1) });
+  /** Opens the backup's document while the callback runs. */
+  const withDocument = async (
+    run: (document: BackupDocument) => Promise<unknown>,
+  ): Promise<void> => {
+    const path = entry().backups.at(-1)?.path ?? '';
+    const document = new BackupDocument(vscode.Uri.file(path), services, 'consul');
+    await document.read();
+    try {
+      await run(document);
+    } finally {
+      document.dispose();
+    }
+  };
+  /** Chooses an action for an object or folder of the backup. */
+  const choose = (path: string, ...picks: NonNullable<Answers['picks']>) =>
+    withDocument((document) => {
+      services.ui = scriptedUi({ picks, confirm: true });
+      const thing = { path, isFolder: path.endsWith('/') };
+      return showObjectActions(services, document, thing);
+    });
+
+  it('opens the page of a backup, where all of it is listed', async () => {
+    await vscode.commands.executeCommand(commands.lookInside, argument());
+    const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
+    assert.ok(input instanceof vscode.TabInputCustom);
+    assert.equal(input.viewType, 'clusterBackup.snapshot');
+  });
+
+  it('shows a value as a text, laid out', async () => {
+    await withDocument((document) => openObject(services, document, 'kv/app/config'));
+    const document = vscode.window.activeTextEditor?.document;
+    assert.equal(document?.getText(), '{\n  "a": 1\n}');
+    assert.equal(document.languageId, 'json');
+  });
+
+  it('compares a thing with the cluster now', async () => {
+    await choose('kv/app/old', 'Compare with Current Cluster');
+    const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
+    assert.ok(input instanceof vscode.TabInputTextDiff);
+    assert.match(input.modified.path, /not in prod now/);
+  });
+
+  it('shows what has changed since, thing by thing', async () => {
+    const ui = scriptedUi({ picks: ['prod now'] });
+    services.ui = ui;
+    await compareBackup(services, argument() as never);
+    await until(
+      'the changes',
+      () => vscode.window.tabGroups.activeTabGroup.activeTab !== undefined,
+    );
+    const tab = vscode.window.tabGroups.activeTabGroup.activeTab;
+    assert.match(tab?.label ?? '', /before ↔ prod now: 1 added, 1 removed, 1 changed/);
+  });
+
+  it('tells the history of a thing, each version beside the one before', async () => {
+    services.ui = scriptedUi({ picks: ['Label', 'Back Up Now'], inputs: ['after'] });
+    await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
+    await choose('kv/app/config', 'Show History across Backups', 'changed');
+    const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
+    assert.ok(input instanceof vscode.TabInputTextDiff);
+    const texts = await Promise.all(
+      [input.original, input.modified].map(async (uri) =>
+        (await vscode.workspace.openTextDocument(uri)).getText(),
+      ),
+    );
+    assert.deepEqual(texts, ['{\n  "a": 1\n}', '{\n  "a": 2\n}']);
+  });
+
+  it('is told in the row of a backup: what changed since the one before', async () => {
+    const { store, contents, hosted, policyStatus, changes } = services;
+    const tree = new ClusterTree(store, contents, hosted, policyStatus, changes);
+    try {
+      const row = () => {
+        const [cluster] = tree.getChildren();
+        const rows = tree.getChildren(cluster).filter(({ kind }) => kind === 'backup');
+        return rows[0] && tree.getTreeItem(rows[0]);
+      };
+      await until('the counts', () => String(row()?.description).includes('+1 −1 ~1'));
+      assert.match(row()?.accessibilityInformation?.label ?? '', /1 added, 1 removed, 1 changed/);
+    } finally {
+      tree.dispose();
+    }
+  });
+
+  it('exports a folder as JSON for others', async () => {
+    await choose('kv/app/', 'Export as JSON, without Secrets');
+    const text = vscode.window.activeTextEditor?.document.getText() ?? '{}';
+    const { things } = JSON.parse(text) as { things: { path: string }[] };
+    assert.deepEqual(
+      things.map(({ path }) => path),
+      ['kv/app/config', 'kv/app/old'],
+    );
+  });
+
+  it('restores only what was chosen', async () => {
+    const done = choose('kv/app/old', 'Restore Only This…');
+    await until('the plan', () => shownPlanOf('prod')?.state === 'planned');
+    const { plan } = shownPlanOf('prod') ?? {};
+    assert.ok(plan?.changes !== undefined);
+    assert.deepEqual(
+      plan.changes.map(({ id, action }) => `${id} ${action}`),
+      ['kv/app/old create'],
+    );
+    handlePlanRequest('prod', { type: 'restore', edit: 0 });
+    await done;
+    const { body } = await consul.request('GET', '/v1/kv/app/old?raw');
+    assert.equal(String(body), 'gone soon');
+    const { status } = await consul.request('GET', '/v1/kv/app/new');
+    assert.equal(status, 200, 'what is not in the backup stays');
+  });
+
+  it('plans another restore of the same backup from the page of a plan', async () => {
+    const first = choose('kv/app/config', 'Restore Only This…');
+    const planned = (id: string) => () => shownPlanOf('prod')?.plan.changes?.[0]?.id === id;
+    await until('the plan', planned('kv/app/config'));
+    const only = [{ kind: 'kv', name: 'app/old' }];
+    handlePlanRequest('prod', { type: 'afterwards', only });
+    await until('the other plan', planned('kv/app/old'));
+    await first;
+    handlePlanRequest('prod', { type: 'close' });
+  });
+});

@@ -1,0 +1,160 @@
+import assert from 'node:assert/strict';
+import { readFile, readdir, rename } from 'node:fs/promises';
+import { join } from 'node:path';
+import * as vscode from 'vscode';
+import { startConsul } from '../../../programs/consul/server';
+import type { RunningConsul } from '../../../programs/consul/server';
+import { removeFolder } from '../../../programs/folders';
+import type { Services } from '../../../../src/vscode/services';
+import { editorUi } from '../../../../src/vscode/ui/ui';
+import { commands } from '../../../../src/ids';
+import {
+  activatedServices,
+  scriptedUi,
+  configure,
+  unconfigure,
+  until,
+  workspaceFolder,
+} from '../../../support/editor/hostServices';
+import { clusterItem } from '../../../../src/vscode/tree/clusterItem';
+
+describe('Copies and the recovery sheet in the editor', function () {
+  this.timeout(120_000);
+  let services: Services;
+  let consul: RunningConsul;
+  const elsewhere = () => join(workspaceFolder(), 'elsewhere');
+
+  before(async () => {
+    services = await activatedServices();
+    consul = await startConsul();
+    const prod = { system: 'consul', address: consul.address, vault: './vault' };
+    await configure(services, { copies: ['./elsewhere'], clusters: { prod } });
+  });
+  after(async () => {
+    services.ui = editorUi;
+    await unconfigure(services);
+    await consul.stop();
+    await removeFolder(elsewhere());
+  });
+
+  it('copies a backup that was made by hand, and shows where the copy lies', async () => {
+    services.ui = scriptedUi({ picks: ['Back Up Now'] });
+    const [entry] = services.store.entries;
+    await vscode.commands.executeCommand(commands.createBackup, { entry });
+    await until(
+      'the copy',
+      () => services.store.entries[0]?.backups[0]?.manifest.copies?.length === 1,
+    );
+    const names = await readdir(join(elsewhere(), 'prod'));
+    assert.equal(names.filter((name) => name.endsWith('.snap')).length, 1);
+  });
+
+  it('shows and verifies the copies while the vault is lost', async () => {
+    const vault = join(workspaceFolder(), 'vault');
+    await rename(vault, `${vault}-gone`);
+    try {
+      await services.store.refreshBackups();
+      const entry = () => services.store.entries[0];
+      await until('the copies', () => entry()?.copiesAt === elsewhere());
+      assert.equal(entry()?.backups.length, 1);
+      const ui = scriptedUi({});
+      services.ui = ui;
+      const [backup] = entry()?.backups ?? [];
+      await vscode.commands.executeCommand(commands.verifyBackup, { entry: entry(), backup });
+      assert.match(ui.told.join(), /intact/i);
+    } finally {
+      await removeFolder(vault);
+      await rename(`${vault}-gone`, vault);
+      await services.store.refreshBackups();
+    }
+    assert.equal(services.store.entries[0]?.copiesAt, undefined);
+  });
+
+  it('rehearses the newest backup of the cluster it is called on, or one that is picked', async () => {
+    const call = services.client.call.bind(services.client);
+    const asked: unknown[] = [];
+    services.client.call = ((method: string, params: { source: unknown }, ...rest: never[]) => {
+      if (method !== 'rehearse') return call(method as never, params as never, ...rest);
+      asked.push(params.source);
+      return Promise.resolve({ at: '', by: '', result: 'ok', seconds: 90 });
+    }) as typeof call;
+    try {
+      const [entry] = services.store.entries;
+      const [newest] = entry?.backups ?? [];
+      assert.ok(entry && newest);
+      const source = { kind: 'backup', vault: entry.config.vault, id: newest.manifest.id };
+      for (const [argument, picks] of [
+        [{ entry }, []],
+        [undefined, ['prod', /./]],
+      ] as const) {
+        const ui = scriptedUi({ picks: [...picks] });
+        services.ui = ui;
+        await vscode.commands.executeCommand(commands.rehearseRestore, argument);
+        assert.match(ui.told.join(), /can be restored: the rehearsal took 1 minute/);
+      }
+      assert.deepEqual(asked, [source, source]);
+    } finally {
+      services.client.call = call;
+    }
+  });
+
+  it('saves a sheet with the commands that restore each cluster', async () => {
+    const file = vscode.Uri.file(join(elsewhere(), 'sheet.md'));
+    services.ui = { ...scriptedUi({}), saveFile: () => Promise.resolve(file) };
+    await vscode.commands.executeCommand(commands.saveRecoverySheet);
+    const text = await readFile(file.fsPath, 'utf8');
+    assert.match(text, /## prod[\s\S]*consul snapshot restore/);
+    await vscode.commands.executeCommand('workbench.action.closeAllEditors');
+  });
+
+  it('shows the newest rehearsal in the row of the cluster', () => {
+    const [entry] = services.store.entries;
+    const backup = entry?.backups[0];
+    assert.ok(entry && backup);
+    const shown = (of: typeof entry) => {
+      const { description, tooltip } = clusterItem({ kind: 'cluster', entry: of }, new Date());
+      assert.ok(tooltip instanceof vscode.MarkdownString);
+      return `${String(description)} ${tooltip.value}`;
+    };
+    const backups = [1, 2].map((day) => {
+      const drill = {
+        at: `2026-01-0${day}T00:00:00Z`,
+        by: '',
+        result: 'ok' as const,
+        seconds: day * 60,
+      };
+      return { ...backup, manifest: { ...backup.manifest, drill } };
+    });
+    assert.match(shown(entry), /Rehearsal.*none yet/);
+    assert.match(shown({ ...entry, backups }), /rehearsal succeeded, took 2 minutes/);
+    const definition = { ...entry.definition };
+    delete definition.loadRehearsal;
+    assert.match(shown({ ...entry, definition }), /t be rehearsed here/);
+  });
+
+  it('uses a passphrase that opens no backup only after a confirmation', async () => {
+    const encryption = { passphrase: { env: 'CLUSTER_BACKUP_SECRET_TYPO' } };
+    const typo = { system: 'consul', address: consul.address, vault: './vault', encryption };
+    const backUp = async (passphrase: string, answer?: string) => {
+      process.env['CLUSTER_BACKUP_SECRET_TYPO'] = passphrase;
+      const ui = scriptedUi({ picks: ['Back Up Now'] });
+      services.ui = {
+        ...ui,
+        decide: ({ message, buttons }) =>
+          Promise.resolve(message.includes('does not open') ? answer : buttons[0]),
+      };
+      await vscode.commands.executeCommand(commands.createBackup, {
+        entry: services.store.entries[0],
+      });
+      return ui.told.join();
+    };
+    await configure(services, { clusters: { typo } });
+    try {
+      assert.match(await backUp('the passphrase'), /Backed up typo/);
+      assert.match(await backUp('teh passphrase'), /does not open the newest encrypted backup/);
+      assert.match(await backUp('a new passphrase', 'Use as New Passphrase'), /Backed up typo/);
+    } finally {
+      delete process.env['CLUSTER_BACKUP_SECRET_TYPO'];
+    }
+  });
+});

@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import * as vscode from 'vscode';
+import type { Services } from '../../../../src/vscode/services';
+import { backupPick } from '../../../../src/vscode/commands/choose';
+import { backupItem } from '../../../../src/vscode/tree/backupItem';
+import { clusterItem } from '../../../../src/vscode/tree/clusterItem';
+import {
+  activatedServices,
+  configure,
+  unconfigure,
+  workspaceFolder,
+} from '../../../support/editor/hostServices';
+import { writeSampleBackup } from '../../../support/editor/vaultBackups';
+
+describe('An incomplete backup in the editor', () => {
+  let services: Services;
+  const vault = () => join(workspaceFolder(), 'vault');
+
+  before(async () => {
+    services = await activatedServices();
+  });
+  afterEach(async () => {
+    await unconfigure(services);
+  });
+
+  it('has a state of its own instead of the green check, and names what it lacks', async () => {
+    const incomplete = ['volume/node1/data'];
+    await writeSampleBackup(vault(), 'prod', { created: new Date(), check: 'ok', incomplete });
+    await configure(services, {
+      clusters: {
+        prod: { system: 'consul', address: 'unix:///nobody/consul.sock', vault: './vault' },
+      },
+    });
+    await services.store.refreshBackups();
+    const [entry] = services.store.entries;
+    const backup = entry?.backups[0];
+    assert(entry !== undefined && backup !== undefined);
+    const item = backupItem({ kind: 'backup', entry, backup }, new Date());
+    // The word must come first, because a narrow side bar cuts off the rest.
+    assert(typeof item.label === 'string');
+    assert.match(item.label, /^Incomplete: \d{4}-/);
+    assert.doesNotMatch(String(item.description), /incomplete/);
+    assert(item.iconPath instanceof vscode.ThemeIcon);
+    assert.equal(item.iconPath.id, 'warning');
+    assert(item.tooltip instanceof vscode.MarkdownString);
+    assert.match(item.tooltip.value, /Incomplete.*volume\/node1\/data/);
+    assert.match(item.accessibilityInformation?.label ?? '', /^Backup [\d: -]+, incomplete, /);
+    const row = clusterItem({ kind: 'cluster', entry }, new Date());
+    assert.match(String(row.description), /^just now · (.+ · )?backup incomplete · /);
+    const pick = backupPick(backup);
+    assert.equal(pick.icon, 'warning');
+    assert.match(pick.label, /^Incomplete: /);
+  });
+});

@@ -1,0 +1,94 @@
+import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import * as vscode from 'vscode';
+import { commands } from '../../../../src/ids';
+import { checkSecretPersistence } from '../../../../src/vscode/secrets/secretStore';
+import type { Services } from '../../../../src/vscode/services';
+import {
+  activatedServices,
+  scriptedUi,
+  configure,
+  until,
+  workspaceFolder,
+} from '../../../support/editor/hostServices';
+
+describe('Passphrases in the editor', () => {
+  let services: Services;
+  const encryption = { passphrase: { secret: 'vault.passphrase' } };
+  before(async () => {
+    services = await activatedServices();
+    // These tests send no request to the cluster.
+    await configure(services, {
+      clusters: { kept: { system: 'consul', address: 'unix:///nobody/consul.sock', encryption } },
+    });
+  });
+  const entry = () => {
+    const [first] = services.store.entries;
+    assert.ok(first);
+    return first;
+  };
+  const decryption = async () =>
+    (await services.store.resolve(entry(), services.secrets.stored)).decryption;
+
+  it('are entered again until both are the same', async () => {
+    const ui = scriptedUi({
+      inputs: ['one passphrase', 'noe passphrase', 'one passphrase', 'one passphrase'],
+    });
+    services.ui = ui;
+    await vscode.commands.executeCommand(commands.enterSecrets, { entry: entry() });
+    assert.match(ui.asked.join('\n'), /^The passphrases did not match\. .*Enter the passphrase/m);
+    assert.deepEqual(await decryption(), { passphrase: 'one passphrase' });
+  });
+
+  it('are changed, and the former one is kept for reading', async () => {
+    const ui = scriptedUi({ inputs: ['another passphrase', 'another passphrase'] });
+    services.ui = ui;
+    await vscode.commands.executeCommand(commands.changePassphrase, { entry: entry() });
+    assert.match(ui.told.join(), /The new passphrase is stored\. New backups of kept/);
+    assert.deepEqual(await decryption(), {
+      passphrase: 'another passphrase',
+      previousPassphrases: ['one passphrase'],
+    });
+  });
+
+  it('are told of when the editor does not keep them', async () => {
+    const memory = () => {
+      const stored = new Map<string, string>();
+      return {
+        get: (key: string) => stored.get(key),
+        store: (key: string, value: string) => void stored.set(key, value),
+        update: (key: string, value: string) => void stored.set(key, value),
+      };
+    };
+    const globalState = memory() as unknown as vscode.Memento;
+    const secrets = () => memory() as unknown as vscode.SecretStorage;
+    const kept = secrets();
+    const start = (of: vscode.SecretStorage, browser: boolean) =>
+      checkSecretPersistence(
+        { secrets: of, globalState } as unknown as vscode.ExtensionContext,
+        browser,
+      );
+    assert.match((await start(kept, true)) ?? '', /may forget/);
+    assert.equal(await start(kept, true), undefined);
+    assert.match((await start(secrets(), false)) ?? '', /does not store secrets permanently/);
+  });
+
+  it('stand beside problems of the configuration, which are shown at their line', async () => {
+    const file = join(workspaceFolder(), 'cluster-backup.jsonc');
+    const before = await readFile(file);
+    await writeFile(
+      file,
+      '{ "clusters": {\n"a": { "system": "consul" },\n"a": { "system": "consul" } } }',
+    );
+    try {
+      const found = () => vscode.languages.getDiagnostics(vscode.Uri.file(file));
+      await until('the doubled cluster', () =>
+        found().some(({ source, range }) => source === 'Cluster Backup' && range.start.line === 2),
+      );
+    } finally {
+      await writeFile(file, before);
+      await services.store.reload();
+    }
+  });
+});

@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Services } from '../../../../src/vscode/services';
+import {
+  activatedServices,
+  configure,
+  unconfigure,
+  workspaceFolder,
+} from '../../../support/editor/hostServices';
+
+describe('The configuration in the editor', () => {
+  let services: Services;
+  const clusters = (...names: string[]) => ({
+    clusters: Object.fromEntries(
+      names.map((name) => [
+        name,
+        { system: 'consul', address: 'unix:///nobody/consul.sock', vault: './vault' },
+      ]),
+    ),
+  });
+  const names = () => services.store.entries.map(({ config }) => config.name);
+
+  before(async () => {
+    services = await activatedServices();
+  });
+  afterEach(() => unconfigure(services));
+
+  it('is there as it was last written, also where it was being read at that moment', async () => {
+    await configure(services, clusters('old'));
+    let written: Promise<string[]> | undefined;
+    // The store fires a change event after reading the configuration and before reading the vaults.
+    const listener = services.store.onDidChange(() => {
+      if (written !== undefined) return;
+      const file = join(workspaceFolder(), 'cluster-backup.jsonc');
+      writeFileSync(file, JSON.stringify(clusters('old', 'new')));
+      written = services.store.reload().then(names);
+    });
+    try {
+      await services.store.reload();
+      assert.deepEqual(await written, ['old', 'new']);
+    } finally {
+      listener.dispose();
+    }
+  });
+});

@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Services } from '../../../../src/vscode/services';
+import { ensureVaultSurvivesRebuild } from '../../../../src/vscode/store/containerVault';
+import {
+  activatedServices,
+  scriptedUi,
+  configure,
+  unconfigure,
+  until,
+  workspaceFolder,
+} from '../../../support/editor/hostServices';
+import type { Answers } from '../../../support/editor/hostServices';
+import { writeSampleBackup } from '../../../support/editor/vaultBackups';
+
+describe('A cluster without a vault of its own, in a container', () => {
+  let services: Services;
+  const system = { system: 'consul', address: 'unix:///nobody/consul.sock' };
+
+  beforeEach(async () => {
+    services = await activatedServices();
+    await configure(services, { clusters: { prod: system } });
+  });
+  afterEach(() => unconfigure(services));
+
+  /** Only the project is on a mount. */
+  async function ask(answers: Answers) {
+    const { store, log } = services;
+    const ui = scriptedUi(answers);
+    const [entry] = store.entries;
+    assert.ok(entry);
+    const isDeleted = (folder: string) => Promise.resolve(!folder.startsWith(workspaceFolder()));
+    const { config, backups } = await ensureVaultSurvivesRebuild(
+      { ui, store, log },
+      entry,
+      isDeleted,
+    );
+    return { vault: config.vault, backups, asked: ui.asked };
+  }
+
+  it('gets one in the project, with the backups that it has, and is not asked again', async () => {
+    await writeSampleBackup(services.store.folders.vault, 'prod', {
+      created: new Date(),
+      check: 'ok',
+    });
+    await until('its backup is known', () => services.store.entries[0]?.backups.length === 1);
+    const vault = join(workspaceFolder(), '.cluster-backup');
+    const first = await ask({ picks: ['workspace'] });
+    assert.equal(first.vault, vault);
+    assert.equal(first.backups.length, 1);
+    assert.equal(await readFile(join(vault, '.gitignore'), 'utf8'), '*\n');
+    const text = await readFile(join(workspaceFolder(), 'cluster-backup.jsonc'), 'utf8');
+    assert.match(text, /"vault":\s*"\.\/\.cluster-backup"/);
+    assert.deepEqual((await ask({})).asked, []);
+  });
+
+  it('keeps the default one for a person who says so, once', async () => {
+    const { vault } = services.store.folders;
+    assert.equal((await ask({ picks: ['This Container'] })).vault, vault);
+    const text = await readFile(join(workspaceFolder(), 'cluster-backup.jsonc'), 'utf8');
+    assert.match(text, /"vault":\s*"~\/\.local\/share\/cluster-backup\/vault"/);
+  });
+});

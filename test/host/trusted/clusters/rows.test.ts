@@ -1,0 +1,162 @@
+import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import * as vscode from 'vscode';
+import { commands, settings } from '../../../../src/ids';
+import type { Services } from '../../../../src/vscode/services';
+import type { ClusterEntry } from '../../../../src/vscode/store/clusterStore';
+import { createDropController } from '../../../../src/vscode/tree/dropController';
+import { editorUi } from '../../../../src/vscode/ui/ui';
+import {
+  activatedServices,
+  scriptedUi,
+  configure,
+  unconfigure,
+  until,
+  workspaceFolder,
+} from '../../../support/editor/hostServices';
+import { writeSampleBackup } from '../../../support/editor/vaultBackups';
+
+const HOUR = 3_600_000;
+const nobody = { system: 'consul', address: 'unix:///nobody/consul.sock', vault: './vault' };
+
+describe('Rows of the Clusters view', () => {
+  let services: Services;
+  const file = () => join(workspaceFolder(), 'cluster-backup.jsonc');
+  const lay = (hours: number, cluster = 'prod') =>
+    writeSampleBackup(join(workspaceFolder(), 'vault'), cluster, {
+      created: new Date(Date.now() - hours * HOUR),
+    });
+  const entry = (name = 'prod'): ClusterEntry => {
+    const found = services.store.entries.find(({ config }) => config.name === name);
+    assert.ok(found);
+    return found;
+  };
+  const rows = (name?: string) =>
+    entry(name).backups.map((backup) => ({ kind: 'backup', entry: entry(name), backup }) as const);
+
+  before(async () => {
+    services = await activatedServices();
+  });
+  afterEach(async () => {
+    services.ui = editorUi;
+    await unconfigure(services);
+  });
+
+  it('are deleted together, after one question that names them', async () => {
+    for (const hours of [1, 2, 3]) await lay(hours);
+    await configure(services, { clusters: { prod: nobody } });
+    const [newest, older, oldest] = rows();
+    const ui = scriptedUi({ confirm: true });
+    services.ui = ui;
+    await vscode.commands.executeCommand(commands.deleteBackup, older, [older, oldest]);
+    assert.deepEqual(ui.asked, ['Delete 2 backups?']);
+    assert.deepEqual(
+      rows().map(({ backup }) => backup.manifest.id),
+      [newest?.backup.manifest.id],
+    );
+  });
+
+  it('are verified together, and each that is damaged is told', async () => {
+    for (const hours of [1, 2]) await lay(hours);
+    await configure(services, { clusters: { prod: nobody } });
+    const ui = scriptedUi({});
+    services.ui = ui;
+    const all = rows();
+    await vscode.commands.executeCommand(commands.verifyBackup, all[0], all);
+    assert.equal(ui.told.filter((text) => text.includes('is damaged')).length, 2, ui.told.join());
+  });
+
+  it('leave the configuration to the letter, and come back: backups stay where they are', async () => {
+    await lay(1);
+    const cluster = JSON.stringify(nobody);
+    const text = `{\n  // Ask first.\n  "clusters": {\n    "prod": ${cluster}, // the old one\n    /* new */\n    "test": ${cluster}\n  }\n}\n`;
+    await writeFile(file(), text);
+    await services.store.reload();
+    const ui = scriptedUi({ confirm: true, presses: ['Undo'] });
+    services.ui = ui;
+    let removed = '';
+    const watched = services.store.onDidChange(() => {
+      if (services.store.entries.length === 1)
+        removed ||= services.store.entries[0]?.config.name ?? '';
+    });
+    await vscode.commands.executeCommand(commands.removeCluster, { entry: entry() });
+    assert.match(ui.asked.join(), /Remove cluster "prod" from the configuration\?/);
+    await until('it is back', () => services.store.entries.length === 2);
+    watched.dispose();
+    assert.equal(removed, 'test');
+    assert.equal(await readFile(file(), 'utf8'), text);
+    await until('its backup is listed again', () => rows().length === 1);
+  });
+
+  it('take a file that is dropped on them into the vault, and no other system’s', async () => {
+    await configure(services, { clusters: { prod: nobody } });
+    const drop = async (name: string) => {
+      const uri = vscode.Uri.file(join(workspaceFolder(), name));
+      await writeFile(uri.fsPath, 'a file of somebody');
+      const data = new vscode.DataTransfer();
+      data.set('text/uri-list', new vscode.DataTransferItem(uri.toString()));
+      const { token } = new vscode.CancellationTokenSource();
+      const target = { kind: 'cluster', entry: entry() } as const;
+      await createDropController(() => services).handleDrop?.(target, data, token);
+    };
+    let ui = scriptedUi({ picks: ['Import into Vault'] });
+    services.ui = ui;
+    await drop('from a friend.snap');
+    assert.match(
+      ui.told.join(),
+      /from a friend\.snap is now in the vault of prod, but it is damaged/,
+    );
+    assert.deepEqual(
+      rows().map(({ backup }) => backup.manifest.file),
+      ['from a friend.snap'],
+    );
+    ui = scriptedUi({});
+    services.ui = ui;
+    await drop('shop.swarm.tar');
+    assert.match(ui.told.join(), /is not a backup that "prod" \(HashiCorp Consul\) can use/);
+  });
+
+  it('of the Activity view are about the clusters of this window', async () => {
+    await configure(services, { clusters: { prod: nobody } });
+    for (const cluster of ['prod', 'of-another-workspace']) {
+      const writer = await services.activityLog.start({ kind: 'verify', cluster, by: 'test' });
+      await writer.finish({ state: 'done' });
+    }
+    const shown = await services.activities.getChildren();
+    const names = new Set(shown.map(({ activity }) => activity.cluster));
+    assert.deepEqual([...names], ['prod']);
+    // Another folder may have a cluster of that name.
+    for (const from of ['/srv/blog', workspaceFolder()]) {
+      const activity = { kind: 'verify', cluster: 'prod', by: 'test', from } as const;
+      await (await services.activityLog.start(activity)).finish({ state: 'done' });
+    }
+    const rows = (await services.activities.getChildren()).slice(0, 2);
+    assert.deepEqual(rows.map((row) => services.activities.getTreeItem(row).label).sort(), [
+      'Verify prod',
+      'Verify prod in blog',
+    ]);
+  });
+
+  it('say that nobody runs the schedules, until this editor does', async () => {
+    const policy = { schedules: [{ interval: '1h', count: 3 }] };
+    await configure(services, { clusters: { prod: { ...nobody, policy } } });
+    const codes = () => services.policyStatus.of(entry()).lines.map(({ code }) => code);
+    await until('it is said', () => codes().includes('notRunning'));
+    assert.match(services.statusBar.item.text, /Schedules aren’t running|prod/);
+    const ui = scriptedUi({});
+    services.ui = ui;
+    try {
+      await vscode.commands.executeCommand(commands.startSchedules);
+      await until(
+        'they run',
+        () => services.schedules.isRunning && !codes().includes('notRunning'),
+      );
+      assert.match(ui.told.join(), /Schedules run while this editor is open/);
+    } finally {
+      const { Global } = vscode.ConfigurationTarget;
+      await vscode.workspace.getConfiguration().update(settings.runSchedules, undefined, Global);
+    }
+    await until('they have ended', () => !services.schedules.isRunning);
+  });
+});

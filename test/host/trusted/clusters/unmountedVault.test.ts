@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict';
+import { mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Services } from '../../../../src/vscode/services';
+import { confirmNewVault } from '../../../../src/vscode/commands/backup/runBackup';
+import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
+import {
+  activatedServices,
+  scriptedUi,
+  configure,
+  unconfigure,
+  until,
+  workspaceFolder,
+} from '../../../support/editor/hostServices';
+import { writeSampleBackup } from '../../../support/editor/vaultBackups';
+
+describe('A vault that is empty and had backups', () => {
+  let services: Services;
+  let tree: ClusterTree;
+  const vault = () => join(workspaceFolder(), 'vault');
+
+  before(async () => {
+    services = await activatedServices();
+    const { store, contents, hosted, policyStatus } = services;
+    tree = new ClusterTree(store, contents, hosted, policyStatus);
+    await writeSampleBackup(vault(), 'prod', { created: new Date(), check: 'ok' });
+    const address = 'unix:///nobody/consul.sock';
+    await configure(services, {
+      clusters: { prod: { system: 'consul', address, vault: './vault' } },
+    });
+    await until('its backup is known', () => services.store.entries[0]?.backups.length === 1);
+    // As when its disk is not mounted after a restart of the machine.
+    await rm(vault(), { recursive: true });
+    await mkdir(vault());
+    await configure(services, { clusters: {} });
+    await configure(services, {
+      clusters: { prod: { system: 'consul', address, vault: './vault' } },
+    });
+    await until('it is missed', () => services.store.entries[0]?.vaultError !== undefined);
+  });
+  after(async () => {
+    tree.dispose();
+    await unconfigure(services);
+  });
+
+  it('is said not to be there, and never that there is no backup yet', async () => {
+    const row = () => {
+      const [root] = tree.getChildren();
+      assert.ok(root);
+      return String(tree.getTreeItem(root).description);
+    };
+    await until('its row says so', () => row().includes('vault not found'));
+    assert.doesNotMatch(row(), /no backup/);
+  });
+
+  it('is begun anew only by who was told what that means', async () => {
+    const [entry] = services.store.entries;
+    assert.ok(entry);
+    const no = scriptedUi({ confirm: false });
+    await assert.rejects(confirmNewVault({ ui: no }, entry), { code: 'core.cancelled' });
+    assert.match(no.asked.join(), /is missing: a disk or a share may not be mounted/);
+    assert.equal(await confirmNewVault({ ui: scriptedUi({ confirm: true }) }, entry), true);
+  });
+});

@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { temporaryFolder } from '../../programs/folders';
+
+const LEAVE = join(__dirname, '../../../src/cli/exit.js');
+
+describe('The end of the command line', function () {
+  this.timeout(60_000);
+
+  it('comes also where a thread hangs in a dead share', async () => {
+    const folder = await temporaryFolder('leave');
+    try {
+      // Opening a pipe without a writer hangs like a dead share.
+      const pipe = join(folder.path, 'pipe');
+      await promisify(execFile)('mkfifo', [pipe]);
+      const script = `
+        const { Worker } = require('node:worker_threads');
+        const { exitProcess } = require(${JSON.stringify(LEAVE)});
+        const hang = "require('node:fs').openSync(" + JSON.stringify(${JSON.stringify(pipe)}) + ", 'r')";
+        const thread = new Worker(hang, { eval: true });
+        thread.on('message', () => undefined);
+        thread.on('online', () => exitProcess(0, async (text) => console.log(text)));`;
+      const ended = promisify(execFile)(process.execPath, ['-e', script], {
+        timeout: 40_000,
+        killSignal: 'SIGTERM',
+      });
+      await assert.rejects(ended, { signal: 'SIGKILL', stdout: /does not respond.*been 0/ });
+    } finally {
+      await folder.remove();
+    }
+  });
+});

@@ -1,0 +1,96 @@
+import { spawn } from 'node:child_process';
+import type { ChildProcess, StdioOptions } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdir, readdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { repositoryRoot } from '../../../programs/folders';
+import { plainEnvironment } from '../../../programs/processes';
+
+/** The bundled command line, as installed. It starts twice as fast as the unbundled one. */
+export const CLI = join(repositoryRoot, 'dist', 'cli.js');
+
+export interface CliResult {
+  code: number | null;
+  out: string;
+  err: string;
+}
+
+export interface RunningCli {
+  child: ChildProcess;
+  result: Promise<CliResult>;
+}
+
+/** A separate folder for each test, with a configuration, a vault and an activity log. */
+export class CliWorkspace {
+  readonly config: string;
+  readonly vault: string;
+
+  constructor(
+    readonly folder: string,
+    readonly env: Record<string, string> = {},
+    readonly script = CLI,
+  ) {
+    this.config = join(folder, 'clusters.jsonc');
+    this.vault = join(folder, 'vault');
+  }
+
+  /** Writes the configuration; `encryption` and so on as in the file. */
+  async configure(clusters: Record<string, Record<string, unknown>>): Promise<void> {
+    await mkdir(this.folder, { recursive: true });
+    await writeFile(
+      this.config,
+      `// Made by a test.\n${JSON.stringify({ vault: './vault', clusters }, null, 2)}`,
+    );
+  }
+
+  start(
+    args: string[],
+    options: { env?: Record<string, string>; stdio?: StdioOptions; cwd?: string } = {},
+  ): RunningCli {
+    const child = spawn(process.execPath, [this.script, ...args], {
+      cwd: options.cwd ?? this.folder,
+      stdio: options.stdio ?? ['ignore', 'pipe', 'pipe'],
+      env: this.environment(options.env),
+    });
+    return { child, result: waitForResult(child) };
+  }
+
+  /** Runs the command line until it exits. */
+  run(args: string[], env: Record<string, string> = {}): Promise<CliResult> {
+    return this.start(args, { env }).result;
+  }
+
+  /** Like `run` with --json. Returns the parsed stdout. */
+  async json(args: string[], env: Record<string, string> = {}): Promise<unknown> {
+    const { code, out, err } = await this.run([...args, '--json'], env);
+    if (code !== 0) throw new Error(`${args.join(' ')} ended with ${code}: ${err}`);
+    return JSON.parse(out);
+  }
+
+  environment(env: Record<string, string> = {}): Record<string, string | undefined> {
+    return {
+      ...plainEnvironment(),
+      CLUSTER_BACKUP_HOME: join(this.folder, 'home'),
+      CLUSTER_BACKUP_CONFIG: this.config,
+      ...this.env,
+      ...env,
+    };
+  }
+
+  /** Lists the vault's backups, manifests and leftover files. */
+  async vaultFiles(): Promise<string[]> {
+    const all = await readdir(this.vault, { recursive: true, withFileTypes: true }).catch(() => []);
+    return all
+      .filter((e) => e.isFile() && !e.name.startsWith('.'))
+      .map((e) => e.name)
+      .sort();
+  }
+}
+
+async function waitForResult(child: ChildProcess): Promise<CliResult> {
+  const result = { out: '', err: '' };
+  child.stdout?.setEncoding('utf8').on('data', (text: string) => (result.out += text));
+  child.stderr?.setEncoding('utf8').on('data', (text: string) => (result.err += text));
+  const [code] = (await once(child, 'close')) as [number | null];
+  return { code, ...result };
+}

@@ -1,0 +1,98 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { mkdir, readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { repositoryRoot } from '../../../programs/folders';
+import { outputSchemas } from './outputSchemas';
+import { CliWorkspace } from './cliWorkspace';
+
+/**
+ * Adds `--yes`, as nobody can type the confirmation. With NETWORK_PID, the program runs in the network of that process.
+ */
+const PROGRAM = `cluster-backup() {
+  case "$*" in restore*|*--step*) set -- "$@" --yes;; esac
+  \${NETWORK_PID:+nsenter -t "$NETWORK_PID" --net} "$NODE" "$SCRIPT" "$@"
+}`;
+
+/** Returns the section of a page in docs/ from a heading to the next one. */
+export async function sectionOf(page: string, title: string): Promise<string> {
+  const text = await readFile(join(repositoryRoot, 'docs', page), 'utf8');
+  const section = text.split(/^#+ /m).find((part) => part.startsWith(`${title}\n`));
+  assert.ok(section !== undefined, title);
+  return section;
+}
+
+/** Each call of the command line in a text, and each line that writes its configuration. */
+export function callsIn(text: string): string[] {
+  return text.match(/(?<=^ *|`)(?:cluster-backup|echo) [^`\n]+/gm) ?? [];
+}
+
+/** Runs commands in a shell, with the page's example values replaced, and returns their output. */
+export async function runPrinted(
+  at: CliWorkspace,
+  commands: readonly string[],
+  values: Readonly<Record<string, string>> = {},
+): Promise<string> {
+  assert.ok(commands.length > 0);
+  const script = Object.entries(values).reduce((text, [example, value]) => {
+    assert.ok(text.includes(example), example);
+    return text.replaceAll(example, value);
+  }, commands.join('\n'));
+  const { stdout, stderr } = await promisify(execFile)('bash', ['-ec', `${PROGRAM}\n${script}`], {
+    cwd: at.folder,
+    env: at.environment({ NODE: process.execPath, SCRIPT: at.script }),
+  });
+  return stdout + stderr;
+}
+
+interface Disaster {
+  folder: string;
+  cluster: { system: 'consul'; address: string } | { system: 'swarm' | 'ucp'; host: string };
+  /** Address of an empty location. */
+  copies: string;
+  env?: Record<string, string>;
+  /** Deletes data in the cluster. */
+  lose: () => Promise<unknown>;
+  assertRestored: () => Promise<void>;
+}
+
+/** Loses the vault, then the machine, and follows docs/disaster-recovery.md each time. */
+export async function followDisasterRecovery(disaster: Disaster): Promise<void> {
+  const { folder, cluster, copies, lose, assertRestored } = disaster;
+  const below = async (title: string) => callsIn(await sectionOf('disaster-recovery.md', title));
+  const env = { ...disaster.env, PASSPHRASE: 'a passphrase for tests' };
+  const old = new CliWorkspace(join(folder, 'old'), env);
+  const prod = { ...cluster, copies: [copies], encryption: { passphrase: { env: 'PASSPHRASE' } } };
+  await old.configure({ prod, staging: prod });
+  const { id } = outputSchemas.create.parse(await old.json(['create', 'prod'])).backup.manifest;
+  await old.json(['create', 'staging']);
+
+  await rm(old.vault, { recursive: true });
+  await lose();
+  const printed = await runPrinted(old, await below('Lost vault'), { '7f3k2a': id.slice(-6) });
+  assert.match(printed, /Using the copies at/);
+  await assertRestored();
+
+  await rm(old.folder, { recursive: true });
+  await lose();
+  const bare = new CliWorkspace(join(folder, 'new'), { ...env, CLUSTER_BACKUP_CONFIG: '' });
+  await mkdir(bare.folder);
+  const [list = '', ...others] = await below('New machine');
+  const listed = await runPrinted(bare, [list], { 's3://backups/clusters': copies });
+  assert.match(listed, /\/staging\/staging-/);
+  const copy = /^ {2}(.*\/prod\/prod-.*)$/m.exec(listed)?.[1];
+  assert.ok(copy !== undefined, listed);
+  const early = await bare.run(['restore', copy, '--to', 'prod', '--dry-run']);
+  assert.match(early.err, /--config\s+recovery\.jsonc/);
+  const [title, example, address] =
+    cluster.system === 'consul'
+      ? (['Consul', 'http://10.0.0.1:8500', cluster.address] as const)
+      : ([
+          cluster.system === 'ucp' ? 'UCP and MKE' : 'Docker Swarm',
+          'ssh://root@10.0.0.1',
+          cluster.host,
+        ] as const);
+  await runPrinted(bare, [...others, ...(await below(title))], { COPY: copy, [example]: address });
+  await assertRestored();
+}

@@ -1,0 +1,157 @@
+import assert from 'node:assert/strict';
+import { generateKeyPairSync } from 'node:crypto';
+import { Readable } from 'node:stream';
+import type { WholeAdapter } from '../../../src/core/ports';
+import type { RunningConsul } from '../../programs/consul/server';
+import { startConsul } from '../../programs/consul/server';
+import { waitFor } from '../../programs/wait';
+import {
+  MASTER_TOKEN,
+  adapterFor,
+  closeAdapters,
+  context,
+  requestOk,
+  save,
+  wholeRequest,
+} from './support';
+
+type Saved = Awaited<ReturnType<typeof save>>;
+
+describe('Consul: what a restore brings back, and what it does not', function () {
+  this.timeout(180_000);
+  let consul: RunningConsul;
+
+  before(async () => {
+    consul = await startConsul({ acl: { masterToken: MASTER_TOKEN } });
+    const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+    const pem = publicKey.export({ type: 'spki', format: 'pem' });
+    for (const name of ['login-one', 'login-two']) {
+      await requestOk(consul, 'PUT', '/v1/acl/auth-method', {
+        Name: name,
+        Type: 'jwt',
+        Config: { JWTValidationPubKeys: [pem], BoundIssuer: name },
+      });
+      await requestOk(consul, 'PUT', '/v1/acl/role', { Name: `role-${name}` });
+      await requestOk(consul, 'PUT', '/v1/acl/binding-rule', {
+        AuthMethod: name,
+        BindType: 'role',
+        BindName: `role-${name}`,
+      });
+    }
+    await requestOk(consul, 'PUT', '/v1/config', { Kind: 'service-defaults', Name: 'web' });
+    for (const key of ['a', 'b', 'c/d'])
+      await requestOk(consul, 'PUT', `/v1/kv/${key}`, Buffer.from(key));
+    await requestOk(consul, 'PUT', '/v1/kv/empty', Buffer.alloc(0));
+  });
+  after(() => consul.stop());
+  afterEach(closeAdapters);
+
+  const adapter = () => adapterFor({ address: consul.address }, MASTER_TOKEN);
+  const restore = (to: WholeAdapter, { bytes, report }: Saved) =>
+    to.restore(
+      { ...wholeRequest(report), stream: Readable.from([bytes]), size: bytes.length },
+      context(),
+    );
+
+  it('says with the backup which login method Consul left out', async () => {
+    const { notes, report } = await save(adapter());
+    const missing = report.facts['missingAuthMethods'];
+    const written = report.counts['ACLAuthMethod'] ?? 0;
+    // Consul from 1.8.10 on writes both.
+    assert.equal(written + (Array.isArray(missing) ? missing.length : 0), 2);
+    const told = notes.filter((note) =>
+      /^Login methods are missing .*: login-(one|two)\./.test(note),
+    );
+    assert.equal(told.length, 2 - written);
+  });
+
+  it('compares methods, roles, rules, configuration entries and the values of keys', async () => {
+    const own = adapter();
+    const saved = await save(own);
+    await restore(own, saved);
+    const checks = await own.checkRestored(wholeRequest(saved.report), {}, context());
+    const found = Object.fromEntries(checks.map((check) => [check.name, check.found]));
+    assert.equal(found['KVS values'], 4);
+    assert.equal(found['ACLAuthMethod'], saved.report.counts['ACLAuthMethod']);
+    assert.equal(found['ACLRole'], 2);
+    assert.equal(found['ACLBindingRule'], 2);
+    assert.equal(found['ConfigEntry'], 1);
+    for (const { name, expected, found: now } of checks) {
+      assert.ok(now === expected || now === undefined, name);
+    }
+  });
+
+  it('sees as many keys with another value', async () => {
+    const before = await save(adapter());
+    await requestOk(consul, 'PUT', '/v1/kv/a', Buffer.from('changed'));
+    const own = adapter();
+    const saved = await save(own);
+    await restore(own, saved);
+    // Simulates a restore that had no effect: the same keys, but one has its previous value.
+    await restore(adapter(), before);
+    const checks = await own.checkRestored(wholeRequest(saved.report), {}, context());
+    assert.deepEqual(
+      checks.filter(({ name }) => name.startsWith('KVS')),
+      [
+        { name: 'KVS', expected: 4, found: 4 },
+        { name: 'KVS values', expected: 4, found: 3 },
+      ],
+    );
+  });
+
+  it('names a lock whose owner has ended, and frees it as the plan says', async () => {
+    const made = await requestOk(consul, 'PUT', '/v1/session/create', { Name: 'owner' });
+    const { ID: session } = made as { ID: string };
+    await requestOk(consul, 'PUT', `/v1/kv/leader?acquire=${session}`, Buffer.from('me'));
+    const saved = await save(adapter());
+    await requestOk(consul, 'PUT', `/v1/session/destroy/${session}`);
+
+    const { items } = await adapter().planRestore(wholeRequest(saved.report), context());
+    const line = items.find(({ code }) => code === 'consul.locks');
+    assert.match(line?.detail ?? '', new RegExp(`^leader \\(session ${session}\\)`));
+    await restore(adapter(), saved);
+    const owner = async () => {
+      const [entry] = (await requestOk(consul, 'GET', '/v1/kv/leader')) as { Session?: string }[];
+      return entry?.Session;
+    };
+    assert.equal(await owner(), session);
+    const [, way] = /PUT (\/v1\/session\/destroy\/[\w-]+)/.exec(line?.detail ?? '') ?? [];
+    await requestOk(consul, 'PUT', way ?? '');
+    assert.equal(await owner(), undefined);
+  });
+
+  it('a node of the same name registers itself again once its old entry is removed', async () => {
+    const saved = await save(adapter());
+    const rebuilt = await startConsul({ acl: { masterToken: MASTER_TOKEN } });
+    try {
+      const own = adapterFor({ address: rebuilt.address }, MASTER_TOKEN);
+      const { items } = await own.planRestore(wholeRequest(saved.report), context());
+      assert.ok(items.some(({ code }) => code === 'consul.otherServers'));
+      const line = items.find(({ code }) => code === 'consul.nodeNames');
+      await restore(own, saved);
+      await requestOk(rebuilt, 'PUT', '/v1/agent/service/register', { Name: 'fresh' });
+      const names = async () =>
+        Object.keys((await requestOk(rebuilt, 'GET', '/v1/catalog/services')) as object);
+      // The agent can't register itself, because the catalog keeps the node ID from the backup.
+      const ids = async () =>
+        ((await requestOk(rebuilt, 'GET', '/v1/catalog/nodes')) as { ID: string }[]).map(
+          ({ ID }) => ID,
+        );
+      const [old] = await ids();
+      assert.ok(old !== undefined && line?.detail?.includes(`${old} in the backup`));
+      const [, body = ''] = /deregister with (\{.*?\})/.exec(line?.detail ?? '') ?? [];
+      await requestOk(rebuilt, 'PUT', '/v1/catalog/deregister', JSON.parse(body));
+      await waitFor(
+        'the agent to register itself',
+        async () => {
+          const [now] = await ids();
+          const isItself = now !== undefined && now !== old;
+          return isItself && (await names()).includes('fresh') ? true : undefined;
+        },
+        { timeoutMs: 120_000 },
+      );
+    } finally {
+      await rebuilt.stop();
+    }
+  });
+});

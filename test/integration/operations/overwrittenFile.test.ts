@@ -1,0 +1,96 @@
+import assert from 'node:assert/strict';
+import { copyFile, cp, truncate, utimes } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { createOperations } from '../../../src/app/operations';
+import type { Operations } from '../../../src/app/operations';
+import { vaultOptions } from '../../../src/app/vaultOptions';
+import type { RunContext } from '../../../src/core/ports';
+import { repositoryRoot } from '../../programs/folders';
+import { openFolderVault } from '../../../src/vault/folderVault';
+import { createTestFolders, silentLog } from './support';
+import type { TestFolders } from './support';
+
+const STORED = join(repositoryRoot, 'test/support/stored/version1/vault');
+/** How long a file must be unchanged before it is imported. */
+const SETTLE_MS = 2_100;
+
+describe('A snapshot that another program writes over each night, in the vault', function () {
+  this.timeout(60_000);
+  let place: TestFolders;
+  let operations: Operations;
+  let latest: string;
+  let other: string;
+  const context: RunContext = {
+    signal: new AbortController().signal,
+    clock: { now: () => new Date() },
+    log: silentLog,
+    progress: () => undefined,
+  };
+
+  beforeEach(async () => {
+    place = await createTestFolders();
+    await cp(STORED, place.vault, { recursive: true, preserveTimestamps: true });
+    latest = join(place.vault, 'prod/latest.snap');
+    const { activities, folder } = place;
+    operations = createOperations({ activities, state: `${folder}/state`, by: 'test', env: {} });
+    const [nightly] = (await listed()).filter(({ manifest }) => manifest.label === 'nightly');
+    other = nightly?.path ?? '';
+  });
+  afterEach(() => place.remove());
+
+  const listed = () => openFolderVault(vaultOptions(place.vault, silentLog)).list('prod');
+  const dropped = async () => {
+    const found = (await listed()).find(({ path }) => path === latest);
+    assert.ok(found);
+    return found.manifest;
+  };
+  const tidy = () =>
+    operations.cleanUpVault(
+      { vault: place.vault, clusters: [{ name: 'prod', system: 'consul' }] },
+      context,
+    );
+
+  it('is the backup that it is by now, and says what it was', async () => {
+    const before = await dropped();
+    await openFolderVault(vaultOptions(place.vault, silentLog)).update(before.id, (manifest) => ({
+      ...manifest,
+      pin: true,
+    }));
+    await copyFile(other, latest);
+    assert.equal((await dropped()).verification, undefined, 'nothing is known of it yet');
+    await delay(SETTLE_MS);
+    assert.deepEqual((await tidy()).adopted, [latest]);
+    const now = await dropped();
+    assert.notEqual(now.id, before.id);
+    assert.equal(now.verification?.result, 'ok');
+    assert.equal(now.pin, undefined);
+    assert.match(now.notes?.[0] ?? '', new RegExp(`overwritten.*${before.id}.*pinned`));
+    assert.deepEqual((await tidy()).adopted, []);
+  });
+
+  it('is not damaged for a check that comes first', async () => {
+    const { id } = await dropped();
+    await copyFile(other, latest);
+    await delay(SETTLE_MS);
+    const source = { kind: 'backup', vault: place.vault, id } as const;
+    const { verification } = await operations.verify({ source, decryption: {} }, context);
+    assert.equal(verification.result, 'ok');
+    assert.equal((await dropped()).verification?.result, 'ok');
+  });
+
+  it('stays the backup that it was where it was only touched, or cut', async () => {
+    const before = await dropped();
+    await utimes(latest, new Date(), new Date());
+    await delay(SETTLE_MS);
+    assert.deepEqual((await tidy()).adopted, []);
+    const touched = await dropped();
+    assert.deepEqual([touched.id, touched.verification?.result], [before.id, 'ok']);
+    await truncate(latest, 700);
+    await delay(SETTLE_MS);
+    await tidy();
+    const cut = await dropped();
+    assert.deepEqual([cut.id, cut.bytes, cut.verification?.result], [before.id, 700, 'damaged']);
+    assert.match(cut.verification?.code ?? '', /^snapshot\./);
+  });
+});

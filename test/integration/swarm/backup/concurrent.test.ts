@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import { startEngine, type RunningEngine } from '../../../programs/docker/engine';
+import { listPausedContainers, containerStartTimes } from '../../../support/swarm/containerState';
+import {
+  createService,
+  inVolume,
+  save,
+  AdapterFixture,
+  leftoverIds,
+} from '../support/adapterFixture';
+
+const scope = { only: [{ kind: 'volume', name: 'data' }] };
+
+describe('Docker Swarm: several backups of one cluster at once', function () {
+  this.timeout(300_000);
+  let engine: RunningEngine;
+  /** Two users or machines with separate state folders. */
+  let one: AdapterFixture;
+  let other: AdapterFixture;
+
+  before(async () => {
+    [one, other] = await Promise.all([AdapterFixture.make(), AdapterFixture.make()]);
+    engine = await startEngine({ hostname: 'node1' });
+    await engine.importBusybox('shell:1');
+    await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
+    await inVolume(engine, 'data', 'dd if=/dev/zero of=file bs=1M count=24');
+    const mount = ['--network', 'host', '--mount', 'type=volume,source=data,target=/data'];
+    await createService(engine, 'web', ['--replicas', '2', ...mount]);
+  });
+  after(async () => {
+    await Promise.all([one.remove(), other.remove()]);
+    await engine.stop();
+  });
+  afterEach(async () => {
+    await Promise.all([one.close(), other.close()]);
+    assert.equal(await leftoverIds(engine), '');
+  });
+
+  it('leave nothing paused, and each says whether its volume was quiet', async () => {
+    const started = await containerStartTimes(engine.socket);
+    const request = { mode: 'consistent', scope };
+    const results = await Promise.all(
+      [one, other, one].map((station) => save(station.adapter({ host: engine.host }), request)),
+    );
+    for (const { bytes, readLive, notes } of results) {
+      assert.ok(bytes.length > 24 << 20);
+      assert.equal(/Read live: volume data/.test(notes.join()), readLive.length > 0);
+    }
+    assert.ok(results.some(({ readLive }) => readLive.length === 0));
+    assert.deepEqual(await listPausedContainers(engine.socket), []);
+    assert.deepEqual(await containerStartTimes(engine.socket), started);
+  });
+
+  it('do not wait for each other when they are live', async () => {
+    const adapter = () => one.adapter({ host: engine.host });
+    const live = { mode: 'live', scope };
+    const results = await Promise.all([save(adapter(), live), save(adapter(), live)]);
+    assert.ok(results.every(({ bytes }) => bytes.length > 24 << 20));
+  });
+});

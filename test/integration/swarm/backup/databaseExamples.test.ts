@@ -1,0 +1,126 @@
+import assert from 'node:assert/strict';
+import { copyFile, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { startEngine } from '../../../programs/docker/engine';
+import type { RunningEngine } from '../../../programs/docker/engine';
+import { repositoryRoot, temporaryFolder } from '../../../programs/folders';
+import { importVendorImages } from '../../../programs/docker/vendorImages';
+import { waitFor } from '../../../programs/wait';
+import { outputSchemas } from '../../cli/support/outputSchemas';
+import { CliWorkspace } from '../../cli/support/cliWorkspace';
+
+const POSTGRES = 'psql -U postgres -XAtq -v ON_ERROR_STOP=1';
+const MARIADB = 'MYSQL_PWD="$(cat /run/secrets/db_password)" mariadb -u root -NB';
+
+/** Commands to run in each example's container, by its heading on the page. */
+const EXAMPLES = {
+  PostgreSQL: {
+    service: 'postgres_db',
+    fill: `${POSTGRES} -c 'CREATE DATABASE shop' && ${POSTGRES} -d shop -c 'CREATE TABLE orders AS SELECT n FROM generate_series(1, 2000) n'`,
+    lose: `${POSTGRES} -d shop -c 'DROP TABLE orders'`,
+    read: `${POSTGRES} -d shop -c 'SELECT sum(n) FROM orders'`,
+    expected: '2001000\n',
+  },
+  MariaDB: {
+    service: 'mariadb_db',
+    fill: `${MARIADB} -e 'CREATE DATABASE shop; CREATE TABLE shop.orders (n INT); INSERT INTO shop.orders VALUES (3), (4)'`,
+    lose: `${MARIADB} -e 'DROP TABLE shop.orders'`,
+    read: `${MARIADB} -e 'SELECT sum(n) FROM shop.orders'`,
+    expected: '7\n',
+  },
+  Redis: {
+    service: 'redis_cache',
+    fill: 'redis-cli SET orders 12',
+    lose: 'redis-cli DEL orders',
+    read: 'redis-cli GET orders',
+    expected: '12\n',
+  },
+};
+
+describe('The examples of databases in the documentation', function () {
+  this.timeout(300_000);
+  let engine: RunningEngine;
+  let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+  let at: CliWorkspace;
+  let id: string;
+
+  const containerOf = async (service: string) =>
+    (await engine.docker('ps', '-q', '--filter', `name=^${service}\\.`)).trim();
+  const inService = async (service: string, command: string) =>
+    engine.docker('exec', await containerOf(service), 'sh', '-c', command);
+  const load = async (service: string, ...options: string[]) => {
+    const only = `dump/${service}/dump`;
+    const args = ['restore', id, '--to', 'prod', '--only', only, ...options, '--yes'];
+    const loaded = await at.run([...args, '--no-safety-backup']);
+    assert.equal(loaded.code, 0, loaded.err + loaded.out);
+  };
+
+  before(async () => {
+    folder = await temporaryFolder('database-examples');
+    engine = await startEngine();
+    await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
+    await importVendorImages(engine);
+    const password = join(folder.path, 'password');
+    await writeFile(password, 'a-password');
+    await engine.docker('secret', 'create', 'db_password', password);
+    const page = await readFile(join(repositoryRoot, 'docs', 'swarm.md'), 'utf8');
+    for (const [title, { service }] of Object.entries(EXAMPLES)) {
+      const section = page.split('\n### ').find((text) => text.startsWith(`${title}\n`)) ?? '';
+      const [, example = ''] = /```yaml\n([^]*?)```/.exec(section) ?? [];
+      const file = join(folder.path, `${title}.yaml`);
+      await writeFile(file, example);
+      const [stack = ''] = service.split('_');
+      await engine.docker(
+        ...['stack', 'deploy', '--detach=true', '--resolve-image', 'never', '-c', file, stack],
+      );
+    }
+    for (const { service, fill } of Object.values(EXAMPLES)) {
+      await waitFor(service, () => inService(service, fill), { timeoutMs: 120_000 });
+    }
+    at = new CliWorkspace(join(folder.path, 'work'));
+    await at.configure({ prod: { system: 'swarm', host: engine.host } });
+    const made = await at.json(['create', 'prod', '--no-part', 'volumes']);
+    ({ id } = outputSchemas.create.parse(made).backup.manifest);
+    for (const { service, lose } of Object.values(EXAMPLES)) await inService(service, lose);
+  });
+  after(async () => {
+    await engine.stop();
+    await folder.remove();
+  });
+
+  for (const title of ['PostgreSQL', 'MariaDB'] as const) {
+    it(`write and load a dump of ${title}`, async () => {
+      const { service, read, expected } = EXAMPLES[title];
+      await load(service);
+      assert.equal(await inService(service, read), expected);
+    });
+  }
+
+  it('report a load of PostgreSQL that fails in the middle', async () => {
+    const { service, read, expected } = EXAMPLES.PostgreSQL;
+    const container = await containerOf(service);
+    const sleep = `${POSTGRES} -d shop -c 'SELECT pg_sleep(300)'`;
+    await engine.docker('exec', '--detach', container, 'sh', '-c', sleep);
+    const others = `${POSTGRES} -c "SELECT count(*) FROM pg_stat_activity WHERE datname = 'shop'"`;
+    const isConnected = async () => (await inService(service, others)) === '1\n' || undefined;
+    await waitFor('a connection', isConnected, { timeoutMs: 60_000 });
+    const args = ['restore', id, '--to', 'prod', '--only', `dump/${service}/dump`, '--yes'];
+    const failed = await at.run([...args, '--no-safety-backup']);
+    assert.equal(failed.code, 1, failed.err + failed.out);
+    assert.match(failed.err, /ended with exit code 3[^]*"shop" is being accessed by other users/);
+    assert.equal(await inService(service, read), expected);
+  });
+
+  it('write a dump of Redis, which is restored as the page says', async () => {
+    const { service, read, expected } = EXAMPLES.Redis;
+    await load(service, '--answer', `dumpTo=${folder.path}`);
+    await engine.docker('service', 'scale', '--detach', `${service}=0`);
+    const isGone = async () => (await containerOf(service)) === '' || undefined;
+    await waitFor('the end of Redis', isGone, { timeoutMs: 60_000 });
+    const volume = join(engine.dataRoot, 'volumes', service, '_data');
+    await copyFile(join(folder.path, `${service}.dump`), join(volume, 'dump.rdb'));
+    await engine.docker('service', 'scale', '--detach', `${service}=1`);
+    const answer = await waitFor('Redis', () => inService(service, read), { timeoutMs: 60_000 });
+    assert.equal(answer, expected);
+  });
+});

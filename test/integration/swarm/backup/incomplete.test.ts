@@ -1,0 +1,133 @@
+import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { BackupRequest, ItemisedAdapter, RunContext } from '../../../../src/core/ports';
+import { startEngine } from '../../../programs/docker/engine';
+import type { RunningEngine } from '../../../programs/docker/engine';
+import { runInNode } from '../../../programs/docker/labNode';
+import { formatById } from '../../../../src/systems/formats';
+import { changeOf, SwarmFixture } from '../support/swarmFixture';
+import {
+  context,
+  inVolume,
+  manifestOf,
+  expectError,
+  save,
+  AdapterFixture,
+  leftoverIds,
+} from '../support/adapterFixture';
+
+/**
+ * The kernel reports this file's size as one page but returns a few bytes, as if it were truncated during every read.
+ */
+const ALWAYS_CUT = '/sys/kernel/uevent_seqnum';
+
+describe('Docker Swarm: a backup without what could not be read', function () {
+  this.timeout(300_000);
+  let engine: RunningEngine;
+  let station: AdapterFixture;
+  before(async () => {
+    station = await AdapterFixture.make();
+    engine = await startEngine({ hostname: 'node1' });
+    await engine.importBusybox('shell:1');
+    await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
+    for (const name of ['busy', 'calm']) await engine.docker('volume', 'create', name);
+    await inVolume(engine, 'calm', 'echo calm > file');
+    await inVolume(engine, 'busy', 'echo a > a; echo big > big; echo z > z');
+  });
+  after(async () => {
+    await station.remove();
+    await engine.stop();
+  });
+  afterEach(() => station.close());
+
+  async function take(
+    adapter: ItemisedAdapter,
+    request: BackupRequest = { mode: 'live' },
+    run: RunContext = context(),
+  ) {
+    const source = await adapter.backup(request, run);
+    const checker = (await formatById('swarm')).checker();
+    const chunks: Buffer[] = [];
+    for await (const chunk of source.stream as AsyncIterable<Buffer>) {
+      chunks.push(chunk);
+      await checker.push(chunk);
+    }
+    const report = await checker.finish();
+    const { notes, incomplete } = source;
+    return { bytes: Buffer.concat(chunks), report, notes, incomplete };
+  }
+
+  /** Makes a file of the volume seem truncated during every read. Returns a function that undoes this. */
+  async function cutBig(): Promise<() => Promise<void>> {
+    const big = join(engine.dataRoot, 'volumes/busy/_data/big');
+    await runInNode(engine.node, 'mount', '--bind', ALWAYS_CUT, big);
+    let over: Promise<void> | undefined;
+    return () => (over ??= runInNode(engine.node, 'umount', '-l', big).then(() => undefined));
+  }
+
+  it('leaves out by name a volume whose files never stand still, and keeps the rest', async () => {
+    const leaveAlone = await cutBig();
+    const saved = await take(station.adapter({ host: engine.host })).finally(leaveAlone);
+    assert.deepEqual(saved.incomplete, ['volume/node1/busy'], saved.notes.join('\n'));
+    assert.match(saved.notes.join('\n'), /Left out: volume busy on node1\. .*became shorter/);
+    assert.equal(saved.report.counts['Volume'], 1);
+    assert.match(String(saved.report.facts['left']), /volume busy \(node1\)/);
+    assert.equal(await leftoverIds(engine), '');
+
+    const site = await SwarmFixture.make();
+    try {
+      const path = join(site.folder, 'incomplete.swarm.tar');
+      await writeFile(path, saved.bytes);
+      await engine.docker('volume', 'rm', 'calm');
+      const ref = { kind: 'file', path } as const;
+      const plan = await site.plan(ref, engine);
+      const busy = changeOf(plan, 'volume/node1/busy');
+      assert.deepEqual([busy.action, busy.code], ['cannot', 'noContent']);
+      assert.match(busy.reason ?? '', /lacks its content/);
+      assert.equal(changeOf(plan, 'volume/node1/calm').action, 'create');
+      await expectError(site.runPlan(ref, engine, plan), 'core.restoreIncomplete');
+      assert.equal(await inVolume(engine, 'calm', 'cat file'), 'calm\n');
+    } finally {
+      await site.remove();
+    }
+  });
+
+  it('goes on where it was cut as soon as the volume is quiet', async () => {
+    const leaveAlone = await cutBig();
+    let calm: Promise<void> | undefined;
+    const progress = ({ phase }: { phase: string }) => {
+      if (phase === 'Waiting to read volume busy on node1 again') calm ??= leaveAlone();
+    };
+    const run = { ...context(), progress };
+    const saved = await take(station.adapter({ host: engine.host }), { mode: 'live' }, run).finally(
+      leaveAlone,
+    );
+    assert.ok(calm, 'the volume was never cut');
+    assert.deepEqual(saved.incomplete, [], saved.notes.join('\n'));
+    assert.equal(saved.report.counts['Volume'], 2);
+  });
+
+  it('names a volume whose place does not answer, and one that the configuration leaves out', async () => {
+    const options = ['-o', 'type=none', '-o', 'o=bind', '-o', 'device=/no/such/folder'];
+    await engine.docker('volume', 'create', ...options, 'share');
+    const broken = await take(station.adapter({ host: engine.host }));
+    assert.deepEqual(broken.incomplete, ['volume/node1/share']);
+    assert.match(broken.notes.join('\n'), /Left out: volume share on node1\. .*no such file/);
+    const excludeVolumes = ['node1/sh*', 'busy'];
+    const adapter = station.adapter({ host: engine.host, excludeVolumes });
+    const saved = await save(adapter);
+    const left = manifestOf(saved).left.map(({ name, reason }) => `${name} ${reason}`);
+    assert.deepEqual(left, ['busy notChosen', 'share notChosen']);
+    assert.match(saved.notes.join('\n'), /Left out: volume busy on node1\. .*excludeVolumes/);
+    const { incomplete } = await take(adapter);
+    assert.deepEqual(incomplete, []);
+    // A volume that is requested by name is included.
+    const only = [{ kind: 'volume', name: 'busy' }];
+    assert.equal(
+      (await take(adapter, { mode: 'live', scope: { only } })).report.counts['Volume'],
+      1,
+    );
+    await engine.docker('volume', 'rm', 'share');
+  });
+});

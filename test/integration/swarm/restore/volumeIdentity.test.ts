@@ -1,0 +1,114 @@
+import assert from 'node:assert/strict';
+import { openEngine } from '../../../../src/systems/shared/docker/engine/client';
+import type { DockerEngine } from '../../../../src/systems/shared/docker/engine/engine';
+import { parseDockerConnection } from '../../../../src/systems/shared/docker/engine/connectionFields';
+import { resolveEngineTarget } from '../../../../src/systems/shared/docker/engine/target';
+import { HelperContainers } from '../../../../src/systems/shared/docker/cluster/helperContainers';
+import { startEngine, type RunningEngine } from '../../../programs/docker/engine';
+import { waitFor } from '../../../programs/wait';
+import { changeOf, SwarmFixture } from '../support/swarmFixture';
+import { inVolume, expectError } from '../support/adapterFixture';
+
+// Engine 20.10 reports the change time of a volume's folder as its creation time. Newer engines do not.
+describe('Docker Swarm: a volume that is written to stays the same volume', function () {
+  this.timeout(300_000);
+  let engine: RunningEngine;
+  let site: SwarmFixture;
+
+  before(async () => {
+    site = await SwarmFixture.make();
+    engine = await startEngine({ hostname: 'alpha' });
+    await engine.importBusybox('shell:1');
+    await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
+    await engine.docker('volume', 'create', 'data');
+    await inVolume(engine, 'data', 'echo x > first');
+  });
+  after(async () => {
+    await engine.stop();
+    await site.remove();
+  });
+
+  const created = () => engine.docker('volume', 'inspect', '-f', '{{.CreatedAt}}', 'data');
+  /** Writes into the volume's folder at least a second after the reported creation time. */
+  const write = async (): Promise<void> => {
+    const before = Date.parse((await created()).trim());
+    const isLater = () => Date.now() > before + 1000 || undefined;
+    await waitFor('the next second', isLater, { timeoutMs: 60_000 });
+    await inVolume(engine, 'data', 'echo x > more; rm more');
+  };
+  const ofEngine = async (): Promise<DockerEngine> =>
+    openEngine(await resolveEngineTarget(parseDockerConnection({ host: engine.host }), {}), {});
+
+  it('is not taken for another one, and not removed, when it is read just then', async () => {
+    const real = await ofEngine();
+    let written = 0;
+    const busy: DockerEngine = {
+      ...real,
+      where: real.where,
+      stream: (...args) => real.stream(...args),
+      send: (...args) => real.send(...args),
+      json: async (path, request, schema) => {
+        if (path === '/containers/create') {
+          await write();
+          written++;
+        }
+        return real.json(path, request, schema);
+      },
+    };
+    const helpers = new HelperContainers(busy, 'run1');
+    const signal = AbortSignal.timeout(60_000);
+    try {
+      const container = await helpers.create({ volume: 'data' }, signal);
+      await helpers.remove(container);
+      assert.equal(written, 1);
+      assert.equal(await inVolume(engine, 'data', 'cat first'), 'x\n');
+    } finally {
+      await helpers.close(site.log);
+      await real.close();
+    }
+  });
+
+  it('is told from one that the engine made in its place, which goes away again', async () => {
+    await engine.docker('volume', 'create', 'gone');
+    const real = await ofEngine();
+    const losing: DockerEngine = {
+      ...real,
+      where: real.where,
+      stream: (...args) => real.stream(...args),
+      send: (...args) => real.send(...args),
+      json: async (path, request, schema) => {
+        if (path === '/containers/create') await engine.docker('volume', 'rm', 'gone');
+        return real.json(path, request, schema);
+      },
+    };
+    const helpers = new HelperContainers(losing, 'run2');
+    try {
+      const signal = AbortSignal.timeout(60_000);
+      await expectError(helpers.create({ volume: 'gone' }, signal), 'swarm.volumeLost');
+      assert.ok(!(await engine.docker('volume', 'ls', '-q')).includes('gone'));
+    } finally {
+      await helpers.close(site.log);
+      await real.close();
+    }
+  });
+
+  it('is read before it counts as restored, whatever an earlier run has done', async () => {
+    const backup = await site.backUp(engine);
+    await engine.docker('volume', 'rm', 'data');
+    await site.restore(backup, engine);
+    const planned = async () => changeOf(await site.plan(backup, engine), 'volume/alpha/data');
+    assert.equal((await planned()).action, 'leave');
+    await inVolume(engine, 'data', 'echo y > since');
+    const changed = await planned();
+    assert.equal(changed.action, 'conflict', JSON.stringify(changed));
+    assert.match(changed.reason ?? '', /An earlier restore/);
+    // The mark of a restore is no part of the volume's definition.
+    const again = await site.backUp(engine);
+    const same = changeOf(await site.plan(again, engine), 'volume/alpha/data');
+    assert.equal(same.action, 'leave', JSON.stringify(same));
+    await inVolume(engine, 'data', 'rm -r *');
+    assert.equal((await planned()).action, 'update');
+    await site.restore(backup, engine);
+    assert.equal(await inVolume(engine, 'data', 'cat first'), 'x\n');
+  });
+});

@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { chmod, mkdir, readFile, readdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { startEngine } from '../../programs/docker/engine';
+import type { RunningEngine } from '../../programs/docker/engine';
+import { repositoryRoot } from '../../programs/folders';
+import { ensureGpg } from '../../programs/tools/gpg';
+import { run } from '../../programs/processes';
+import { isUcpInstalled } from '../../mocks/ucp/image';
+import { volumeChecksums } from '../../support/ucp/restoreSite';
+import { testContext } from '../../unit/systems/shared/context';
+import { UcpFixture } from './fixture';
+import { expectStored } from '../../support/expectResult';
+import { followDisasterRecovery } from '../cli/support/docsCommands';
+
+const VERSION = '3.2.6';
+const PASSPHRASE = 'correct horse battery';
+
+describe('A restore of UCP by hand, as docs/ucp.md has it', function () {
+  this.timeout(300_000);
+  let engine: RunningEngine;
+  let site: UcpFixture;
+
+  before(async () => {
+    await ensureGpg();
+    engine = await startEngine({ hostname: 'manager1' });
+    site = await UcpFixture.make(engine);
+    await site.install(VERSION);
+  });
+  after(async () => {
+    await site.remove();
+    await engine.stop();
+  });
+
+  it('takes the product away, and brings all of it back; also by docs/disaster-recovery.md', async () => {
+    const page = await readFile(join(repositoryRoot, 'docs', 'ucp.md'), 'utf8');
+    const section =
+      page.split(/^### /m).find((text) => text.startsWith('Restoring without Cluster Backup\n')) ??
+      '';
+    const blocks = [...section.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, block = '']) => block);
+    assert.equal(blocks.length, 2);
+    const [restore = '', uninstall = ''] = blocks;
+    const encryption = { kind: 'passphrase', passphrase: PASSPHRASE } as const;
+    const origin = { kind: 'manual' } as const;
+    const cluster = site.cluster({}, encryption);
+    const { path } = await expectStored(site.operations.backup({ cluster, origin }, testContext()));
+    const sums = await volumeChecksums(engine);
+
+    // The passphrase comes from a file, as nobody is there to type it; docker is that of the test's engine.
+    const folder = join(engine.folder, 'by-hand');
+    await mkdir(folder, { mode: 0o700 });
+    await writeFile(join(folder, 'passphrase'), PASSPHRASE);
+    await writeFile(
+      join(folder, 'gpg.conf'),
+      `batch\npinentry-mode loopback\npassphrase-file ${join(folder, 'passphrase')}\n`,
+    );
+    await writeFile(
+      join(folder, 'docker'),
+      `#!/bin/sh\nexec ${engine.cli} -H ${engine.host} "$@"\n`,
+    );
+    await chmod(join(folder, 'docker'), 0o755);
+    const env = { PATH: `${folder}:${process.env['PATH'] ?? ''}`, GNUPGHOME: folder };
+    const follow = (script: string) => run('sh', ['-e', '-c', script], { cwd: folder, env });
+    try {
+      await follow(uninstall);
+      assert.equal(await isUcpInstalled(engine), false);
+      await follow(restore.replace('prod.ucp.tar.gpg', path));
+      assert.equal(await volumeChecksums(engine), sums);
+      await followDisasterRecovery({
+        folder: join(engine.folder, 'page'),
+        cluster: { system: 'ucp', host: engine.host },
+        copies: join(engine.folder, 'copies'),
+        // The restore pings the manager, which only the engines' network reaches.
+        env: { NETWORK_PID: String(engine.node.pid) },
+        lose: () => follow(uninstall),
+        assertRestored: async () => assert.equal(await volumeChecksums(engine), sums),
+      });
+    } finally {
+      await run('gpgconf', ['--kill', 'all'], { env }).catch(() => undefined);
+    }
+    assert.ok(!(await readdir(folder)).includes('backup.tar'));
+  });
+});

@@ -1,0 +1,35 @@
+import { existsSync } from 'node:fs';
+import { ensureDebianPackage } from '../debian';
+import { type Log, noLog } from '../log';
+import { findOnPath } from '../processes';
+
+const PROGRAM_NAMES = [
+  'chromium-headless-shell',
+  'chromium',
+  'chromium-browser',
+  'google-chrome',
+  'google-chrome-stable',
+  'chrome',
+];
+const APP_PATHS = ['/Applications/Google Chrome.app/Contents/MacOS/Google Chrome'];
+
+/** Arguments that let Chromium run without a screen, as root, and without background network requests. */
+export const chromiumArguments: readonly string[] = [
+  '--no-sandbox',
+  '--disable-gpu',
+  '--disable-quic',
+  '--no-first-run',
+  '--disable-background-networking',
+  '--disable-component-update',
+  '--disable-sync',
+];
+
+/** Returns the path of Chromium or Chrome. Installs Debian's if there is none. */
+export async function ensureChromium(log: Log = noLog): Promise<string> {
+  for (const name of PROGRAM_NAMES) {
+    const found = findOnPath(name);
+    if (found !== undefined) return found;
+  }
+  const app = APP_PATHS.find((path) => existsSync(path));
+  return app ?? ensureDebianPackage('chromium', 'chromium', log);
+}

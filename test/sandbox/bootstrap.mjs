@@ -1,0 +1,10 @@
+// The entry point of `npm start`. It also works in a fresh clone.
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { installEarly } from '../programs/editor/editor.mjs';
+import { build, ensureInstalled, root } from '../install.mjs';
+
+const editor = installEarly();
+await ensureInstalled();
+await build();
+createRequire(import.meta.url)(join(root, 'out', 'src', 'sandbox', 'start.js')).tryOut(editor);

@@ -1,0 +1,156 @@
+import type { Locator, Page } from 'playwright-core';
+import { waitFor } from '../../programs/wait';
+
+/** Drives a window's quick picks, input boxes, dialogs and notifications. */
+export class Questions {
+  constructor(readonly page: Page) {}
+
+  protected quickInput(): Locator {
+    return this.page.locator('.quick-input-widget:visible');
+  }
+
+  /** An entry of a quick pick. */
+  quickPickItem(label: string | RegExp): Locator {
+    return this.quickInput().locator('.monaco-list-row').filter({ hasText: label }).first();
+  }
+
+  /** The labels of the quick pick on screen. */
+  async quickPickItems(): Promise<string[]> {
+    await this.quickPickItem(/./).waitFor();
+    return this.quickInput()
+      .locator('.quick-input-list-row:first-child .label-name')
+      .allInnerTexts();
+  }
+
+  /** Picks an entry of a quick pick. */
+  async pick(label: string | RegExp): Promise<void> {
+    const item = this.quickPickItem(label);
+    await item.waitFor();
+    const shown = await item.elementHandle();
+    const text = await item.innerText();
+    await item.click();
+    // The next question may reuse the same box and row, so wait until this one has gone.
+    const isGone = async () => !(await shown.isVisible()) || (await shown.innerText()) !== text;
+    await waitFor('the answer to be taken', async () => (await isGone()) || undefined, {
+      timeoutMs: 10_000,
+      everyMs: 20,
+    });
+  }
+
+  /** Selects entries of a multi-select quick pick, and accepts. */
+  async pickMany(labels: readonly (string | RegExp)[]): Promise<void> {
+    // Keys pressed before the list appears are lost.
+    const several = this.page.locator('.quick-input-widget.show-checkboxes:visible');
+    await several.locator('.monaco-list-row').first().waitFor();
+    for (const label of labels) await this.quickPickItem(label).click();
+    await this.page.keyboard.press('Enter');
+  }
+
+  /** Locates an input box with this text. Unlike a quick pick, it has no list. */
+  question(text: string | RegExp = ''): Locator {
+    const list = this.page.locator('.quick-input-list:visible');
+    return this.quickInput().filter({ hasNot: list, hasText: text });
+  }
+
+  /** Types into the input box and presses Enter. A box with a validation error stays open. */
+  async answer(text: string, { expect = '' }: { expect?: string | RegExp } = {}): Promise<void> {
+    const box = this.question(expect);
+    await box.locator('.quick-input-box input, .quick-input-box textarea').first().fill(text);
+    await this.page.keyboard.press('Enter');
+  }
+
+  /** Waits for a matching validation message, and returns its full text. */
+  async questionMessage(expect: string | RegExp): Promise<string> {
+    const message = this.question().locator('.quick-input-message').filter({ hasText: expect });
+    return (await message.first().innerText()).trim();
+  }
+
+  /** Types the path of a file into VS Code's own dialog, which the server's window has instead of the system's. */
+  async chooseFile(path: string): Promise<void> {
+    const choose = this.page.getByRole('button', { name: 'Choose' });
+    const dialog = this.quickInput().filter({ has: choose });
+    await dialog.waitFor();
+    // Use the keyboard and move the mouse away. Otherwise the next question shows a hover over its own entries, which
+    // can get stuck.
+    await this.page.mouse.move(680, 480);
+    const timeout = 5_000;
+    const enter = async (): Promise<void> => {
+      await dialog.getByRole('option').first().waitFor({ timeout });
+      await dialog.locator('.quick-input-box input').first().fill(path, { timeout });
+      await dialog
+        .getByRole('button', { name: 'Choose', disabled: false })
+        .press('Enter', { timeout });
+      await dialog.waitFor({ state: 'hidden', timeout });
+    };
+    // The dialog writes its start folder into the box shortly after it appears, so retry.
+    for (let attempt = 0; attempt < 12; attempt++) {
+      await enter().catch(() => undefined);
+      if (!(await dialog.isVisible())) return;
+    }
+    throw new Error(`${path} can't be chosen.`);
+  }
+
+  /** The modal dialog on screen. */
+  dialog(): Locator {
+    return this.page.locator('.monaco-dialog-box');
+  }
+
+  /** Presses a key until the expected element appears. A list gets the focus only shortly after its menu closes. */
+  async pressUntil(key: string, expected: Locator): Promise<void> {
+    const press = async () => {
+      await this.page.keyboard.press(key);
+      const isThere = expected.waitFor({ timeout: 5_000 }).then(() => true as const);
+      return isThere.catch(() => undefined);
+    };
+    await waitFor(`what ${key} brings about`, press, { timeoutMs: 60_000 });
+  }
+
+  /** Reads the modal dialog's text. */
+  async dialogText(): Promise<string> {
+    return (await this.dialog().locator('.dialog-message-container').innerText()).trim();
+  }
+
+  /** Answers the modal dialog with one of its buttons. */
+  async answerDialog(button: string | RegExp): Promise<void> {
+    const shown = await this.dialog().elementHandle();
+    await this.dialog().getByRole('button', { name: button }).click();
+    // Waits for this very element, because another dialog may open immediately.
+    await shown.waitForElementState('hidden');
+  }
+
+  /** A notification on screen. */
+  notificationToast(text: string | RegExp): Locator {
+    return this.page
+      .locator('.notifications-toasts .notification-toast')
+      .filter({ hasText: text })
+      .first();
+  }
+
+  /** Waits for a notification. */
+  async notification(text: string | RegExp, timeoutMs?: number): Promise<Locator> {
+    const found = this.notificationToast(text);
+    await found.waitFor(timeoutMs === undefined ? {} : { timeout: timeoutMs });
+    return found;
+  }
+
+  /** The texts of all notifications on screen. */
+  async notifications(): Promise<string[]> {
+    return this.page
+      .locator('.notifications-toasts .notification-list-item-message')
+      .allInnerTexts();
+  }
+
+  /** Presses a button of a notification. */
+  async answerNotification(text: string | RegExp, button: string): Promise<void> {
+    await this.notificationToast(text).getByRole('button', { name: button }).first().click();
+  }
+
+  /** Hides the notifications by pressing Escape. */
+  async hideNotifications(): Promise<void> {
+    const toasts = this.page.locator('.notifications-toasts.visible');
+    while (await toasts.isVisible()) {
+      await this.page.keyboard.press('Escape');
+      await toasts.waitFor({ state: 'hidden', timeout: 1_000 }).catch(() => undefined);
+    }
+  }
+}

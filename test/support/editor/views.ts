@@ -1,0 +1,168 @@
+import assert from 'node:assert/strict';
+import type { Locator } from 'playwright-core';
+import { waitFor } from '../../programs/wait';
+import { Questions } from './questions';
+
+/**
+ * Drives the views of the side bar. The window is tall enough for all rows, because rows out of sight are not in the
+ * DOM.
+ */
+export class Views extends Questions {
+  /** Shows the side bar's views by the title of their activity bar icon. */
+  async openView(title: string): Promise<void> {
+    const item = this.page
+      .locator('.activitybar .action-item', {
+        has: this.page.locator(`[aria-label^="${title}"]`),
+      })
+      .first();
+    await item.waitFor();
+    if (!(await item.evaluate((e) => e.classList.contains('checked')))) await item.click();
+    await this.page.locator('.part.sidebar .pane').first().waitFor();
+  }
+
+  /** Locates the welcome text of an empty view, including its buttons and links. */
+  welcome(): Locator {
+    return this.page.locator('.part.sidebar .welcome-view-content').first();
+  }
+
+  #rows(view: string): Locator {
+    return this.page.locator(`[role="tree"][aria-label="${view}"] .monaco-list-row`);
+  }
+
+  /** Waits for a row whose text contains `text` or matches it. */
+  async row(view: string, text: string | RegExp, timeoutMs?: number): Promise<Locator> {
+    const row = this.#rows(view).filter({ hasText: text }).first();
+    await row.waitFor(timeoutMs === undefined ? {} : { timeout: timeoutMs }).catch(async () => {
+      const existingRows = await this.rows(view);
+      assert.fail(`No row ${String(text)} in ${view}; there are:\n${existingRows.join('\n')}`);
+    });
+    return row;
+  }
+
+  /** Whether a row is there now. */
+  async hasRow(view: string, text: string | RegExp): Promise<boolean> {
+    return (await this.#rows(view).filter({ hasText: text }).count()) > 0;
+  }
+
+  /** The texts of all rows, from top to bottom. */
+  async rows(view: string): Promise<string[]> {
+    const rows = await this.#rows(view).evaluateAll((all) =>
+      all.map((row) => [Number(row.getAttribute('data-index')), row.textContent.trim()] as const),
+    );
+    return rows.sort(([a], [b]) => a - b).map(([, text]) => text);
+  }
+
+  /** Expands a row and waits for its children. Until they arrive, a redraw collapses the row again. */
+  async expand(view: string, text: string | RegExp): Promise<void> {
+    for (let attempt = 0; attempt < 10; attempt++) {
+      const row = await this.row(view, text);
+      const isOpen = (await row.getAttribute('aria-expanded')) === 'true';
+      // A row moves while others above it are filled, and a click may miss it.
+      if (!isOpen) await row.locator('.monaco-tl-twistie').click();
+      // A row expanded during a redraw can stay empty, so collapse it and expand it in the next attempt.
+      else if (attempt > 0) await row.locator('.monaco-tl-twistie').click();
+      const isFilled = async () => (await this.#hasChild(view, text)) || undefined;
+      const filled = waitFor(String(text), isFilled, { timeoutMs: 3_000, everyMs: 50 });
+      if (await filled.catch(() => false)) return;
+    }
+    throw new Error(`${String(text)} can't be opened in ${view}.`);
+  }
+
+  async #hasChild(view: string, text: string | RegExp): Promise<boolean> {
+    const row = this.#rows(view).filter({ hasText: text }).first();
+    const [index, level] = await row.evaluate((one) => [
+      Number(one.getAttribute('data-index')),
+      Number(one.getAttribute('aria-level')),
+    ]);
+    const next = `[data-index="${index + 1}"][aria-level="${level + 1}"]`;
+    return (await this.#rows(view).and(this.page.locator(next)).count()) > 0;
+  }
+
+  /**
+   * Right-clicks a row and picks a menu entry. If the list refreshes while the menu is open, the command runs without
+   * its row and asks for a cluster, so it is retried.
+   *
+   * @param expected an element that appears when the command has run
+   */
+  async contextMenu(
+    view: string,
+    text: string | RegExp,
+    entry: string,
+    expected: Locator,
+  ): Promise<void> {
+    await this.#retryUntilCalledWithRow(
+      entry,
+      () => this.#pickFromMenu(view, text, entry),
+      expected,
+    );
+  }
+
+  /** Clicks a row's inline icon by its title. Retries like `contextMenu`. */
+  async inlineAction(
+    view: string,
+    text: string | RegExp,
+    title: string,
+    expected: Locator,
+  ): Promise<void> {
+    const click = async (): Promise<void> => {
+      const row = await this.row(view, text);
+      await row.hover();
+      await row.locator(`.actions [aria-label^="${title}"]`).first().click();
+    };
+    await this.#retryUntilCalledWithRow(title, click, expected);
+  }
+
+  async #retryUntilCalledWithRow(
+    title: string,
+    call: () => Promise<void>,
+    expected: Locator,
+  ): Promise<void> {
+    const question = this.page.getByPlaceholder(/^Select a cluster\b/);
+    for (let attempt = 1; ; attempt++) {
+      await call();
+      // Only one of the two appears, and the expected one may be inside a webview's frame.
+      await Promise.any([expected, question].map((one) => one.first().waitFor()));
+      if (!(await question.isVisible())) return;
+      assert.ok(attempt < 5, `${title} is called without its row again and again`);
+      await this.page.keyboard.press('Escape');
+      await question.waitFor({ state: 'hidden' });
+    }
+  }
+
+  async #pickFromMenu(view: string, text: string | RegExp, entry: string): Promise<void> {
+    const item = await this.#openMenu(view, text, entry);
+    // The menu accepts clicks only shortly after it appears.
+    for (let clicks = 0; clicks < 50; clicks++) {
+      await item.click({ timeout: 5_000 }).catch(() => undefined);
+      const isTaken = await item
+        .waitFor({ state: 'hidden', timeout: 200 })
+        .then(() => true)
+        .catch(() => false);
+      if (isTaken) return;
+    }
+    throw new Error(`The menu does not take ${entry}.`);
+  }
+
+  async #openMenu(view: string, text: string | RegExp, entry: string): Promise<Locator> {
+    const item = this.page.locator('.monaco-menu .action-item').filter({ hasText: entry }).first();
+    const isOpen = () => item.waitFor({ timeout: 5_000 }).then(() => true as const);
+    await waitFor(
+      `the menu of ${String(text)}`,
+      async () => {
+        // A page that is still opening takes the focus, which closes the menu.
+        await (await this.row(view, text)).click({ button: 'right' });
+        return isOpen();
+      },
+      { timeoutMs: 60_000 },
+    );
+    return item;
+  }
+
+  /** The entries of a row's menu. */
+  async contextMenuEntries(view: string, text: string | RegExp): Promise<string[]> {
+    await this.#openMenu(view, text, '');
+    const texts = await this.page.locator('.monaco-menu [role="menuitem"]').allInnerTexts();
+    await this.page.keyboard.press('Escape');
+    return texts.map((entry) => entry.split('\n')[0]?.trim() ?? '').filter((entry) => entry !== '');
+  }
+}

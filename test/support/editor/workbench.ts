@@ -1,0 +1,254 @@
+import { mkdir, rename, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import type { FrameLocator, Page } from 'playwright-core';
+import { type ServedVSCode, serveVSCode } from '../../programs/editor/codeServer';
+import { repositoryRoot, temporaryFolder } from '../../programs/folders';
+import { freePort } from '../../programs/ports';
+import { startRelay } from '../../programs/relay';
+import { waitFor } from '../../programs/wait';
+import { sharedBrowser } from '../pages/browser';
+import { windowEnvironment } from '../machines/isolation';
+import { Views } from './views';
+
+export type Theme = 'dark' | 'light' | 'high-contrast' | 'high-contrast-light';
+
+export interface WorkbenchOptions {
+  /** Files of the workspace folder, by relative path. */
+  files?: Record<string, string | Buffer>;
+  settings?: Record<string, unknown>;
+  env?: NodeJS.ProcessEnv;
+  /** The ID of a process in whose network namespace the extension runs. Default: this machine's network. */
+  network?: number;
+}
+
+const themes: Record<Theme, readonly [name: string, kind: string]> = {
+  dark: ['Default Dark Modern', 'vs-dark'],
+  light: ['Default Light Modern', 'vs'],
+  'high-contrast': ['Default High Contrast', 'hc-black'],
+  'high-contrast-light': ['Default High Contrast Light', 'hc-light'],
+};
+
+/** Turns off needless drawing, and overlays that could cover a row to be clicked. */
+const QUIET_SETTINGS = {
+  'workbench.reduceMotion': 'on',
+  'workbench.tree.enableStickyScroll': false,
+  'editor.minimap.enabled': false,
+  'editor.cursorBlinking': 'solid',
+};
+
+/** The timeout for any action, long enough for a busy machine. */
+const TIMEOUT_MS = 90_000;
+
+/** What `npm run package` makes. */
+export const packagedExtension = join(repositoryRoot, 'cluster-backup.vsix');
+
+/** The window that is open. */
+let shown: Workbench | undefined;
+
+// Takes a screenshot when a test fails.
+if ('afterEach' in globalThis) {
+  afterEach(async function () {
+    const isWanted = process.env['CLUSTER_BACKUP_TEST_SCREENSHOTS'] === 'all';
+    const test = this.currentTest;
+    if (test === undefined || shown === undefined || !(isWanted || test.state === 'failed')) return;
+    const name = test.fullTitle().replace(/[^\p{L}\d]+/gu, '-');
+    await shown.screenshot(name);
+    if (isWanted) await shown.narrowScreenshot(`${name}-300`);
+  });
+}
+
+/** Opens a VS Code window with the packaged extension on a new folder. */
+export async function openWorkbench(options: WorkbenchOptions = {}): Promise<Workbench> {
+  const folder = await temporaryFolder('e2e');
+  const undo: (() => Promise<void>)[] = [folder.remove];
+  try {
+    const workspace = join(folder.path, 'workspace');
+    const dataDir = join(folder.path, 'server');
+    const settingsFile = join(dataDir, 'data', 'Machine', 'settings.json');
+    const settings = { ...QUIET_SETTINGS, ...options.settings };
+    const files = Object.entries(options.files ?? {}).map(
+      ([name, content]) => [join(workspace, name), content] as const,
+    );
+    await mkdir(workspace);
+    for (const [path, content] of [...files, [settingsFile, JSON.stringify(settings)] as const]) {
+      await mkdir(dirname(path), { recursive: true });
+      await writeFile(path, content);
+    }
+    const { network } = options;
+    const port = network === undefined ? undefined : await freePort();
+    const [server, browser] = await Promise.all([
+      serveVSCode({
+        dataDir,
+        extension: packagedExtension,
+        bare: true,
+        ...(network === undefined ? {} : { network }),
+        ...(port === undefined ? {} : { port }),
+        disableTrust: true,
+        env: { ...(await windowEnvironment(folder.path)), ...options.env },
+      }).then((served) => {
+        undo.push(served.stop);
+        return served;
+      }),
+      sharedBrowser(),
+    ]);
+    if (port !== undefined) {
+      const relay = await startRelay(folder.path, { port }, { network, port });
+      undo.push(relay.stop);
+    }
+    const context = await browser.newContext({ viewport: { width: 1360, height: 1600 } });
+    undo.push(() => context.close());
+    const page = await context.newPage();
+    page.setDefaultTimeout(TIMEOUT_MS);
+    await page.goto(server.folderUrl(workspace));
+    // Extension commands are available once the extension host is connected.
+    await page.locator('.statusbar [id="status.host"]').first().waitFor();
+    shown = new Workbench(page, server, folder.path, workspace, { settings, settingsFile, undo });
+    return shown;
+  } catch (error) {
+    for (const step of undo.reverse()) await step().catch(() => undefined);
+    throw error;
+  }
+}
+
+interface WorkbenchState {
+  settings: Record<string, unknown>;
+  settingsFile: string;
+  undo: (() => Promise<void>)[];
+}
+
+/** A VS Code window, driven with mouse and keyboard. */
+export class Workbench extends Views {
+  constructor(
+    page: Page,
+    readonly server: ServedVSCode,
+    /** A folder that is deleted with the window. Its `home` is the extension's home folder. */
+    readonly folder: string,
+    /** The folder that is open. */
+    readonly workspace: string,
+    private readonly inner: WorkbenchState,
+  ) {
+    super(page);
+  }
+
+  /** Closes the window, stops its server and deletes their files. */
+  async close(): Promise<void> {
+    shown = undefined;
+    for (const step of this.inner.undo.splice(0).reverse()) await step();
+  }
+
+  /** Runs a command of the palette by its full title. */
+  async runCommand(title: string): Promise<void> {
+    await this.#openPalette('F1', `>${title}`);
+    await this.quickPickItem(title).click();
+  }
+
+  /** Opens a workspace file in its default editor. */
+  async openFile(name: string): Promise<void> {
+    const found = this.quickPickItem(name);
+    // A search does not find a file that is written after it started, so retry.
+    const search = async () => {
+      await this.#openPalette('Control+p', name);
+      const isFound = await found.waitFor({ timeout: 10_000 }).then(
+        () => true,
+        () => undefined,
+      );
+      if (!isFound) await this.page.keyboard.press('Escape');
+      return isFound;
+    };
+    await waitFor(`${name} to be found`, search, { timeoutMs: TIMEOUT_MS });
+    await found.click();
+  }
+
+  /** Opens a file in the extension's editor. Retries, because a new window may not have registered that editor yet. */
+  async openBackupFile(name: string): Promise<void> {
+    const shown = this.page.locator('iframe.webview.ready:visible').first();
+    await waitFor(
+      `${name} in its own editor`,
+      async () => {
+        await this.openFile(name);
+        const isShown = await shown.waitFor({ timeout: 15_000 }).then(
+          () => true,
+          () => undefined,
+        );
+        if (!isShown) await this.runCommand('View: Close All Editors');
+        return isShown;
+      },
+      { timeoutMs: TIMEOUT_MS },
+    );
+  }
+
+  async #openPalette(key: string, text: string): Promise<void> {
+    const input = this.quickInput()
+      .locator('.quick-input-filter input, .quick-input-filter textarea')
+      .first();
+    // The key does nothing while the window is still busy with something else.
+    await waitFor(
+      `${key} to open the palette`,
+      async () => {
+        await this.page.keyboard.press(key);
+        await input.fill(text, { timeout: 3_000 });
+        return true;
+      },
+      { timeoutMs: TIMEOUT_MS },
+    );
+  }
+
+  /** The page inside the custom editor or webview that is on top. */
+  customEditorFrame(): FrameLocator {
+    return this.page
+      .locator('iframe.webview.ready:visible')
+      .last()
+      .contentFrame()
+      .locator('iframe#active-frame')
+      .contentFrame();
+  }
+
+  /** Changes settings of the running window, and waits until they take effect. */
+  async changeSettings(
+    settings: Record<string, unknown>,
+    isApplied: () => Promise<boolean>,
+  ): Promise<void> {
+    const { settings: all, settingsFile } = this.inner;
+    Object.assign(all, settings);
+    let attempt = 0;
+    await waitFor(
+      `the window to go by ${Object.keys(settings).join(', ')}`,
+      async () => {
+        // On a busy machine a window that has just opened may miss that its file changed.
+        if (attempt++ % 50 === 0) {
+          await writeFile(`${settingsFile}.new`, JSON.stringify(all));
+          await rename(`${settingsFile}.new`, settingsFile);
+        }
+        return (await isApplied()) || undefined;
+      },
+      { timeoutMs: TIMEOUT_MS },
+    );
+  }
+
+  /** Changes the color theme, and waits until it is applied. */
+  async setTheme(theme: Theme): Promise<void> {
+    const [name, kind] = themes[theme];
+    const themed = this.page.locator(`.monaco-workbench.${kind}`);
+    await this.changeSettings({ 'workbench.colorTheme': name }, () => themed.isVisible());
+  }
+
+  /** Saves a screenshot of the open page at a width of 300 px, if there is one. */
+  async narrowScreenshot(name: string): Promise<void> {
+    const frame = this.page.locator('iframe.webview.ready:visible').last();
+    if ((await frame.count()) === 0) return;
+    await frame.evaluate(({ style }) => (style.maxWidth = '300px'));
+    await frame.screenshot({
+      path: join(repositoryRoot, 'test-output', 'screenshots', `${name}.png`),
+    });
+    await frame.evaluate(({ style }) => (style.maxWidth = ''));
+  }
+
+  /** Saves a screenshot of the window in test-output/screenshots. */
+  async screenshot(name: string): Promise<string> {
+    const folder = join(repositoryRoot, 'test-output', 'screenshots');
+    await mkdir(folder, { recursive: true });
+    const path = join(folder, `${name}.png`);
+    await this.page.screenshot({ path });
+    return path;
+  }
+}

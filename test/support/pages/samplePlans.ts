@@ -1,0 +1,38 @@
+import type { PlannedChange, RestorePlan } from '../../../src/core/plan';
+
+/** Creates a planned change from its ID. */
+export function change(id: string, changes: Partial<PlannedChange> = {}): PlannedChange {
+  const [kind = '', ...rest] = id.split('/');
+  return { id, kind, name: rest.at(-1) ?? kind, action: 'create', chosen: true, ...changes };
+}
+
+/** Creates a plan with a change for each object. It is possible if a chosen change creates or updates something. */
+export function itemisedPlan(
+  changes: PlannedChange[],
+  more: Partial<RestorePlan> = {},
+): RestorePlan {
+  return {
+    cluster: 'prod',
+    system: 'swarm',
+    source: 'prod.swarm.tar',
+    content: {
+      format: 'swarm',
+      identity: {},
+      servers: [],
+      stats: [],
+      totalSize: 0,
+      counts: {},
+      facts: {},
+      contentBytes: 0,
+    },
+    current: { counts: {} },
+    comparison: [],
+    items: [],
+    changes,
+    choices: {},
+    possible: changes.some((c) => c.chosen && (c.action === 'create' || c.action === 'update')),
+    safetyBackup: true,
+    fingerprint: 'x',
+    ...more,
+  };
+}

@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { createAgentWork } from '../../../../src/app/agent/agentWork';
+import type { AgentWorkOptions } from '../../../../src/app/agent/agentWork';
+import { coreErrors } from '../../../../src/core/errors';
+import { memoryLog } from './fixtures';
+
+describe('the agent, when it starts', () => {
+  it('completes interrupted runs of each cluster, and one that fails holds up no other', async () => {
+    const resumed: string[] = [];
+    const log = memoryLog();
+    const find = (name: string) => ({
+      ...{ name, system: 'swarm', vault: '/vault', encryption: 'none', policy: {} },
+      connection: { host: 'unix:///nowhere' },
+    });
+    const work = createAgentWork({
+      configuration: {
+        clusters: () =>
+          Promise.resolve(['one', 'two', 'new'].map((name) => ({ key: name, name, policy: {} }))),
+        find: (key: string) => (key === 'new' ? undefined : find(key)),
+        vaults: () => new Map(),
+      },
+      operations: {
+        resume: ({ cluster }: { cluster: { connected: { name: string } } }) => {
+          const { name } = cluster.connected;
+          resumed.push(name);
+          return name === 'one'
+            ? Promise.reject(coreErrors.unexpected({ message: 'No answer.' }))
+            : Promise.resolve(['Resumed web.']);
+        },
+      },
+      lookup: () => Promise.resolve(undefined),
+      clock: { now: () => new Date() },
+      log,
+      listings: { probe: () => Promise.resolve() },
+    } as unknown as AgentWorkOptions);
+    await work.cleanUp(new AbortController().signal);
+    assert.deepEqual(resumed, ['one', 'two']);
+    assert.match(
+      log.lines.join('\n'),
+      /"one": an interrupted run could not be completed: No answer/,
+    );
+  });
+});

@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import type { Cli } from '../../../../src/cli/cli';
+import { runOnce } from '../../../../src/cli/agent/runOnce';
+import { configErrors } from '../../../../src/core/config/configErrors';
+import { toErrorInfo } from '../../../../src/core/errors';
+import { MockAgentWorld, failure } from '../../core/agent/mockAgent';
+import { memoryLog } from '../../app/agent/fixtures';
+
+describe('agent --once', () => {
+  let world: MockAgentWorld;
+  let cli: Pick<Cli, 'outcome' | 'context'>;
+
+  beforeEach(() => {
+    world = new MockAgentWorld('2026-11-22T09:30:00Z');
+    world.add('one');
+    world.add('two');
+    const { signal } = new AbortController();
+    cli = { outcome: { exit: 0 }, context: { signal } as Cli['context'] };
+  });
+
+  const run = async () => {
+    const log = memoryLog();
+    const told = () => Promise.resolve();
+    const ended = runOnce(
+      {
+        parts: () => ({
+          work: world.work,
+          hooks: { before: told, after: told, notice: told },
+          clock: world.clock,
+          log,
+          random: () => 0,
+        }),
+        warnOfMissingSecrets: told,
+      } as unknown as Parameters<typeof runOnce>[0],
+      cli as Cli,
+    ).catch((error: unknown) => toErrorInfo(error));
+    await world.clock.advance(5 * 60_000);
+    return { error: await ended, log: log.lines.join('\n') };
+  };
+
+  it('says that all is done where it is', async () => {
+    const { error, log } = await run();
+    assert.equal(error, undefined);
+    assert.match(log, /All due tasks are done\./);
+    assert.equal(cli.outcome.exit, 0);
+  });
+
+  it('names each cluster with something due that is not done, and why', async () => {
+    const problem = { code: 'config.invalid', message: 'It has a typo.', next: '' };
+    world.clusters.push({ key: 'x', name: 'three', policy: {}, problem, unread: true });
+    const message = 'The token of "two" is missing.';
+    world.fails.backUp.push(failure('vault.locked'), configErrors.secretMissing({ message }));
+    const { error, log } = await run();
+    assert.equal(error?.code, 'agent.runsFailed');
+    assert.match(error.message, /"one" was skipped: It is vault\.locked/);
+    assert.match(error.message, /"two" failed: The token of "two" is missing/);
+    assert.match(error.message, /"three".* It has a typo/);
+    assert.doesNotMatch(log, /All due tasks/);
+  });
+
+  it('ends with 4 where the worst is an incomplete backup', async () => {
+    const backups = world.work.backups.bind(world.work);
+    world.work.backups = async (cluster) =>
+      (await backups(cluster)).map((backup) => ({ ...backup, incomplete: ['volume:data'] }));
+    const { error, log } = await run();
+    assert.equal(error, undefined);
+    assert.equal(cli.outcome.exit, 4);
+    assert.match(log, /^warn .*incomplete\. Missing: volume:data\./m);
+    assert.doesNotMatch(log, /All due tasks/);
+    cli.outcome.exit = 0;
+    world.clusters.splice(1);
+    world.backups.set('one', []);
+    world.fails.backUp.push(failure('test.broken'));
+    assert.equal((await run()).error?.code, 'agent.runsFailed');
+    assert.equal(cli.outcome.exit, 0, 'a failure is worse');
+  });
+});

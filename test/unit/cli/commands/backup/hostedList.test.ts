@@ -1,0 +1,538 @@
+import assert from 'node:assert/strict';
+import { coreErrors } from '../../../../../src/core/errors';
+import type { HostedBackup } from '../../../../../src/core/model';
+import type { HostedRestorePlan, PlanLine, RemovePlan } from '../../../../../src/core/plan';
+import type { BackupPlan } from '../../../../../src/core/ports';
+import type { Cli } from '../../../../../src/cli/cli';
+import { listAllHostedBackups } from '../../../../../src/cli/lookup/hostedBackups';
+import { formatProgressLine } from '../../../../../src/cli/terminal/terminalProgress';
+import { paramsOfCall, backup as stored, cluster, ID, platform, run } from '../../mocks';
+import type { CliScenario } from '../../mocks';
+
+const ready: HostedBackup = {
+  id: 'aaaaaa1111',
+  name: 'nightly',
+  group: 'main',
+  state: 'ready',
+  stateText: 'CREATED',
+  parts: [
+    { name: 'marathon', state: 'failed', stateText: 'STATUS_ERROR', error: 'no room' },
+    { name: 'zookeeper', state: 'ready', stateText: 'STATUS_READY' },
+  ],
+  restores: [
+    {
+      state: 'restoring',
+      stateText: 'STATUS_RESTORING',
+      at: '2026-11-21T11:00:00.000Z',
+      parts: [{ name: 'marathon', state: 'unknown', stateText: 'STATUS_ODD' }],
+    },
+  ],
+  automated: false,
+  restore: true,
+  created: '2026-11-20T12:00:00.000Z',
+  bytes: 1_500_000,
+  facts: [['Commit', 'abc']],
+};
+const twin: HostedBackup = {
+  id: 'aaaaaa2222',
+  name: 'nightly',
+  group: 'feature/x',
+  state: 'unknown',
+  stateText: 'STATUS_ODD',
+  automated: true,
+  restore: 'The platform does not allow it.',
+  facts: [],
+};
+
+const warning: PlanLine = { severity: 'warning', code: 'p.old', title: 'It is old' };
+const question: PlanLine = {
+  severity: 'info',
+  code: 'p.target',
+  title: 'It goes where it came from',
+  questions: [{ answer: 'target', title: 'Another environment', value: 'stage' }],
+};
+
+function restorePlan(more: Partial<HostedRestorePlan> = {}): HostedRestorePlan {
+  return {
+    cluster: 'prod',
+    system: 'platform',
+    source: 'nightly',
+    backup: ready,
+    items: [question, warning],
+    choices: {},
+    possible: true,
+    safetyBackup: true,
+    fingerprint: 'f',
+    ...more,
+  };
+}
+
+interface MockResponses {
+  listing?: { backups: HostedBackup[]; warnings: string[] };
+  plan?: HostedRestorePlan;
+  removal?: RemovePlan<HostedBackup>;
+  backupPlan?: BackupPlan;
+}
+
+function world(
+  { listing, plan = restorePlan(), removal, backupPlan = { items: [] } }: MockResponses = {},
+  more: Partial<CliScenario> = {},
+): CliScenario {
+  return {
+    config: { clusters: [cluster({ system: 'platform' })] },
+    operations: {
+      listHosted: () => Promise.resolve(listing ?? { backups: [ready, twin], warnings: [] }),
+      planRestore: () => Promise.resolve(plan),
+      restore: () =>
+        Promise.resolve({ checks: [], hosted: { ...ready, parts: [] }, safetyBackup: 'S1' }),
+      planHostedRemove: () => Promise.resolve(removal ?? { backup: ready, items: [warning] }),
+      remove: () => Promise.resolve(),
+      planBackup: () => Promise.resolve(backupPlan),
+      backup: ({ mode }) =>
+        Promise.resolve(mode === 'export' ? { backup: stored() } : { hosted: ready }),
+    },
+    ...more,
+  };
+}
+
+const outline = ({ calls }: { calls: { name: string }[] }) =>
+  calls.map(({ name }) => name).filter((name) => name !== 'readConfig');
+
+describe('hosted list and show on the command line', () => {
+  it('lists groups, components, restores and what may be restored, and why not', async () => {
+    const { out, err, code } = await run(['hosted', 'list', 'prod'], world());
+    assert.equal(code, 0, err);
+    const [head, first, second] = out.split('\n');
+    assert.match(
+      head ?? '',
+      /^ENVIRONMENT +ID +NAME +STATE +COMPONENTS +RESTORES +ORIGIN +CREATED +AGE +SIZE +RESTORABLE$/,
+    );
+    assert.match(
+      first ?? '',
+      /^main +aaaaaa1111 +nightly +ready +marathon: FAILED, zookeeper: ready +being restored +manual .* 1\.50 MB +yes$/,
+    );
+    assert.match(
+      second ?? '',
+      /^feature\/x +aaaaaa2222 +nightly +STATUS_ODD +- +- +automated +- +- +- +no$/,
+    );
+    assert.match(err, /marathon of nightly failed: no room/);
+  });
+
+  it('keeps those of a group, a label, a state; all columns with --wide', async () => {
+    const ids = async (...flags: string[]) =>
+      (await run(['hosted', 'list', 'prod', '-q', ...flags], world())).out;
+    assert.equal(await ids('--group', 'main'), 'aaaaaa1111\n');
+    assert.equal(await ids('--state', 'unknown'), 'aaaaaa2222\n');
+    assert.equal(await ids('--label', 'night'), 'aaaaaa1111\naaaaaa2222\n');
+    assert.equal(await ids('--label', 'ight'), '');
+    const none = await run(['hosted', 'list', 'prod', '--label', 'x'], world());
+    assert.match(none.err, /None of the 2 backups/);
+    const wide = await run(['hosted', 'list', 'prod', '--wide'], world());
+    assert.match(wide.out, /COMMIT\n.* abc\n.* -\n/);
+    const json = await run(['hosted', 'list', 'prod', '--group', 'main', '--json'], world());
+    assert.deepEqual(JSON.parse(json.out), { cluster: 'prod', hosted: [ready], warnings: [] });
+    const state = await run(['hosted', 'list', 'prod', '--state', 'odd'], world());
+    assert.equal(state.code, 2);
+  });
+
+  it('warns of what could not be asked', async () => {
+    const listing = { backups: [ready], warnings: ['stage was not reached.'] };
+    const { out, err, code } = await run(['hosted', 'list', 'prod'], world({ listing }));
+    assert.equal(code, 0);
+    assert.match(err, /Warning: stage was not reached\./);
+    assert.match(out, /aaaaaa1111/);
+  });
+
+  it('refuses a group where there are none', async () => {
+    const outcome = await run(['hosted', 'list', 'prod', '--group', 'x'], {
+      ...world(),
+      config: { clusters: [cluster({ system: 'keeping' })] },
+    });
+    assert.equal(outcome.code, 2);
+    assert.deepEqual(outline(outcome), []);
+  });
+
+  it('shows all of one', async () => {
+    const { out, code } = await run(['hosted', 'show', 'prod', 'aaaaaa1'], world());
+    assert.equal(code, 0);
+    for (const line of [
+      /^ID +aaaaaa1111$/m,
+      /^Environment +main$/m,
+      /^State +ready \(CREATED\)$/m,
+      /^Origin +manual$/m,
+      /^Size +1\.50 MB \(1500000 bytes\)$/m,
+      /^Covers +One environment\.$/m,
+      /^Commit +abc$/m,
+      /^marathon +failed \(STATUS_ERROR\); no room$/m,
+      /^Restore 1: being restored \(STATUS_RESTORING\)\n +Time +2026-11-21 11:00:00Z \(1 hour ago\)$/m,
+      /^ +marathon +STATUS_ODD$/m,
+    ]) {
+      assert.match(out, line);
+    }
+    const json = await run(['hosted', 'show', 'prod', 'aaaaaa1111', '--json'], world());
+    assert.deepEqual(JSON.parse(json.out), { cluster: 'prod', hosted: ready });
+  });
+
+  it('finds one by its group, and refuses what names several', async () => {
+    const found = async (...argv: string[]) => {
+      const outcome = await run(['hosted', 'show', 'prod', '--json', ...argv], world());
+      return outcome.code === 0
+        ? (JSON.parse(outcome.out) as { hosted: HostedBackup }).hosted.id
+        : outcome.err;
+    };
+    assert.equal(await found('feature/x/nightly'), twin.id);
+    assert.equal(await found('feature/x/aaaaaa'), twin.id);
+    assert.equal(await found('nightly', '--group', 'main'), ready.id);
+    assert.equal(await found('aaaaaa', '--group', 'feature/x'), twin.id);
+    assert.match(await found('nightly'), /several.*main\/aaaaaa1111, feature\/x\/aaaaaa2222/);
+    assert.match(await found('aaaaa', '--group', 'main'), /no backup \\"aaaaa\\" in main/);
+    assert.match(await found('main/aaaaaa2222'), /core\.unknownBackup/);
+  });
+
+  it('takes nothing but a whole id while some could not be listed', async () => {
+    const listing = { backups: [ready], warnings: ['stage was not reached.'] };
+    const short = await run(['hosted', 'show', 'prod', 'aaaaaa'], world({ listing }));
+    assert.equal(short.code, 2);
+    assert.match(short.err, /stage was not reached.*\nNext: .*: aaaaaa1111/);
+    const whole = await run(['hosted', 'show', 'prod', ready.id], world({ listing }));
+    assert.equal(whole.code, 0);
+    const none = await run(['hosted', 'show', 'prod', 'bbbbbb'], world({ listing }));
+    assert.match(none.err, /Some backups could not be listed: stage/);
+  });
+});
+
+describe('hosted restore on the command line', () => {
+  const argv = ['hosted', 'restore', 'prod', 'main/nightly'];
+
+  it('prints the plan, and with --dry-run stops there', async () => {
+    const outcome = await run([...argv, '--dry-run'], world());
+    assert.equal(outcome.code, 0, outcome.err);
+    assert.equal(
+      outcome.out,
+      `Restore plan: prod
+
+Backup   nightly, on the platform
+ID       aaaaaa1111
+Group    main
+State    ready (CREATED)
+Created  2026-11-20 12:00:00Z (1 day ago)
+Size     1.50 MB (1500000 bytes)
+Origin   manual
+
+WARNING: It is old [p.old]
+note: It goes where it came from [p.target]
+  Another environment: --answer target=stage
+The platform makes a safety backup first.
+
+Possible, with 1 warning
+  Read the warning before you go on.
+`,
+    );
+    assert.deepEqual(outline(outcome), ['listHosted', 'planRestore']);
+  });
+
+  it('restores what was planned, once the name of the cluster was typed', async () => {
+    const outcome = await run(argv, world({}, { typed: 'prod' }));
+    assert.equal(outcome.code, 0, outcome.err);
+    const { plan } = paramsOfCall(outcome, 'restore') as { plan: unknown };
+    assert.deepEqual(plan, restorePlan());
+    assert.match(outcome.out, /Restored "prod" from nightly\.\n.* backup S1/);
+    const wrong = await run(argv, world({}, { typed: 'nightly' }));
+    assert.equal(wrong.code, 130);
+    assert.equal(paramsOfCall(wrong, 'restore'), undefined);
+  });
+
+  it('names what is lost in the last question', async () => {
+    const lost: PlanLine = { ...warning, title: 'Newer tasks are killed', destructive: true };
+    const plan = restorePlan({ items: [lost, warning] });
+    const outcome = await run(argv, world({ plan }, { typed: 'prod' }));
+    assert.match(
+      outcome.err,
+      /Newer tasks are killed\. Restore nightly on the platform of cluster "prod"/,
+    );
+  });
+
+  it('asks nobody who is not there, before anything is read', async () => {
+    const outcome = await run(argv, world());
+    assert.equal(outcome.code, 2);
+    assert.match(outcome.err, /cli\.confirmationNeeded/);
+    assert.deepEqual(outline(outcome), []);
+    const json = await run([...argv, '--yes', '--json'], world());
+    assert.equal(json.code, 0, json.err);
+    assert.deepEqual(JSON.parse(json.out), {
+      plan: restorePlan(),
+      restored: true,
+      checks: [],
+      hosted: { ...ready, parts: [] },
+      safetyBackup: 'S1',
+    });
+  });
+
+  it('hands answers, accepted codes and the wish for no safety backup to the plan', async () => {
+    const flags = ['--answer', 'target=stage', '--no-safety-backup', '--yes'];
+    const plan = restorePlan({ safetyBackup: false });
+    const outcome = await run([...argv, ...flags], world({ plan }));
+    assert.equal(outcome.code, 0, outcome.err);
+    const sent = paramsOfCall(outcome, 'planRestore') as Record<string, unknown>;
+    assert.deepEqual(sent.source, { kind: 'hosted', id: ready.id, group: 'main' });
+    assert.deepEqual(sent.choices, { answers: { target: 'stage' } });
+    assert.equal(sent.safetyBackup, false);
+    assert.match(outcome.out, /WARNING: No safety backup/);
+  });
+
+  it('refuses answers that nobody asked for', async () => {
+    for (const flags of [
+      ['--answer', 'traget=stage'],
+      ['--accept', 'p.old'],
+    ]) {
+      const outcome = await run([...argv, ...flags, '--yes'], world());
+      assert.equal(outcome.code, 2);
+      assert.match(outcome.err, /does not ask for --(answer traget|accept p\.old)/);
+      assert.equal(paramsOfCall(outcome, 'restore'), undefined);
+    }
+  });
+
+  it('asks a person for what stands in the way, and plans anew with the answer', async () => {
+    const target = {
+      answer: 'target',
+      title: 'Where to',
+      options: [{ value: 'stage', label: '' }],
+    };
+    const open: PlanLine = {
+      severity: 'blocker',
+      code: 'p.gone',
+      title: 'main is gone',
+      questions: [target],
+    };
+    const told = world({}, { typed: 'stage\nprod' });
+    told.operations = {
+      ...told.operations,
+      planRestore: ({ choices }) =>
+        Promise.resolve(
+          choices?.answers?.['target'] === 'stage'
+            ? restorePlan({ choices })
+            : restorePlan({ items: [open], possible: false }),
+        ),
+    };
+    const outcome = await run(argv, told);
+    assert.equal(outcome.code, 0, outcome.err);
+    assert.match(outcome.err, /main is gone.*Where to \(e\.g\. stage\).*: /s);
+    const { plan } = paramsOfCall(outcome, 'restore') as { plan: HostedRestorePlan };
+    assert.deepEqual(plan.choices.answers, { target: 'stage' });
+    const left = await run(argv, { ...told, typed: '' });
+    assert.equal(left.code, 3, left.err);
+  });
+
+  it('refuses a blocked plan with 3, whatever was said', async () => {
+    const blocker: PlanLine = { severity: 'blocker', code: 'p.no', title: 'No', detail: 'Wait.' };
+    const plan = restorePlan({ items: [blocker], possible: false, noSafetyBackup: 'It is off.' });
+    for (const flag of ['--dry-run', '--yes']) {
+      const outcome = await run([...argv, flag, '--json'], world({ plan }));
+      assert.equal(outcome.code, 3);
+      assert.match(outcome.err, /core\.notRestorable.*Wait\./);
+      assert.deepEqual(JSON.parse(outcome.out), { plan, restored: false });
+      assert.equal(paramsOfCall(outcome, 'restore'), undefined);
+    }
+    const possible = restorePlan({ safetyBackup: false, noSafetyBackup: 'It is off.' });
+    const outcome = await run([...argv, '--dry-run'], world({ plan: possible }));
+    assert.match(outcome.out, /No safety backup: It is off\./);
+  });
+
+  it('says what else can be done where the platform restores nothing', async () => {
+    const outcome = await run(['hosted', 'restore', 'prod', ready.id, '--yes'], {
+      ...world(),
+      config: { clusters: [cluster({ system: 'keeping' })] },
+    });
+    assert.equal(outcome.code, 2);
+    assert.match(outcome.err, /core\.unsupported\]\nNext: .*hosted download prod/);
+  });
+});
+
+describe('hosted delete on the command line', () => {
+  const argv = ['hosted', 'delete', 'prod', ready.id];
+
+  it('says what is deleted, and with --dry-run stops there', async () => {
+    const outcome = await run([...argv, '--dry-run'], world());
+    assert.equal(outcome.code, 0, outcome.err);
+    assert.match(outcome.out, /^Plan: delete a backup .*"prod"/);
+    assert.match(outcome.out, /ID +aaaaaa1111[\s\S]*WARNING: It is old \[p\.old\]/);
+    assert.equal(paramsOfCall(outcome, 'remove'), undefined);
+  });
+
+  it('deletes it once the end of its id was typed', async () => {
+    const outcome = await run(argv, world({}, { typed: 'aa1111' }));
+    assert.equal(outcome.code, 0, outcome.err);
+    const { plans } = paramsOfCall(outcome, 'remove') as { plans: RemovePlan[] };
+    assert.deepEqual(plans, [{ backup: ready, items: [warning] }]);
+    assert.match(outcome.out, /Deleted aaaaaa1111 \(nightly\)\./);
+    const wrong = await run(argv, world({}, { typed: 'prod' }));
+    assert.equal(wrong.code, 130);
+    assert.equal(paramsOfCall(wrong, 'remove'), undefined);
+    const mute = await run(argv, world());
+    assert.equal(mute.code, 2);
+    assert.deepEqual(outline(mute), []);
+  });
+
+  it('refuses with 3 what the plan forbids', async () => {
+    const blocker: PlanLine = { severity: 'blocker', code: 'p.busy', title: 'It is being made' };
+    const removal = { backup: ready, items: [blocker] };
+    const outcome = await run([...argv, '--yes', '--json'], world({ removal }));
+    assert.equal(outcome.code, 3);
+    assert.match(outcome.err, /core\.notRemovable.*It is being made/);
+    assert.deepEqual(JSON.parse(outcome.out), { plan: removal, deleted: false });
+    assert.equal(paramsOfCall(outcome, 'remove'), undefined);
+  });
+});
+
+describe('create on a platform that keeps its backups', () => {
+  it('makes one there by default, with where and what was answered', async () => {
+    const backupPlan = { items: [question] };
+    const argv = ['create', 'prod', '--on', 'stage', '--answer', 'target=stage'];
+    const outcome = await run(argv, world({ backupPlan }));
+    assert.equal(outcome.code, 0, outcome.err);
+    const { on, answers } = paramsOfCall(outcome, 'backup') as Record<string, unknown>;
+    assert.deepEqual({ on, answers }, { on: 'stage', answers: { target: 'stage' } });
+    const plan = paramsOfCall(outcome, 'planBackup') as Record<string, unknown>;
+    assert.deepEqual(plan.answers, { target: 'stage' });
+    assert.match(outcome.err, /--answer target=stage/);
+    assert.match(outcome.err, /Covers: One environment\.\n.* on the platform, not in the vault\./);
+    assert.match(outcome.out, /^Backed up "prod": aaaaaa1111, ready, main, 1\.50 MB\n/);
+  });
+
+  it('refuses answers that nobody asked for', async () => {
+    for (const system of ['platform', 'keeping']) {
+      const outcome = await run(['create', 'prod', '--answer', 'a=b'], {
+        ...world(),
+        config: { clusters: [cluster({ system })] },
+      });
+      assert.equal(outcome.code, 2);
+      assert.match(outcome.err, /backup does not ask for --answer a/);
+      assert.equal(paramsOfCall(outcome, 'backup'), undefined);
+    }
+  });
+
+  it('asks first where it takes an older one away', async () => {
+    const lost = { ...warning, title: 'nightly of 20 November goes', destructive: true };
+    const told = { backupPlan: { items: [lost] } };
+    const mute = await run(['create', 'prod'], world(told));
+    assert.equal(mute.code, 2);
+    assert.match(mute.err, /nightly of 20 November goes.*cli\.confirmationNeeded/s);
+    assert.equal(paramsOfCall(mute, 'backup'), undefined);
+    const no = await run(['create', 'prod'], world(told, { typed: 'no' }));
+    assert.equal(no.code, 130);
+    assert.equal(paramsOfCall(no, 'backup'), undefined);
+    const yes = await run(['create', 'prod'], world(told, { typed: 'prod' }));
+    assert.equal(yes.code, 0, yes.err);
+    assert.equal((await run(['create', 'prod', '--yes'], world(told))).code, 0);
+    assert.equal((await run(['create', 'prod', '--dry-run'], world(told))).code, 0);
+  });
+
+  it('takes --on only in modes that can be placed', async () => {
+    const outcome = await run(['create', 'prod', '--mode', 'export', '--on', 'x'], {
+      ...world(),
+      config: { clusters: [cluster({ system: 'exporting' })] },
+    });
+    assert.equal(outcome.code, 2);
+    assert.match(outcome.err, /in mode "export"/);
+  });
+
+  it('makes an export where that was asked for', async () => {
+    const outcome = await run(['create', 'prod', '--mode', 'export'], {
+      ...world(),
+      config: { clusters: [cluster({ system: 'exporting' })] },
+    });
+    assert.equal(outcome.code, 0, outcome.err);
+    assert.match(outcome.out, /^Exported "prod": /);
+  });
+});
+
+describe('backups that a platform keeps, beside those of the vault', () => {
+  const both = (told?: MockResponses) => ({
+    ...world(told, { backups: [stored()] }),
+    config: { clusters: [cluster({ system: 'exporting' })] },
+  });
+
+  it('are listed below them, and have a member of their own for machines', async () => {
+    const { out, err, code } = await run(['list', 'prod'], both());
+    assert.equal(code, 0, err);
+    assert.match(out, /^ID .*\n01M.*\n\nBackups of "prod", over there:\nID .*\naaaaaa1111 /s);
+    const json = await run(['list', '--json'], both());
+    const { backups, hosted } = JSON.parse(json.out) as Record<string, unknown[]>;
+    assert.equal(backups?.length, 1);
+    assert.deepEqual(hosted, [{ cluster: 'prod', backups: [ready, twin], warnings: [] }]);
+    const quiet = await run(['list', '-q'], both());
+    assert.equal(quiet.out, `${ID}\n`);
+    assert.equal(paramsOfCall(quiet, 'listHosted'), undefined);
+  });
+
+  it('cost the list nothing where they can’t be had', async () => {
+    const world = both();
+    const failure = coreErrors.unexpected({ message: 'No route.' });
+    world.operations = { ...world.operations, listHosted: () => Promise.reject(failure) };
+    const { out, err, code } = await run(['list'], world);
+    assert.equal(code, 0);
+    assert.match(out, /^ID .*\n01M/);
+    assert.match(err, /Not listed: backups of "prod", over there\. No route\./);
+    const json = await run(['list', '--json'], world);
+    assert.match(json.out, /"error": \{\s*"code": "core.unexpected"/);
+  });
+
+  it('are not waited for for long', async () => {
+    const waiting = new Promise<never>(() => undefined);
+    const cli = {
+      configuration: () => Promise.resolve({ clusters: [cluster({ system: 'platform' })] }),
+      services: { systems: () => Promise.resolve([platform]) },
+      operations: () => Promise.resolve({ listHosted: () => waiting }),
+      context: { signal: new AbortController().signal },
+      terminal: { env: {} },
+    } as unknown as Cli;
+    const [list] = await listAllHostedBackups(cli, undefined, 5);
+    assert.match(list?.error?.message ?? '', /platform of "prod"/);
+  });
+
+  it('are shown, restored and deleted by the same commands', async () => {
+    const shown = await run(['show', 'aaaaaa1'], world());
+    assert.equal(shown.code, 0, shown.err);
+    assert.match(shown.out, /^ID +aaaaaa1111$/m);
+    const restored = await run(['restore', ready.id, '--to', 'prod', '--yes'], world());
+    assert.equal(restored.code, 0, restored.err);
+    assert.match(restored.out, /Restored "prod" from nightly\./);
+    const deleted = await run(['delete', ready.id, '--yes'], world());
+    assert.equal(deleted.code, 0, deleted.err);
+    assert.match(deleted.out, /Deleted aaaaaa1111/);
+    assert.equal((await run(['delete', 'aaaaaa', '--yes'], world())).code, 2);
+  });
+
+  it('are no file: what needs one says where to look', async () => {
+    for (const argv of [
+      ['verify', ready.id],
+      ['export', ready.id, '.'],
+    ]) {
+      const outcome = await run(argv, world());
+      assert.equal(outcome.code, 2);
+      assert.match(outcome.err, /hosted list prod/);
+    }
+  });
+
+  it('take no option that is about a vault’s', async () => {
+    const argv = ['restore', ready.id, '--to', 'prod', '--yes', '--only', 'stack:web'];
+    const outcome = await run(argv, world());
+    assert.equal(outcome.code, 2);
+    assert.match(outcome.err, /--only has no effect/);
+    assert.deepEqual(outline(outcome), []);
+  });
+
+  it('say nothing of it where no cluster is of such a system', async () => {
+    const outcome = await run(['verify', 'zzzzzz'], {});
+    assert.doesNotMatch(outcome.err, /hosted list/);
+  });
+});
+
+describe('a share of a whole on a terminal', () => {
+  it('is told in percent alone', () => {
+    const update = { phase: 'Restoring', done: 35, unit: 'percent' as const };
+    const line = 'Restoring  [#######.............]   35%';
+    assert.equal(formatProgressLine(update, 2), line);
+    assert.equal(formatProgressLine({ ...update, total: 100 }, 2), line);
+  });
+});

@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import { backup, cluster, ID, run } from '../../mocks';
+
+describe('doctor, on the newest backup', () => {
+  it('names what was read live, and counts the backup as complete', async () => {
+    const old = backup({ created: '2026-01-01T00:00:00.000Z', readLive: ['volume/old'] });
+    const newest = backup({ created: '2026-01-02T00:00:00.000Z', readLive: ['volume/node1/data'] });
+    const { out } = await run(['doctor'], { backups: [old, newest] });
+    const [line = ''] = out.split('\n').filter((one) => one.includes('prod, backups'));
+    assert.match(line, /Read while containers were running.*: volume\/node1\/data\.$/);
+    assert.doesNotMatch(line, /^BAD/);
+  });
+});
+
+describe('doctor, on whether a cluster could be restored today', () => {
+  const now = '2026-01-02T00:00:00.000Z';
+  const damaged = { at: now, by: '1', result: 'damaged' as const };
+  const lineOf = (out: string, what: string) =>
+    out.split('\n').find((one) => one.includes(`prod, ${what}`)) ?? '';
+
+  it('reports that no backup is complete and intact', async () => {
+    const part = backup({ scope: { only: [{ kind: 'service', name: 'web' }] } });
+    const { out, code } = await run(['doctor'], {
+      backups: [backup({ verification: damaged }), part],
+    });
+    assert.match(lineOf(out, 'backups'), /^BAD .*None of the 2 backups is complete and intact/);
+    assert.equal(code, 1);
+  });
+
+  it('reports newer backups that can not be used', async () => {
+    const good = backup({ created: '2026-01-01T00:00:00.000Z' });
+    const { out } = await run(['doctor'], {
+      backups: [backup({ created: now, verification: damaged }), good],
+    });
+    assert.match(lineOf(out, 'backups'), /1 newer one can't be used/);
+  });
+
+  it('reports a passphrase that opens no backup', async () => {
+    const { out } = await run(['doctor'], {
+      config: { clusters: [cluster({ encryption: { passphrase: { secret: 'pw' } } })] },
+      env: { CLUSTER_BACKUP_SECRET_PW: 'mistyped' },
+      backups: [backup()],
+      operations: {
+        tryPassphrases: () =>
+          Promise.resolve([{ id: ID, file: 'a.gpg', created: now, opens: 'neither' }]),
+      },
+    });
+    assert.match(lineOf(out, 'encryption'), /^BAD .*does not open the newest encrypted backup/);
+  });
+
+  it('says how long the last rehearsal took, or why it failed', async () => {
+    const drill = { at: now, by: '1', result: 'ok' as const, seconds: 12 };
+    const done = await run(['doctor'], { backups: [backup({ drill })] });
+    assert.match(lineOf(done.out, 'rehearsal'), /^ok .*succeeded .* and took 12 s/);
+    const broken = { ...drill, result: 'damaged' as const, message: 'A key is missing.' };
+    const failed = await run(['doctor'], { backups: [backup({ drill: broken })] });
+    assert.match(lineOf(failed.out, 'rehearsal'), /^BAD .*failed .*A key is missing/);
+  });
+});
+
+describe('doctor, on the cluster', () => {
+  const status = (health: 'healthy' | 'noLeader') => () =>
+    Promise.resolve({ health, servers: [], warnings: [] });
+
+  it('suggests recover if there is no leader', async () => {
+    const config = { clusters: [cluster({ system: 'parted' })] };
+    const { out } = await run(['doctor'], { config, operations: { status: status('noLeader') } });
+    assert.match(out, /^BAD .*connection.*\n.*"cluster-backup recover prod"/m);
+  });
+
+  it('reports a platform without backups', async () => {
+    const config = { clusters: [cluster({ system: 'platform' })] };
+    const operations = { status: status('healthy'), policyBackups: () => Promise.resolve([]) };
+    assert.match((await run(['doctor'], { config, operations })).out, /^BAD .*no usable backup/m);
+  });
+});

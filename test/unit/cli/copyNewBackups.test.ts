@@ -1,0 +1,93 @@
+import assert from 'node:assert/strict';
+import type { Operations } from '../../../src/app/operations';
+import { coreErrors, toErrorInfo } from '../../../src/core/errors';
+import type { Activity } from '../../../src/core/operations/activity';
+import { copyErrors } from '../../../src/vault/copies/errors';
+import { backup, cluster, ID, NOW, run } from './mocks';
+import type { CliScenario } from './mocks';
+
+const DISK = '/mnt/usb';
+const BUCKET = 's3://box?region=eu-1';
+const copies = [{ to: BUCKET }, { to: DISK }];
+
+type Copy = Operations['copyBackups'];
+
+/** Clusters with two copy locations. `toBucket` performs the copy to the bucket. */
+function world(toBucket: Copy, names = ['prod'], changes: CliScenario = {}): CliScenario {
+  const made = (name: string) => backup({ cluster: name, copies: [{ at: DISK, made: '' }] });
+  return {
+    config: { clusters: names.map((name) => cluster({ name, policy: { copies } })) },
+    backups: names.map(made),
+    operations: {
+      backup: ({ cluster: { connected } }) => Promise.resolve({ backup: made(connected.name) }),
+      copyBackups: (p, c) => {
+        const [{ to } = { to: '' }] = p.targets;
+        if (to === BUCKET) return toBucket(p, c);
+        return Promise.resolve([{ to, copied: [ID], removed: [] }]);
+      },
+    },
+    ...changes,
+  };
+}
+
+const silent = toErrorInfo(copyErrors.unreachable({ message: 'It did not respond.' }));
+const refused: Copy = () =>
+  Promise.resolve([{ to: BUCKET, copied: [], removed: [], error: silent }]);
+
+describe('copies of a new backup', () => {
+  it('are made after the backup was reported, and each location is reported by itself', async () => {
+    const { code, out, err } = await run(['create', 'prod'], world(refused));
+    assert.equal(code, 0);
+    assert.match(out, /^Backed up "prod"/);
+    assert.match(err, /The backup of "prod" was copied to \/mnt\/usb\./);
+    assert.match(
+      err,
+      /was not copied to s3:\/\/box\. It did not respond\. To try again, run "cluster-backup copy prod"\./,
+    );
+  });
+
+  it('are left to the agent where one works for the cluster', async () => {
+    const activity = { cluster: 'prod', scheduled: true, started: NOW.toISOString() } as Activity;
+    const of = async (by: string) =>
+      run(['create', 'prod'], world(refused, ['prod'], { activities: [{ ...activity, by }] }));
+    assert.match((await of('here:1 (agent)')).err, /The agent will try again\. To try again now, /);
+    assert.doesNotMatch((await of('here:1 (command line)')).err, /agent/);
+  });
+
+  it('are told of where they are cancelled: the backup is kept, and so are the copies that are done', async () => {
+    const stop = new AbortController();
+    const hangs: Copy = (_, { signal }) =>
+      new Promise((_resolve, reject) => {
+        signal.addEventListener('abort', () => reject(coreErrors.cancelled({ message: '' })));
+        setImmediate(() => stop.abort());
+      });
+    const { signal } = stop;
+    const { code, out, err } = await run(
+      ['create', 'prod', '--json'],
+      world(hangs, ['prod'], { signal }),
+    );
+    assert.equal(code, 130);
+    assert.ok('backup' in (JSON.parse(out) as object));
+    const told = JSON.parse(err) as { code: string; message: string; next: string };
+    assert.equal(told.code, 'core.cancelled');
+    assert.equal(
+      told.message,
+      `Cancelled. The backup ${ID} of "prod" is kept in the vault. It was copied to /mnt/usb, but not to s3://box.`,
+    );
+    assert.equal(told.next, 'To continue copying, run "cluster-backup copy prod".');
+  });
+
+  it('begin after all backups, and a location that does not respond is asked once', async () => {
+    const { code, out, calls, err } = await run(
+      ['create', '--all', '--json'],
+      world(refused, ['prod', 'test']),
+    );
+    assert.equal(code, 0, err);
+    assert.equal((JSON.parse(out) as { results: object[] }).results.length, 2);
+    const names = calls
+      .map(({ name }) => name)
+      .filter((name) => /^(backup|copyBackups)$/.test(name));
+    assert.deepEqual(names, ['backup', 'backup', 'copyBackups', 'copyBackups', 'copyBackups']);
+    assert.equal(err.match(/was not copied to s3:\/\/box/g)?.length, 2);
+  });
+});

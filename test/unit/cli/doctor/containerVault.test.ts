@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { backup, cluster, run } from '../mocks';
+
+describe('a vault that nobody has chosen', function () {
+  if (process.platform !== 'linux') return;
+  const operations = { backup: () => Promise.resolve({ backup: backup() }) };
+  const env = { REMOTE_CONTAINERS: 'true' };
+  const deleted = /vault \/vault is in this container, and is deleted .* Set "vault" in \/home\/me/;
+
+  it('is told of in a container, which is deleted with it', async () => {
+    const config = { clusters: [cluster({ isDefaultVault: true })] };
+    for (const command of [['create', 'prod'], ['doctor']]) {
+      const world = { config, operations, backups: [backup()] };
+      const { out, err } = await run(command, { ...world, env });
+      assert.match((out + err).replace(/\s+(Next: )?/g, ' '), deleted);
+      const elsewhere = await run(command, world);
+      assert.doesNotMatch(elsewhere.out + elsewhere.err, /container/);
+    }
+  });
+
+  it('is no matter where the configuration names it', async () => {
+    const { err } = await run(['create', 'prod'], {
+      config: { clusters: [cluster()] },
+      operations,
+      env,
+    });
+    assert.doesNotMatch(err, /container/);
+  });
+});

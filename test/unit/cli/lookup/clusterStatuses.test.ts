@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import type { ClusterStatus } from '../../../../src/core/model';
+import { cluster, run } from '../mocks';
+
+const CLUSTERS = 500;
+const status: ClusterStatus = { health: 'healthy', servers: [], warnings: [] };
+const clusters = Array.from({ length: CLUSTERS }, (_, i) => cluster({ name: `c${i}` }));
+
+describe('Asking many clusters', () => {
+  it('waits for no silent one before it asks the next', async () => {
+    let asked = 0;
+    let answer = (_: ClusterStatus): void => undefined;
+    const answered = new Promise<ClusterStatus>((resolve) => (answer = resolve));
+    const world = {
+      config: { clusters },
+      operations: {
+        status: () => {
+          asked += 1;
+          // No cluster responds until the last one is asked.
+          if (asked === CLUSTERS) answer(status);
+          return answered;
+        },
+      },
+      stderrIsTerminal: true,
+    };
+    const { code, out, err } = await run(['clusters', '--timeout', '10', '--json'], world);
+    assert.equal(code, 0, err);
+    assert.equal(out.match(/"health": "healthy"/g)?.length, CLUSTERS);
+  }).timeout(60_000);
+
+  it('asks few at a time while they answer, and tells how many have', async () => {
+    let open = 0;
+    let most = 0;
+    const world = {
+      config: { clusters },
+      operations: {
+        status: async () => {
+          most = Math.max(most, ++open);
+          await new Promise((resolve) => setImmediate(resolve));
+          open -= 1;
+          return status;
+        },
+      },
+      stderrIsTerminal: true,
+    };
+    const { err } = await run(['clusters'], world);
+    assert.ok(most <= 32, `${most} at the same time`);
+    assert.match(err, / of 500/);
+  });
+});

@@ -1,0 +1,95 @@
+import assert from 'node:assert/strict';
+import type { PassphraseTestResult } from '../../../src/app/operations/passphraseOperations';
+import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
+import { paramsOfCall, backup, cluster, ID, run } from './mocks';
+import type { CliScenario } from './mocks';
+
+const tried = (opens: PassphraseTestResult['opens']): PassphraseTestResult => ({
+  id: ID,
+  file: 'prod.snap.gpg',
+  created: '2026-11-20T12:00:00.000Z',
+  opens,
+});
+
+/** A cluster whose backups open with "right". With `none`, it has no backup yet. */
+function world(typed: string, none = false): CliScenario {
+  return {
+    config: { clusters: [cluster({ encryption: { passphrase: { secret: 'pw' } } })] },
+    typed,
+    operations: {
+      backup: () => Promise.resolve({ backup: backup() }),
+      tryPassphrases: ({ decryption }) =>
+        Promise.resolve(
+          none ? [] : [tried(decryption.passphrase === 'right' ? 'present' : 'neither')],
+        ),
+    },
+  };
+}
+
+describe('A passphrase that is typed', () => {
+  const used = (outcome: Awaited<ReturnType<typeof run>>) =>
+    (paramsOfCall(outcome, 'backup') as { cluster: ResolvedCluster } | undefined)?.cluster
+      .encryption;
+
+  it('is asked for once where it opens the newest backup', async () => {
+    const outcome = await run(['create', 'prod'], world('right'));
+    assert.deepEqual(used(outcome), { kind: 'passphrase', passphrase: 'right' });
+    assert.equal(outcome.err.match(/: $/gm)?.length, 1);
+  });
+
+  it('is asked for twice where it is the first', async () => {
+    const outcome = await run(['create', 'prod'], world('first\nfrist\nfirst\nfirst', true));
+    assert.deepEqual(used(outcome), { kind: 'passphrase', passphrase: 'first' });
+    assert.match(outcome.err, /did not match/);
+  });
+
+  it('is corrected where it does not open the newest backup, or is a new one', async () => {
+    const corrected = await run(['create', 'prod'], world('rihgt\n\nright'));
+    assert.deepEqual(used(corrected), { kind: 'passphrase', passphrase: 'right' });
+    assert.match(corrected.err, /does not open the newest backup, prod\.snap\.gpg/);
+    const changed = await run(['create', 'prod'], world('new one\nnew one'));
+    assert.deepEqual(used(changed), { kind: 'passphrase', passphrase: 'new one' });
+  });
+});
+
+describe('cluster-backup passphrase', () => {
+  const env = { CLUSTER_BACKUP_SECRET_PW: 'new', CLUSTER_BACKUP_SECRET_PW_FORMER: 'old\nolder' };
+  const of = (...opens: PassphraseTestResult['opens'][]): CliScenario => ({
+    config: { clusters: [cluster({ encryption: { passphrase: { secret: 'pw' } } })] },
+    env,
+    operations: {
+      tryPassphrases: () => Promise.resolve(opens.map(tried)),
+      encryptAgain: () => Promise.resolve({ done: ['prod.snap.gpg'], left: [] }),
+    },
+  });
+
+  it('says what opens with what, by the former ones of the environment too', async () => {
+    const outcome = await run(['passphrase', 'prod'], of('present', 'former'));
+    assert.equal(outcome.code, 0, outcome.err);
+    assert.match(outcome.out, /current passphrase\n.*previous passphrase\n/);
+    assert.deepEqual(
+      (paramsOfCall(outcome, 'tryPassphrases') as { decryption: unknown }).decryption,
+      {
+        passphrase: 'new',
+        previousPassphrases: ['old', 'older'],
+      },
+    );
+  });
+
+  it('ends with 3 where a backup opens with nothing that is known', async () => {
+    const { code, err } = await run(['passphrase', 'prod'], of('present', 'neither'));
+    assert.equal(code, 3);
+    assert.match(err, /1 backup of "prod" can't be opened.*CLUSTER_BACKUP_SECRET_PW_FORMER/s);
+  });
+
+  it('encrypts again only when that is confirmed', async () => {
+    const unasked = await run(['passphrase', 'prod', '--encrypt-again'], of('former'));
+    assert.match(unasked.err, /cli\.confirmationNeeded/);
+    assert.equal(paramsOfCall(unasked, 'encryptAgain'), undefined);
+    const done = await run(['passphrase', 'prod', '--encrypt-again', '--yes'], of('former'));
+    assert.equal(done.code, 0, done.err);
+    assert.match(done.out, /Re-encrypted: 1 backup\./);
+    const typed = { ...of('former'), typed: 'yes' };
+    assert.equal((await run(['passphrase', 'prod', '--encrypt-again'], typed)).code, 0);
+  });
+});

@@ -1,0 +1,162 @@
+import assert from 'node:assert/strict';
+import { MockAgentWorld, HOURLY, failure, madeAt } from './mockAgent';
+
+const MINUTE = 60_000;
+const typo = { code: 'config.invalid', message: 'clusters.jsonc:4: "adress".', next: 'Mend it.' };
+
+describe('the agent that can’t do its work', () => {
+  let world: MockAgentWorld;
+
+  beforeEach(() => {
+    world = new MockAgentWorld('2026-11-22T09:30:00Z');
+    world.add('one', HOURLY, [madeAt('2026-11-22T09:00:00Z')]);
+  });
+  afterEach(async () => {
+    world.halt();
+    await world.clock.advance(10 * MINUTE);
+    await world.ended;
+  });
+
+  const change = async (changes: object) => {
+    const [{ key, name, policy }] = world.clusters as [(typeof world.clusters)[0]];
+    world.clusters.splice(0, 1, { key, name, policy, ...changes });
+    world.agent.wake();
+    await world.clock.settle();
+  };
+  const told = () => world.notices.map(({ kind, error }) => [kind, error?.code]);
+
+  it('goes on by what it read before of an entry with a typo, and tells it as a failed backup within a minute', async () => {
+    await world.start();
+    await change({ problem: typo });
+    assert.deepEqual(world.state().problem, typo);
+    assert.equal(world.state().standing.state, 'bad');
+    assert.equal(world.state().backups, 1, 'its figures stay');
+    assert.deepEqual(told(), [], 'somebody may be writing it');
+    await world.clock.advance(MINUTE / 2);
+    assert.deepEqual(told(), [['failed', 'config.invalid']]);
+    await world.clock.runTo('2026-11-22T11:30:00Z');
+    assert.equal(world.made().length, 3, 'backups are made as before');
+    assert.equal(told().length, 1);
+    await change({});
+    assert.deepEqual(told()[1], ['recovered', undefined]);
+    assert.equal(world.state().standing.state, 'good');
+  });
+
+  it('tells nobody of an entry that was wrong for a moment', async () => {
+    await world.start();
+    await change({ problem: typo });
+    await world.clock.advance(MINUTE / 4);
+    await change({});
+    await world.clock.advance(5 * MINUTE);
+    assert.deepEqual(told(), []);
+  });
+
+  it('tells it of every cluster where the whole file can’t be read', async () => {
+    world.add('two', HOURLY, [madeAt('2026-11-22T09:00:00Z')]);
+    await world.start();
+    const clusters = world.work.clusters.bind(world.work);
+    world.work.clusters = () => Promise.reject(failure('config.invalid', 'usage'));
+    world.agent.wake();
+    await world.clock.advance(MINUTE);
+    assert.deepEqual(
+      world.notices.map(({ cluster }) => cluster),
+      ['one', 'two'],
+    );
+    world.work.clusters = clusters;
+    await world.clock.advance(MINUTE);
+    assert.deepEqual(told().slice(2), [
+      ['recovered', undefined],
+      ['recovered', undefined],
+    ]);
+  });
+
+  it('does nothing for an entry that was never read whole, and says that a backup is missing', async () => {
+    await world.start();
+    await change({ problem: typo, unread: true });
+    const before = world.story.length;
+    await world.clock.advance(3 * 60 * MINUTE);
+    assert.equal(world.story.length, before);
+    assert.deepEqual(told(), [
+      ['failed', 'config.invalid'],
+      ['missed', undefined],
+    ]);
+    assert.deepEqual(
+      world.state().standing.lines.map(({ code }) => code),
+      ['noBackup', 'missed'],
+    );
+    await change({});
+    await world.clock.advance(MINUTE);
+    assert.equal(world.made().length, 2);
+  });
+
+  it('tells of a vault that went away at its next look, keeps the figures, and tells that it is back', async () => {
+    await world.start();
+    const backups = world.work.backups.bind(world.work);
+    world.work.backups = () => Promise.reject(failure('vault.notMounted'));
+    world.agent.wake();
+    await world.clock.settle();
+    assert.deepEqual(told(), [['failed', 'vault.notMounted']]);
+    assert.deepEqual([world.state().backups, world.state().standing.state], [1, 'bad']);
+    assert.equal(world.state().problem?.code, 'vault.notMounted');
+    world.work.backups = backups;
+    world.agent.wake();
+    await world.clock.settle();
+    assert.deepEqual(told()[1], ['recovered', undefined]);
+    assert.equal(world.state().problem, undefined);
+  });
+
+  it('tells of a vault that falls silent while a backup is made, without waiting for that', async () => {
+    world.takes = 6 * 60 * MINUTE;
+    await world.start();
+    await world.clock.advance(31 * MINUTE);
+    assert.equal(world.state().running?.kind, 'backup');
+    await change({ unreachable: { ...typo, code: 'agent.vaultSilent' } });
+    assert.equal(world.state().problem?.code, 'agent.vaultSilent');
+    assert.deepEqual(told(), [['failed', 'agent.vaultSilent']]);
+    await change({});
+    assert.deepEqual(told()[1], ['recovered', undefined]);
+    assert.equal(world.state().running?.kind, 'backup');
+  });
+
+  it('tells of an incomplete backup once, and goes on by its schedule', async () => {
+    const backups = world.work.backups.bind(world.work);
+    let incomplete: string[] | undefined = ['volume:data'];
+    world.work.backups = async (cluster) =>
+      (await backups(cluster)).map((backup) =>
+        incomplete && backup.created > Date.parse('2026-11-22T09:59:00Z')
+          ? { ...backup, incomplete }
+          : backup,
+      );
+    await world.start();
+    await world.clock.runTo('2026-11-22T12:30:00Z');
+    assert.deepEqual(world.made(), [
+      '11-22T09:00:00',
+      '11-22T10:00:00',
+      '11-22T11:00:00',
+      '11-22T12:00:00',
+    ]);
+    assert.deepEqual(told(), [['incomplete', undefined]]);
+    assert.match(world.notices[0]?.text ?? '', /incomplete.* volume:data/);
+    assert.deepEqual(world.notices[0]?.incomplete, ['volume:data']);
+    assert.deepEqual(
+      world.hooks.map(({ kind }) => kind).filter((kind) => kind !== 'before'),
+      ['incomplete', 'incomplete', 'incomplete'],
+    );
+    assert.deepEqual(world.state().runs, { done: 0, incomplete: 3, failed: 0 });
+    assert.equal(world.state().incomplete, 1);
+    assert.equal(world.state().lastSuccess, Date.parse('2026-11-22T09:00:00Z'));
+    incomplete = undefined;
+    await world.clock.runTo('2026-11-22T13:30:00Z');
+    assert.deepEqual(told()[1], ['recovered', undefined]);
+    assert.deepEqual(world.state().runs, { done: 1, incomplete: 3, failed: 0 });
+  });
+
+  it('run once, says which cluster another run held when something was due', async () => {
+    world.fails.backUp.push(failure('vault.locked'));
+    world.backups.set('one', []);
+    await world.once();
+    await world.ended;
+    assert.equal(world.state().locked?.code, 'vault.locked');
+    assert.deepEqual(told(), [], 'for who runs on it is no failure');
+  });
+});

@@ -1,0 +1,291 @@
+import assert from 'node:assert/strict';
+import { cp, readdir, rename, symlink } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ulid } from 'ulid';
+import { copyBackups } from '../../../../../src/core/operations/copy/copyBackups';
+import type { CopyParts, CopyReport } from '../../../../../src/core/operations/copy/updateLocation';
+import { listCopies } from '../../../../../src/vault/copies/copyVault';
+import { copyErrors } from '../../../../../src/vault/copies/errors';
+import { openCopies } from '../../../../../src/vault/copies/openCopies';
+import type { FolderVault } from '../../../../../src/vault/folderVault';
+import { someManifest, temporaryVault } from '../../../vault/fixtures';
+import { coreContext } from '../../mocks';
+import { MemoryStore } from '../../memoryStore';
+
+const NOW = new Date('2026-11-22T12:00:00.000Z');
+
+describe('copies of backups', () => {
+  let vault: FolderVault;
+  let remove: () => Promise<void>;
+  let stores: Record<'a' | 'b', MemoryStore>;
+
+  beforeEach(async () => {
+    ({ vault, remove } = await temporaryVault());
+    stores = { a: new MemoryStore(), b: new MemoryStore() };
+  });
+  afterEach(() => remove());
+
+  async function make(day: number, cluster = 'prod'): Promise<string> {
+    const created = new Date(NOW.getTime() - day * 86_400_000);
+    const manifest = someManifest(cluster, created, ulid(created.getTime()));
+    const writer = await vault.create({ ...manifest, created, ending: '.snap' });
+    await writer.write(Buffer.from(`of ${day} days ago`));
+    await writer.commit({
+      ...manifest,
+      origin: { kind: 'schedule', schedule: '1d' },
+      verification: { at: created.toISOString(), by: '0', result: 'ok' },
+      sha256: {},
+    });
+    return manifest.id;
+  }
+
+  async function copy(changes: Partial<CopyParts> = {}): Promise<CopyReport[]> {
+    const context = { ...coreContext(), clock: { now: () => NOW } };
+    const parts: CopyParts = {
+      ...{ vault, cluster: 'prod', targets: [{ to: 'a' }] },
+      open: (to) => Promise.resolve(stores[to as 'a' | 'b']),
+      list: (store, { to: address, folders }, { signal }) =>
+        listCopies(store, { address, folders, signal }),
+      ...changes,
+    };
+    return (await copyBackups(parts, context)) ?? [];
+  }
+
+  /** The report of the first location. */
+  async function copyToOne(changes: Partial<CopyParts> = {}): Promise<CopyReport> {
+    const [report] = await copy(changes);
+    assert.ok(report);
+    return report;
+  }
+
+  it('reach a location while another one does not respond, which is reported at once', async () => {
+    const id = await make(1);
+    let isOver = (): void => undefined;
+    const silence = new Promise<void>((resolve) => (isOver = resolve));
+    stores.a.answer = () => silence;
+    const reports = await new Promise<CopyReport[]>((resolve, reject) => {
+      const seen: CopyReport[] = [];
+      const onReport = (report: CopyReport): void => {
+        seen.push(report);
+        if (report.to === 'b') isOver();
+      };
+      copy({ targets: [{ to: 'a' }, { to: 'b' }], onReport }).then(() => resolve(seen), reject);
+    });
+    assert.deepEqual(
+      reports.map(({ to, copied }) => [to, copied]),
+      [
+        ['b', [id]],
+        ['a', [id]],
+      ],
+    );
+  });
+
+  it('reach a location while another one fails', async () => {
+    const id = await make(1);
+    stores.a.answer = () => {
+      throw copyErrors.denied({ message: 'a: Access Denied.' });
+    };
+    const [a, b] = await copy({ targets: [{ to: 'a' }, { to: 'b' }] });
+    assert.equal(a?.error?.code, 'copies.denied');
+    assert.deepEqual(b?.copied, [id]);
+  });
+
+  const denied = () => copyErrors.denied({ message: 'a: Access Denied.', next: 'Allow reading.' });
+  const refuse = (...methods: string[]) => {
+    stores.a.answer = (method) => {
+      if (methods.includes(method)) throw denied();
+    };
+  };
+  const files = () => [...stores.a.files.keys()].filter((name) => name.endsWith('.snap'));
+  const notes = async (id: string) => (await vault.get(id))?.manifest.copies;
+
+  it('are not made again if they can’t be read, but named with the reason', async () => {
+    const id = await make(1);
+    await copy();
+    refuse('read');
+    const report = await copyToOne();
+    assert.equal(stores.a.uploads.length, 1);
+    const [unreadable] = report.unreadable ?? [];
+    assert.deepEqual([unreadable?.id, unreadable?.error.message], [id, 'a: Access Denied.']);
+    assert.deepEqual([report.copied, report.stored, report.error], [[], 1, undefined]);
+    assert.match((await notes(id))?.[0]?.unreadable?.message ?? '', /Access Denied/);
+    stores.a.answer = () => undefined;
+    await copy();
+    assert.equal((await notes(id))?.[0]?.unreadable, undefined);
+  });
+
+  it('are made again if they are known to be missing or cut off', async () => {
+    const id = await make(1);
+    await copy();
+    const [name = ''] = files();
+    for (const harm of [
+      () => stores.a.files.clear(),
+      () => stores.a.files.delete(name),
+      () => stores.a.files.delete(`${name}.manifest.json`),
+      () => stores.a.files.set(name, Buffer.from('x')),
+    ]) {
+      harm();
+      assert.deepEqual((await copy())[0]?.copied, [id]);
+    }
+  });
+
+  it('are neither deleted nor relied on by the policy if they can’t be read', async () => {
+    const keep = { schedules: [{ interval: '1d', count: 1 }] };
+    const targets = [{ to: 'a', keep }];
+    const old = await make(3);
+    await copy({ targets });
+    const young = await make(1);
+    await copy({ targets, policy: undefined });
+    assert.equal(files().length, 1);
+    const between = await make(2);
+    const [only = ''] = files();
+    stores.a.files.set(`${only}.manifest.json`, Buffer.from('{'));
+    const report = await copyToOne({ targets });
+    assert.deepEqual(
+      report.unreadable?.map(({ id, error }) => [id, error.code]),
+      [[young, 'vault.damagedManifest']],
+    );
+    assert.deepEqual([report.copied, report.removed, files()], [[], [], [only]]);
+    assert.deepEqual([await notes(old), await notes(between)], [undefined, undefined]);
+  });
+
+  it('are not known if the location can’t be listed', async () => {
+    await make(1);
+    await copy();
+    refuse('list');
+    const report = await copyToOne();
+    assert.deepEqual([report.error?.code, report.stored], ['copies.denied', undefined]);
+    stores.a.answer = (method) => {
+      if (method === 'read') throw copyErrors.unreachable({ message: 'No connection.' });
+    };
+    assert.equal((await copy())[0]?.error?.code, 'copies.unreachable');
+    assert.equal(stores.a.uploads.length, 1);
+  });
+
+  it('are reported with what the location keeps after the deletions', async () => {
+    Object.assign(stores.a, { rule: () => Promise.resolve(`It keeps ${files().join()}.`) });
+    const targets = [{ to: 'a', keep: { schedules: [{ interval: '1d', count: 1 }] } }];
+    for (const day of [2, 1]) {
+      await make(day);
+      const { rule } = await copyToOne({ targets });
+      assert.equal(rule, `It keeps ${files().join()}.`);
+    }
+    assert.equal(files().length, 1);
+  });
+
+  it('are made with keys that may not delete, and expired copies are named', async () => {
+    const targets = [{ to: 'a', keep: { schedules: [{ interval: '1d', count: 1 }] } }];
+    const old = await make(2);
+    await copy({ targets });
+    const young = await make(1);
+    refuse('remove');
+    const report = await copyToOne({ targets });
+    assert.deepEqual([report.copied, report.removed, report.error], [[young], [], undefined]);
+    const { ids, error } = report.notRemoved ?? {};
+    assert.deepEqual([ids, error?.code], [[old], 'copies.denied']);
+  });
+
+  it('are recorded with the way in which they were verified', async () => {
+    const id = await make(1);
+    stores.a.check = 'readBack';
+    await copy();
+    assert.deepEqual(await notes(id), [{ at: 'a', made: NOW.toISOString(), verified: 'readBack' }]);
+  });
+
+  it('of a renamed cluster are used where they are, and deleted there', async () => {
+    const ids = [await make(3), await make(2)];
+    await copy();
+    await rename(join(vault.location, 'prod'), join(vault.location, 'production'));
+    const young = await make(1, 'production');
+    const stranger = await make(4);
+    await copy();
+    const targets = [{ to: 'a', keep: { schedules: [{ interval: '1d', count: 2 }] } }];
+    const report = await copyToOne({ cluster: 'production', targets });
+    assert.deepEqual([report.copied, report.removed], [[young], [ids[0]]]);
+    assert.equal(stores.a.uploads.length, 4);
+    // A new cluster has the old name: it neither loses its copies nor deletes those of the other one.
+    const other = await copyToOne({ targets: [{ to: 'a', keep: { manualCount: 0 } }] });
+    assert.deepEqual([other.copied, other.removed, other.stored], [[], [], 1]);
+    assert.ok(files().some((name) => name.includes(stranger.slice(-6).toLowerCase())));
+  });
+
+  describe('of a renamed cluster', () => {
+    const names = () => [...stores.a.files.keys()].sort();
+    const production = () => copyToOne({ cluster: 'production' });
+    const complete = async () => {
+      const { signal } = new AbortController();
+      const { copies } = await listCopies(stores.a, { address: 'a', signal });
+      return new Set(
+        copies.flatMap(({ backup }) => (backup.state === 'present' ? backup.manifest.id : [])),
+      );
+    };
+    let moved: string[];
+    beforeEach(async () => {
+      for (const day of [2, 1]) await make(day);
+      await copy();
+      moved = names().map((name) => name.replace('prod/', 'production/'));
+      Object.assign(stores.a, { move: stores.a.moving });
+    });
+    const renameCluster = () =>
+      rename(join(vault.location, 'prod'), join(vault.location, 'production'));
+
+    it('move with it, and are complete whenever that is interrupted', async () => {
+      await renameCluster();
+      const before = new Map(stores.a.files);
+      for (let changes = 0, isOver = false; !isOver; changes++) {
+        assert.ok(changes <= 10);
+        stores.a.files.clear();
+        for (const [name, file] of before) stores.a.files.set(name, file);
+        let left = changes;
+        stores.a.answer = (method) => {
+          if (method === 'list' || method === 'read' || left-- > 0) return;
+          throw copyErrors.unreachable({ message: 'No connection.' });
+        };
+        isOver = (await production()).error === undefined;
+        assert.equal((await complete()).size, 2);
+        stores.a.answer = () => undefined;
+        await production();
+        assert.deepEqual([names(), stores.a.uploads.length], [moved, 2]);
+      }
+      const manifest = stores.a.files.get(moved.find((name) => name.endsWith('.json')) ?? '');
+      assert.match(String(manifest), /"cluster": "production"/);
+    });
+
+    it('stay where they are if the location refuses to move them', async () => {
+      await renameCluster();
+      const before = names();
+      refuse('remove');
+      assert.deepEqual(await production(), { to: 'a', copied: [], removed: [], stored: 2 });
+      refuse('move');
+      assert.equal((await production()).error, undefined);
+      assert.deepEqual([names(), stores.a.uploads.length], [before, 2]);
+    });
+
+    it('stay if a link makes both folders the same one', async () => {
+      const there = `${vault.location}-copies`;
+      const open = () => openCopies(there);
+      await copy({ open });
+      await renameCluster();
+      await rename(join(there, 'prod'), join(there, 'production'));
+      await symlink(join(there, 'production'), join(there, 'prod'), 'junction');
+      const before = await readdir(join(there, 'production'));
+      const report = await copyToOne({ cluster: 'production', open });
+      assert.deepEqual([report.copied, report.error], [[], undefined]);
+      assert.deepEqual(await readdir(join(there, 'production')), before);
+    });
+
+    it('stay if the cluster with the old name still has the backups', async () => {
+      await cp(join(vault.location, 'prod'), join(vault.location, 'production'), {
+        recursive: true,
+      });
+      const before = names();
+      await production();
+      assert.deepEqual(names(), before);
+    });
+  });
+
+  it('are none of a vault without backups', async () => {
+    const report = await copyToOne();
+    assert.deepEqual(report, { to: 'a', copied: [], removed: [], stored: 0 });
+  });
+});

@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { lockIfPossible, writeIfPossible } from '../../../../src/core/operations/optionalWrite';
+import type { Log, VaultLock } from '../../../../src/core/ports';
+import { vaultErrors } from '../../../../src/vault/errors';
+
+describe('work that goes on without the vault', () => {
+  let warned: string[];
+  const quiet = () => undefined;
+  const log: Log = { debug: quiet, info: quiet, error: quiet, warn: (text) => warned.push(text) };
+  const never = new Promise<never>(() => undefined);
+  beforeEach(() => (warned = []));
+
+  const lockOf = (signal: AbortSignal, release: () => Promise<void>) => ({
+    lock: () => Promise.resolve<VaultLock>({ signal, release }),
+  });
+
+  it('waits for a share that hangs only for a while, at its begin and at its end', async () => {
+    const hanging = await lockIfPossible({ lock: () => never }, 'prod', 'restore', log, 5);
+    await hanging.release();
+    assert.match(warned.join('\n'), /does not respond\. "prod" could not be locked/);
+    const lock = lockOf(new AbortController().signal, () => never);
+    await (await lockIfPossible(lock, 'prod', 'restore', log, 5)).release();
+    assert.equal(warned.length, 2);
+  });
+
+  it('lets go of a lock that comes too late', async () => {
+    let give: (lock: VaultLock) => void = quiet;
+    const late = new Promise<VaultLock>((resolve) => (give = resolve));
+    await lockIfPossible({ lock: () => late }, 'prod', 'restore', log, 5);
+    await new Promise<void>((released) => {
+      const release = () => {
+        released();
+        return Promise.resolve();
+      };
+      give({ signal: new AbortController().signal, release });
+    });
+  });
+
+  it('goes on where the lock can’t be kept up, and stops where another has taken it', async () => {
+    for (const [reason, stops] of [
+      [vaultErrors.notWritable({ message: 'The file system is read-only.' }), false],
+      [vaultErrors.ioFailed({ message: 'The share has gone.' }), false],
+      [vaultErrors.lockLost({ message: 'Another has it.' }), true],
+    ] as const) {
+      const held = new AbortController();
+      const lock = lockOf(held.signal, () => Promise.resolve());
+      const { signal } = await lockIfPossible(lock, 'prod', 'restore', log);
+      held.abort(reason);
+      assert.equal(signal.aborted, stops, reason.code);
+    }
+  });
+
+  it('is refused where somebody else is at work, whatever the disk', async () => {
+    const locked = vaultErrors.locked({ message: 'In use.' });
+    const lock = () => Promise.reject(locked);
+    await assert.rejects(lockIfPossible({ lock }, 'prod', 'restore', log), locked);
+    await assert.rejects(writeIfPossible(Promise.reject(locked), '', log), locked);
+  });
+});

@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict';
+import { forecastCopies } from '../../../../src/core/policy/copyForecast';
+import { copiesText } from '../../../../src/text/figures';
+import { backupsEvery, POLICY_READ_AT } from '../../../support/pages/samplePolicy';
+
+const from = new Date(POLICY_READ_AT);
+const until = new Date('2027-05-03T10:00:00Z');
+const time = { from, until, key: 'k' };
+const PLACE = 's3://box';
+
+describe('the forecast of copies', () => {
+  const policy = { schedules: [{ interval: '1d', count: 3 }] };
+  const backups = backupsEvery(24, 3).map((one) => ({ ...one, bytes: 1_000_000 }));
+
+  it('goes by the place’s own rule, else by the policy', () => {
+    const keep = { schedules: [{ interval: '1M', count: 12 }] };
+    const [same, own] = forecastCopies(
+      [{ to: PLACE }, { to: '/usb', keep }],
+      policy,
+      backups,
+      time,
+    );
+    assert.deepEqual(same, { to: PLACE, own: false, count: 3, bytes: 3e6, most: 3e6 });
+    // Only the newest backup of each month is kept, although backups are made daily.
+    assert.deepEqual([own?.count, own?.own], [1, true]);
+    assert.equal(own?.most, 12e6);
+  });
+
+  it('counts a copy whose backup is damaged or gone from its place, and no damaged backup without one', () => {
+    const [first, second, third] = backups;
+    assert.ok(first && second && third);
+    const harmed = [
+      first,
+      { ...second, check: 'damaged' as const, copies: [PLACE] },
+      { ...third, missing: true },
+    ];
+    assert.equal(forecastCopies([{ to: PLACE }], policy, harmed, time)[0]?.count, 2);
+  });
+
+  it('is told in a sentence or two', () => {
+    const figures = { place: PLACE, own: false, count: 1, bytes: 3.4e9, most: 5.1e9 };
+    assert.equal(
+      copiesText(figures, 'year'),
+      's3://box: 1 copy now, 3.40 GB; up to 5.10 GB within the year. Copies are kept as long as the backups in the vault.',
+    );
+    assert.match(copiesText({ ...figures, own: true }, 'year'), /its own “keep”/);
+  });
+});

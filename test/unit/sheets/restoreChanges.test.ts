@@ -1,0 +1,125 @@
+import assert from 'node:assert/strict';
+import {
+  DEFAULT_CHANGES_VIEW,
+  groupChanges,
+  acceptQuestions,
+  withResults,
+  canChooseNewName,
+  canChooseConflictPolicy,
+} from '../../../src/sheets/restoreChanges';
+import type { ChangesView } from '../../../src/sheets/restoreChanges';
+import { restoreVerdict as verdict } from '../../../src/sheets/restore';
+import { change, itemisedPlan } from '../../support/pages/samplePlans';
+
+const CHANGES = [
+  change('network/web_net', { group: 'web', action: 'leave' }),
+  change('secret/key', { action: 'cannot', code: 'payloadMissing', reason: 'Never in a backup' }),
+  change('service/web_api', {
+    group: 'web',
+    action: 'cannot',
+    code: 'imageMissing',
+    acceptable: true,
+    reason: 'The image nginx:1 is not on this engine',
+  }),
+  change('service/app_db', { group: 'app' }),
+  change('volume/n1/data', { action: 'conflict', differences: ['driver'] }),
+];
+const ids = (view = DEFAULT_CHANGES_VIEW) =>
+  groupChanges(CHANGES, view).map(({ title, changes }) => [title, ...changes.map(({ id }) => id)]);
+
+describe('The rows of a plan object by object', () => {
+  it('stand under their stack, those in none last, or under their kind in the order of the plan', () => {
+    assert.deepEqual(ids(), [
+      ['Stack app', 'service/app_db'],
+      ['Stack web', 'network/web_net', 'service/web_api'],
+      ['In no stack', 'secret/key', 'volume/n1/data'],
+    ]);
+    assert.deepEqual(
+      ids({ ...DEFAULT_CHANGES_VIEW, by: 'kind' }).map(([title]) => title),
+      ['Networks', 'Secrets', 'Services', 'Volumes'],
+    );
+    assert.equal(
+      groupChanges([change('policy/a')], { ...DEFAULT_CHANGES_VIEW, by: 'kind' })[0]?.title,
+      'Policies',
+    );
+  });
+
+  it('are filtered by any words and by what happens, with the counts of the whole group', () => {
+    assert.deepEqual(ids({ ...DEFAULT_CHANGES_VIEW, filter: 'NGINX engine' }), [
+      ['Stack web', 'service/web_api'],
+    ]);
+    assert.deepEqual(ids({ ...DEFAULT_CHANGES_VIEW, statuses: ['conflict', 'create'] }), [
+      ['Stack app', 'service/app_db'],
+      ['In no stack', 'volume/n1/data'],
+    ]);
+    assert.deepEqual(ids({ ...DEFAULT_CHANGES_VIEW, filter: 'nothing' }), []);
+    const [group] = groupChanges(CHANGES, { ...DEFAULT_CHANGES_VIEW, filter: 'nginx' });
+    assert.equal(group?.counts, '1 keep, 1 blocked');
+  });
+
+  it('offer a policy where something is in the way, also when it is told otherwise for all', () => {
+    const conflict = change('volume/n1/data', { action: 'conflict', differences: ['driver'] });
+    const replaced = { ...conflict, action: 'update' as const };
+    assert.ok(canChooseConflictPolicy(conflict, {}));
+    assert.ok(!canChooseConflictPolicy({ ...conflict, chosen: false }, {}));
+    assert.ok(canChooseConflictPolicy(replaced, { conflict: 'replace' }));
+    assert.ok(!canChooseConflictPolicy(replaced, {}));
+    assert.ok(canChooseConflictPolicy(replaced, { conflicts: { 'volume/n1/data': 'replace' } }));
+    assert.ok(!canChooseConflictPolicy(change('service/a'), { conflict: 'replace' }));
+  });
+
+  it('offer a new name where one may be given', () => {
+    const conflict = change('service/a', { action: 'conflict' });
+    assert.ok(!canChooseNewName(conflict, {}));
+    assert.ok(canChooseNewName(conflict, { conflict: 'rename' }));
+    assert.ok(canChooseNewName(conflict, { conflicts: { 'service/a': 'rename' } }));
+    assert.ok(
+      !canChooseNewName(conflict, { conflict: 'rename', conflicts: { 'service/a': 'skip' } }),
+    );
+    assert.ok(canChooseNewName(change('volume/n1/a', { renamable: true }), {}));
+    assert.ok(!canChooseNewName(change('volume/n1/a', { renamable: true, action: 'leave' }), {}));
+  });
+
+  it('tell what may be accepted, also when it was', () => {
+    const asked = (...given: Parameters<typeof acceptQuestions>) =>
+      acceptQuestions(...given).map(({ title, value }) => [title, value]);
+    const title =
+      'Continue despite: The image nginx:1 is not on this engine (1 object, imageMissing)';
+    const accept = ['imageMissing'];
+    assert.deepEqual(asked(CHANGES, {}), [[title, false]]);
+    assert.deepEqual(asked(CHANGES, { accept }), [[title, true]]);
+    assert.deepEqual(asked([], { accept }), [
+      ['Continue despite: imageMissing (0 objects, imageMissing)', true],
+    ]);
+  });
+
+  it('are summed up in a sentence', () => {
+    const told = verdict(itemisedPlan(CHANGES));
+    assert.match(told.text ?? '', /create 1 object\.\n3 chosen objects can’t be restored/);
+    const title = (...changes: ReturnType<typeof change>[]) => verdict(itemisedPlan(changes)).title;
+    assert.equal(title(change('service/a', { action: 'leave' })), 'Nothing to do');
+    assert.equal(title(change('service/a', { chosen: false })), 'Nothing is chosen');
+    assert.match(
+      title(change('service/a', { action: 'cannot' })),
+      /^None of the chosen objects can/,
+    );
+  });
+
+  it('are counted and filtered by what became of them, once that is known', () => {
+    const results = withResults(CHANGES, [
+      { id: 'service/app_db', result: 'failed' },
+      { id: 'network/web_net', result: 'left' },
+    ]);
+    const told = (view: Partial<ChangesView>) =>
+      groupChanges(results, { ...DEFAULT_CHANGES_VIEW, ...view }).map(
+        ({ title, counts, changes }) => [title, counts, changes.length],
+      );
+    // The earlier filter is ignored, because it would hide a failure.
+    assert.deepEqual(told({ statuses: ['conflict'] }), [
+      ['Stack app', '1 failed', 1],
+      ['Stack web', '2 unchanged', 2],
+      ['In no stack', '2 unchanged', 2],
+    ]);
+    assert.deepEqual(told({ statuses: ['failed'] }), [['Stack app', '1 failed', 1]]);
+  });
+});

@@ -1,0 +1,262 @@
+import assert from 'node:assert/strict';
+import { forecastBackups } from '../../../src/core/retention/forecast';
+import type { RetentionPolicy } from '../../../src/core/retention/settings';
+import { policyFormSheet } from '../../../src/sheets/policy';
+import {
+  backupsOnDateTable,
+  retentionPolicyText,
+  forecastSummaryText,
+} from '../../../src/sheets/retention';
+import {
+  validateDraft,
+  toDraft,
+  isUnchanged,
+  withNextSchedule,
+} from '../../../src/webview/policy/draft';
+import type { PolicyDraft, ScheduleRow, PolicySubject } from '../../../src/webview/policy/draft';
+import {
+  SPANS,
+  chartText,
+  lanesOf,
+  timeRangeOf,
+  ticksOf,
+} from '../../../src/webview/policy/timeline';
+import type { Span } from '../../../src/webview/policy/timeline';
+import { shownRetention } from '../../support/pages/sampleRetention';
+
+const DAY = 86_400_000;
+const policy: RetentionPolicy = {
+  schedules: [
+    { interval: '1d', count: 7 },
+    { interval: '1M', count: 3 },
+  ],
+  manualCount: 2,
+  maxBackups: 20,
+};
+const kind = (own: RetentionPolicy): PolicySubject => ({
+  id: 'production',
+  storage: 'platform',
+  own,
+});
+const from = new Date('2026-05-03T10:00:00Z');
+const span = (id: Span['id']): Span => SPANS.find((one) => one.id === id) as Span;
+const year = timeRangeOf(from, span('year'));
+
+describe('the fields of a retention policy', () => {
+  const changed = (change: (draft: PolicyDraft) => void): PolicyDraft => {
+    const draft = toDraft(kind(policy));
+    change(draft);
+    return draft;
+  };
+  const problems = (change: (draft: PolicyDraft) => void) =>
+    validateDraft(changed(change), kind(policy)).problems;
+
+  it('say what holds, and are a policy again', () => {
+    const draft = toDraft(kind(policy));
+    assert.deepEqual(
+      draft.rows?.map(({ every, unit, kept }) => [every, unit, kept]),
+      [
+        ['1', 'd', '7'],
+        ['1', 'M', '3'],
+      ],
+    );
+    assert.deepEqual(validateDraft(draft, kind(policy)).edited, policy);
+    assert.ok(isUnchanged(draft, kind(policy)));
+    assert.deepEqual(validateDraft(draft, kind(policy)).problems, {});
+  });
+
+  it('are told apart from what holds, and are the same again when it is typed back', () => {
+    const draft = changed((d) => (d.lines.maxBackups = '21'));
+    assert.ok(!isUnchanged(draft, kind(policy)));
+    draft.lines.maxBackups = '20';
+    assert.ok(isUnchanged(draft, kind(policy)));
+  });
+
+  it('are wrong with the reason in words, each beside its own field', () => {
+    const row = (index: number, change: Partial<ScheduleRow>) => (d: PolicyDraft) =>
+      Object.assign(d.rows?.[index] ?? {}, change);
+    const cases: [(draft: PolicyDraft) => void, string, RegExp][] = [
+      [row(0, { every: '' }), 'schedules.0.interval', /Enter a number/],
+      [row(0, { every: 'x' }), 'schedules.0.interval', /digits only/],
+      [row(0, { every: '0' }), 'schedules.0.interval', /at least 1/],
+      [row(1, { unit: 'd' }), 'schedules.1.interval', /1d is used twice/],
+      [row(1, { kept: '0' }), 'schedules.1.count', /whole number, at least 1/],
+      [row(1, { kept: '-1' }), 'schedules.1.count', /whole number/],
+      [row(1, { kept: '1.5' }), 'schedules.1.count', /whole number/],
+      [(d) => (d.lines.manualCount = ''), 'manualCount', /Enter a number/],
+      [(d) => (d.lines.maxBackups = '0'), 'maxBackups', /at least 1/],
+      [(d) => (d.lines.maxBackups = '1'), 'manualCount', /\(2\).*\(1\)/],
+    ];
+    for (const [change, key, words] of cases) {
+      const found = problems(change);
+      assert.deepEqual(Object.keys(found), [key], words.source);
+      assert.match(found[key] ?? '', words);
+      assert.equal(validateDraft(changed(change), kind(policy)).edited, undefined);
+    }
+  });
+
+  it('may be empty where the platform said nothing', () => {
+    const bare = { schedules: [] };
+    assert.deepEqual(validateDraft(toDraft(kind(bare)), kind(bare)).problems, {});
+    assert.deepEqual(validateDraft(toDraft(kind(bare)), kind(bare)).edited, bare);
+  });
+
+  it('keep an interval that is none of ours, and say so', () => {
+    const odd = { schedules: [{ interval: '90m', count: 1 }] };
+    const draft = toDraft(kind(odd));
+    assert.match(
+      validateDraft(draft, kind(odd)).problems['schedules.0.interval'] ?? '',
+      /“90m” is not a valid interval/,
+    );
+    assert.ok(isUnchanged(draft, kind(odd)));
+  });
+
+  it('add a schedule that is not there yet', () => {
+    const draft = {
+      ...toDraft(kind(policy)),
+      rows: withNextSchedule(withNextSchedule(toDraft(kind(policy)).rows ?? [])),
+    };
+    assert.deepEqual(
+      draft.rows.map((r) => `${r.every}${r.unit}`),
+      ['1d', '1M', '1w', '1h'],
+    );
+    assert.deepEqual(validateDraft(draft, kind(policy)).problems, {});
+  });
+
+  it('warn of what is possible and hardly meant', () => {
+    assert.deepEqual(validateDraft(toDraft(kind(policy)), kind(policy)).warnings, []);
+    const tight = changed((d) => (d.lines.maxBackups = '4'));
+    assert.match(validateDraft(tight, kind(policy)).warnings.join(), /add up to 12.* is 4/);
+  });
+});
+
+describe('the time line of a retention policy', () => {
+  const backups = forecastBackups(
+    policy,
+    [
+      { id: 'm1', created: '2026-04-01T00:00:00Z', automated: false },
+      { id: 'a1', created: '2026-05-03T03:00:00Z', automated: true },
+    ],
+    year.from,
+    year.until,
+  );
+  const lanes = lanesOf(backups, policy, year);
+
+  it('draws each backup once, in the lane of what keeps it longest', () => {
+    assert.deepEqual(
+      lanes.map(({ id }) => id),
+      ['1d', '1M', 'manual'],
+    );
+    const count = lanes.reduce((sum, { bars }) => sum + bars.length, 0);
+    assert.equal(count, backups.length);
+    // A year has 365 days, and one of each month is kept longer.
+    assert.equal(lanes[0]?.bars.length, 366 - 13);
+    assert.equal(lanes[1]?.bars.length, 13);
+  });
+
+  it('puts no two on one line at the same time, and has as many lines as it takes', () => {
+    for (const { bars, lines, id } of lanes) {
+      const ends = new Map<number, number>();
+      for (const { from: start, to, line } of bars) {
+        assert.ok(start >= (ends.get(line) ?? -Infinity), `${id}: two on line ${line}`);
+        assert.ok(line < lines);
+        ends.set(line, to);
+      }
+      const most = bars.map((at) => bars.filter((b) => b.from <= at.from && at.from < b.to).length);
+      assert.equal(lines, Math.max(1, ...most), id);
+    }
+  });
+
+  it('is cut at its edges', () => {
+    const times = lanes.flatMap(({ bars }) => bars.flatMap((bar) => [bar.from, bar.to]));
+    assert.ok(times.every((time) => time >= year.from.getTime() && time <= year.until.getTime()));
+  });
+
+  it('has a lane for a schedule without backups, none for what is not there', () => {
+    const empty = lanesOf([], { schedules: [{ interval: '1d', count: 1 }] }, year);
+    assert.deepEqual(
+      empty.map(({ id, bars, lines }) => [id, bars.length, lines]),
+      [['1d', 0, 1]],
+    );
+    assert.deepEqual(lanesOf([], { schedules: [] }, year), []);
+  });
+
+  it('is marked at months, Mondays or days', () => {
+    const months = ticksOf(year, 'year');
+    assert.equal(months.length, 12);
+    assert.ok(months.every((tick) => tick.getDate() === 1));
+    const weeks = ticksOf(timeRangeOf(from, span('month')), 'month');
+    assert.ok(weeks.length >= 4 && weeks.every((tick) => tick.getDay() === 1));
+    assert.equal(ticksOf(timeRangeOf(from, span('week')), 'week').length, 7);
+  });
+
+  it('is told in words for whom it can’t be seen', () => {
+    const text = chartText('Current policy', lanes, year);
+    assert.match(text, /^Current policy: which backups there are from .*2026.* to .*2027/);
+    assert.match(text, /Every day, the newest 7 kept: 353 backups, at most \d+ at a time\./);
+    assert.match(text, /By hand, the newest 2 kept: 1 backup, at most 1 at a time\./);
+    assert.match(chartText('X', [], year), /None\.$/);
+  });
+});
+
+describe('a date on the time line', () => {
+  const at = new Date(from.getTime() + 30 * DAY);
+  const three = forecastBackups(
+    { schedules: [{ interval: '1d', count: 3 }] },
+    [],
+    from,
+    year.until,
+  );
+  const one = forecastBackups({ schedules: [{ interval: '1d', count: 1 }] }, [], from, year.until);
+  const there = (all: typeof three) =>
+    all.filter(({ made, until }) => made <= at && (until === undefined || until > at));
+
+  it('says how many there are, the oldest and the newest, before and after', () => {
+    const now = there(three);
+    assert.match(
+      forecastSummaryText(now, at),
+      /^3 backups, the oldest .* \(2 days old\), the newest .* \(less than a second old\)$/,
+    );
+    assert.equal(forecastSummaryText([], at), 'no backup');
+    assert.match(forecastSummaryText(there(one), at), /^1 backup, made on .*2026/);
+  });
+
+  it('lists what is there under either policy once, newest first', () => {
+    const changes = (now: typeof one, after?: typeof one) =>
+      backupsOnDateTable('', there(now), at, { after: after && there(after) }).rows.map(
+        ({ cells: [, , , cell] }) => (typeof cell === 'object' ? cell.text : cell),
+      );
+    const [lost, added] = ['only without the change', 'only with the change'];
+    assert.deepEqual(changes(three, one), ['no change', lost, lost]);
+    assert.deepEqual(changes(one, three), ['no change', added, added]);
+    assert.deepEqual(changes(three), [undefined, undefined, undefined]);
+  });
+});
+
+describe('the words of the retention page', () => {
+  it('tell a policy', () => {
+    assert.equal(
+      retentionPolicyText(policy),
+      'Every day × 7, every month × 3; 2 made by hand; 20 in total.',
+    );
+    assert.equal(retentionPolicyText({ schedules: [] }), 'No automatic backups.');
+    const old = [{ id: 'a', created: '2026-05-01T00:00:00Z', automated: true }];
+    const lanes = lanesOf(forecastBackups({ schedules: [] }, old, from, year.until), policy, year);
+    assert.equal(lanes[1]?.title, 'Every month, the newest 3 kept');
+    assert.equal(lanes[2]?.title, 'Automatic, kept by no schedule');
+  });
+
+  it('tell what came of it, an overtaken change before what failed', () => {
+    const activity = (shown: Parameters<typeof policyFormSheet>[0]) =>
+      policyFormSheet(shown).verdict;
+    const problem = { message: 'No.', next: 'Do.', code: 'core.planChanged', cancelled: false };
+    assert.equal(activity(shownRetention()), undefined);
+    assert.equal(activity(shownRetention({ problem }))?.title, 'No.');
+    const overtaken = activity(shownRetention({ problem, overtaken: true }));
+    assert.match(JSON.stringify(overtaken), /Nothing was sent.*core\.planChanged/);
+    const cancelled = activity(shownRetention({ problem: { ...problem, code: 'core.cancelled' } }));
+    assert.deepEqual([cancelled?.tone, cancelled?.text], ['warning', 'No.']);
+    assert.equal(activity(shownRetention({ saved: 'staging' }))?.title, 'Changed: Staging');
+    assert.equal(activity(shownRetention({ busy: 'saving', problem }))?.icon, 'sync');
+  });
+});

@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { temporaryFolder } from '../../../../programs/folders';
+import { addressText } from '../../../../../src/systems/consul/api/address';
+import { findConsul } from '../../../../../src/systems/consul/find';
+import { findEngines } from '../../../../../src/systems/shared/docker/find';
+
+describe('What Add Cluster finds by itself', () => {
+  /** A mock probe that records addresses instead of connecting. */
+  const asking = (answer: boolean) => {
+    const asked: string[] = [];
+    const answers = (...of: Parameters<typeof addressText>) => {
+      asked.push(addressText(...of));
+      return Promise.resolve(answer);
+    };
+    return { asked, answers };
+  };
+
+  it('is the Consul that the environment names, and only then not the one of this machine', async () => {
+    const env = { CONSUL_HTTP_ADDR: 'consul.example:8501', CONSUL_HTTP_SSL: 'true' };
+    const { asked, answers } = asking(true);
+    const [named] = await findConsul(env, answers);
+    assert.deepEqual(asked, ['https://consul.example:8501']);
+    assert.deepEqual(named?.fields, { address: 'https://consul.example:8501' });
+    assert.equal(named.from, 'CONSUL_HTTP_ADDR');
+    const [own] = await findConsul({}, answers);
+    assert.equal(asked.at(-1), 'http://127.0.0.1:8500');
+    assert.equal(own?.label, 'Consul at http://127.0.0.1:8500');
+  });
+
+  it('is no Consul that does not answer, and none at an address that is none', async () => {
+    const { asked, answers } = asking(false);
+    assert.deepEqual(await findConsul({}, answers), []);
+    assert.deepEqual(await findConsul({ CONSUL_HTTP_ADDR: 'ftp://x' }, answers), []);
+    assert.equal(asked.length, 1);
+  });
+
+  it('is DOCKER_HOST, and each of Docker’s contexts that can be read', async () => {
+    const folder = await temporaryFolder('contexts');
+    try {
+      const meta = join(folder.path, 'contexts', 'meta');
+      const Endpoints = { docker: { Host: 'tcp://manager1:2376' } };
+      const files = { a: JSON.stringify({ Name: 'prod', Endpoints }), b: '{', c: '{"Name":"odd"}' };
+      for (const [id, text] of Object.entries(files)) {
+        await mkdir(join(meta, id), { recursive: true });
+        await writeFile(join(meta, id, 'meta.json'), text);
+      }
+      const env = { DOCKER_CONFIG: folder.path, DOCKER_HOST: 'tcp://other:2375' };
+      const found = await findEngines(env);
+      assert.deepEqual(
+        found.map(({ label, fields }) => [label, fields]),
+        [
+          ['Docker at tcp://other:2375', {}],
+          ['Docker context prod', { context: 'prod' }],
+        ],
+      );
+      assert.deepEqual(await findEngines({ DOCKER_CONFIG: join(folder.path, 'none') }), []);
+    } finally {
+      await folder.remove();
+    }
+  });
+});

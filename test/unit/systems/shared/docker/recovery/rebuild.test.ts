@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import type { EngineRequest } from '../../../../../../src/systems/shared/docker/engine/engine';
+import { EngineStatusError } from '../../../../../../src/systems/shared/docker/engine/errors';
+import { rebuildSwarm } from '../../../../../../src/systems/shared/docker/recovery/rebuild';
+
+describe('An engine that is to make a new swarm of what it knows', () => {
+  const at = { listen: '0.0.0.0:2377', address: '10.0.0.1' };
+  const held = new EngineStatusError(500, 'failed to open WAL: fileutil: file already locked', '');
+  const bound = new EngineStatusError(
+    500,
+    'listen tcp 0.0.0.0:2377: bind: address already in use',
+    '',
+  );
+
+  /** A mock engine that fails with each error in turn, and then succeeds. */
+  function engine(failures: readonly Error[]) {
+    const calls: EngineRequest[] = [];
+    const json = <T>(_: string, request: EngineRequest): Promise<T> => {
+      calls.push(request);
+      const failure = request.signal.aborted ? new Error('cancelled') : failures[calls.length - 1];
+      return failure === undefined ? Promise.resolve(undefined as T) : Promise.reject(failure);
+    };
+    return { calls, json };
+  }
+
+  it('is asked again while its former manager holds files or port, also after a cancel', async () => {
+    const cancel = new AbortController();
+    const slow = engine([held, bound]);
+    setTimeout(() => cancel.abort(), 5);
+    let waits = 0;
+    await rebuildSwarm(slow, at, cancel.signal, { pause: 10, onRetry: () => (waits += 1) });
+    assert.equal(slow.calls.length, 3);
+    assert.equal(waits, 1);
+    assert.ok(cancel.signal.aborted);
+  });
+
+  it('is not asked again where it says anything else', async () => {
+    const other = new EngineStatusError(500, 'context deadline exceeded', '');
+    const refusing = engine([other]);
+    await assert.rejects(
+      rebuildSwarm(refusing, at, new AbortController().signal, { pause: 1 }),
+      other,
+    );
+    assert.equal(refusing.calls.length, 1);
+  });
+
+  it('is told of with what to do by hand, where the files stay held', async () => {
+    const stuck = engine(new Array<Error>(1000).fill(held));
+    const soon = { pause: 1, timeoutMs: 20 };
+    await assert.rejects(rebuildSwarm(stuck, at, new AbortController().signal, soon), {
+      next: /no swarm; its data is whole\..*--force-new-cluster --advertise-addr 10\.0\.0\.1/,
+    });
+  });
+});

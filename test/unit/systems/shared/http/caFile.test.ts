@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { rootCertificates } from 'node:tls';
+import { loadTlsTrust } from '../../../../../src/systems/shared/http/caFile';
+import { assertFails } from '../../../core/mocks';
+
+describe('the CA file of a connection', () => {
+  let folder: string;
+
+  before(async () => {
+    folder = await mkdtemp(join(tmpdir(), 'cluster-backup-ca-'));
+  });
+  after(() => rm(folder, { recursive: true, force: true }));
+
+  const from = async (text: string | Uint8Array) => {
+    const file = join(folder, 'ca.crt');
+    await writeFile(file, text);
+    return loadTlsTrust('Thing "a"', file);
+  };
+  const [pem = ''] = rootCertificates;
+
+  it('is trusted in place of the system’s; the server is verified in any case', async () => {
+    assert.deepEqual(await from(pem), { rejectUnauthorized: true, ca: [pem] });
+    assert.deepEqual(await loadTlsTrust('Thing "a"', undefined), { rejectUnauthorized: true });
+  });
+
+  it('is refused where it is not there, holds no certificate, or a damaged one', async () => {
+    const missing = loadTlsTrust('Thing "a"', join(folder, 'none.crt'));
+    await assertFails(missing, 'http.badCaFile', /none\.crt, needed for Thing "a", can't be read/);
+    await assertFails(from(''), 'http.badCaFile', /is empty/);
+    await assertFails(from('-----BEGIN PRIVATE KEY-----'), 'http.badCaFile', /no certificate/);
+    const lines = pem.split('\n');
+    lines.splice(2, 3);
+    await assertFails(from(lines.join('\n')), 'http.badCaFile', /damaged/);
+  });
+
+  it('may be saved by Windows, or be one certificate as DER', async () => {
+    const { raw } = new X509Certificate(pem);
+    const [ca] = [(await from(raw)).ca].flat();
+    assert.deepEqual(new X509Certificate(String(ca)).raw, raw);
+    assert.deepEqual((await from(`\ufeff${pem}`)).ca, [pem]);
+    assert.deepEqual((await from(Buffer.from(`\ufeff${pem}`, 'utf16le'))).ca, [pem]);
+  });
+
+  it('is called by its name where it is of another kind', async () => {
+    const pkcs12 = Buffer.from('30820a1f020103308209d506092a864886f70d010701', 'hex');
+    await assertFails(from(pkcs12), 'http.badCaFile', /PKCS #12 file: .*openssl pkcs12/);
+    const pkcs7 = Buffer.from('3082051f06092a864886f70d010702a0820510', 'hex');
+    await assertFails(from(pkcs7), 'http.badCaFile', /PKCS #7 file: .*openssl pkcs7/);
+    await assertFails(from('-----BEGIN PKCS7-----'), 'http.badCaFile', /PKCS #7/);
+  });
+});

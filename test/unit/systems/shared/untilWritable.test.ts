@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { PassThrough } from 'node:stream';
+import { untilWritable } from '../../../../src/systems/shared/untilWritable';
+
+describe('waiting for room in a stream', () => {
+  it('leaves no listener, however often it was full', async () => {
+    const stream = new PassThrough({ highWaterMark: 1 });
+    const before = stream.listenerCount('close');
+    for (let i = 0; i < 20; i++) {
+      assert.equal(stream.write('ab'), false);
+      const room = untilWritable(stream);
+      stream.read();
+      await room;
+    }
+    assert.equal(stream.listenerCount('close'), before);
+    stream.write('ab');
+    const closed = untilWritable(stream);
+    stream.destroy();
+    await closed;
+  });
+});

@@ -1,0 +1,38 @@
+import assert from 'node:assert/strict';
+import { archiveWarnings } from '../../../../src/systems/ucp/startBackup';
+import { resolveUcpVersion } from '../../../../src/systems/ucp/versions';
+import {
+  checkUcpArchive,
+  listedMembers,
+  ucpArchive,
+  ucpMembers,
+} from '../../../support/snapshots/ucp';
+import { tarWith } from '../../../support/snapshots/swarm';
+
+describe('A sound backup of UCP, beside what its version backs up as a rule', () => {
+  const older = resolveUcpVersion('3.1.16');
+
+  it('is told to lack volumes up to 3.1, and is kept', async () => {
+    const whole = await checkUcpArchive(await ucpArchive('older'));
+    assert.deepEqual(archiveWarnings(older, whole.report), []);
+    const cut = ucpMembers('older').filter(({ name }) => !/metrics-data/.test(name));
+    assert.deepEqual(archiveWarnings(older, (await checkUcpArchive(await tarWith(cut))).report), [
+      'It lacks ucp-metrics-data, which Docker UCP 3.1.16 normally backs up.',
+    ]);
+  });
+
+  it('is told to have few files', async () => {
+    const { report } = await checkUcpArchive(await tarWith(listedMembers().slice(3)));
+    assert.match(
+      archiveWarnings(resolveUcpVersion('3.4.5'), report).join(),
+      /^It has 24 files and folders/,
+    );
+  });
+
+  it('may have these volumes or not from 3.2 on', async () => {
+    for (const family of ['older', 'current'] as const) {
+      const { report } = await checkUcpArchive(await ucpArchive(family));
+      assert.deepEqual(archiveWarnings(resolveUcpVersion('3.2.0'), report), []);
+    }
+  });
+});

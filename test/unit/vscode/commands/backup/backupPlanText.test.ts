@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import type { PlanLine } from '../../../../../src/core/plan';
+import {
+  backupWarningDialog,
+  backupBlockedText,
+  planLineText,
+  initialProgressText,
+  hasWarnings,
+} from '../../../../../src/vscode/commands/backup/backupPlanText';
+
+const line = (severity: PlanLine['severity'], title: string, detail?: string): PlanLine => ({
+  severity,
+  code: 'x.y',
+  title,
+  ...(detail === undefined ? {} : { detail }),
+});
+const calm = line('info', 'Nothing is stopped', 'From 3.2 on the containers keep running.');
+const stops = line('warning', 'The containers of UCP stop on manager1');
+const blocks = line('blocker', 'Another backup runs', 'Wait for its end.');
+
+describe('Words before a backup', () => {
+  it('say what stops it, and nothing where nothing does', () => {
+    assert.equal(backupBlockedText('prod', [calm, stops]), undefined);
+    assert.equal(
+      backupBlockedText('prod', [calm, blocks]),
+      'Cluster "prod" can\'t be backed up now: Another backup runs. Wait for its end.',
+    );
+  });
+
+  it('ask with the warnings first, and with the companion where there is one', () => {
+    const asked = backupWarningDialog('Back Up prod', [calm, stops], 'Back Up the Swarm Too');
+    assert.equal(asked.message, 'Back Up prod?');
+    assert.equal(
+      asked.detail,
+      'Warning: The containers of UCP stop on manager1.\n\nNothing is stopped. From 3.2 on the containers keep running.',
+    );
+    assert.deepEqual(asked.buttons, ['Back Up', 'Back Up the Swarm Too']);
+    assert.deepEqual(backupWarningDialog('Back Up prod', [stops], undefined).buttons, ['Back Up']);
+  });
+
+  it('are no question where nothing is warned of', () => {
+    assert.ok(!hasWarnings([calm]));
+    assert.ok(hasWarnings([calm, stops]));
+    assert.equal(
+      initialProgressText([calm, stops]),
+      'Nothing is stopped. The containers of UCP stop on manager1.',
+    );
+    assert.equal(initialProgressText([]), undefined);
+  });
+
+  it('keep the end that a title has', () => {
+    assert.equal(planLineText(line('info', 'Ready?', 'Yes.')), 'Ready? Yes.');
+  });
+});

@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import type { Backup } from '../../../src/core/model';
+import { systemById } from '../../../src/systems/registry';
+import { copiedText, copyTargets } from '../../../src/vscode/copyLocations';
+
+const copies = [{ to: 's3://box?region=eu-1' }];
+
+describe('what the editor says of copies', () => {
+  const entry = (system: string, count: number, mode?: string) => {
+    const definition = systemById(system);
+    assert.ok(definition);
+    const backups = Array.from({ length: count }, () => ({}) as Backup);
+    const policy = { copies, ...(mode === undefined ? {} : { mode }) };
+    const config = { name: 'prod', system, policy } as never;
+    return { definition, config, backups };
+  };
+  const text = (...of: Parameters<typeof entry>) => copiedText(entry(...of), ['s3://box?x=1']);
+
+  it('is true of each cluster type: what a platform stores is never copied', () => {
+    assert.equal(
+      text('consul', 2),
+      'The backups of prod in the vault are also stored at s3://box.',
+    );
+    assert.equal(
+      text('consul', 0),
+      'Nothing was copied: there are no backups of prod in the vault.',
+    );
+    assert.equal(
+      text('dcos', 0),
+      "Nothing was copied: there are no exports of prod in the vault. DC/OS Enterprise stores its backups on the platform and does not offer them for download, so they can't be copied.",
+    );
+    assert.match(text('dcos', 1), /^The exports of prod .* so they can't be copied/);
+    assert.match(text('ucp', 0, 'api'), /download the backups to the vault\.$/);
+    assert.doesNotMatch(text('ucp', 1), /platform/);
+  });
+
+  it('offers copies only where something can be in the vault', () => {
+    assert.deepEqual(copyTargets(entry('consul', 0)), copies);
+    assert.deepEqual(copyTargets(entry('dcos', 0)), copies);
+    assert.deepEqual(copyTargets(entry('upsun', 0)), []);
+  });
+});

@@ -1,0 +1,100 @@
+import assert from 'node:assert/strict';
+import type { ResolvedCluster } from '../../../../src/app/config/resolvedCluster';
+import { askApproval, assertApproved } from '../../../../src/vscode/secrets/approvals';
+import type { Services } from '../../../../src/vscode/services';
+import { expectError } from '../../../support/expectError';
+
+const SECRETS = { parts: ['definitions', 'secrets'] };
+
+function cluster(more: Partial<ResolvedCluster> = {}, dumps?: unknown[]): ResolvedCluster {
+  return {
+    connected: {
+      name: 'prod',
+      system: 'swarm',
+      connection: { host: 'unix:///x', dumps },
+      secrets: {},
+    },
+    vault: '/vault',
+    encryption: { kind: 'passphrase', passphrase: 'one' },
+    decryption: {},
+    ...more,
+  };
+}
+
+/** A mock editor whose user gives this answer. */
+function editor(answer: boolean) {
+  const stored = new Map<string, string>();
+  const asked: string[] = [];
+  const services = {
+    context: {
+      secrets: {
+        get: (key: string) => Promise.resolve(stored.get(key)),
+        store: (key: string, value: string) => Promise.resolve(void stored.set(key, value)),
+      },
+    },
+    ui: {
+      confirm: ({ detail }: { detail?: string }) => {
+        asked.push(detail ?? '');
+        return Promise.resolve(answer);
+      },
+    },
+  } as unknown as Pick<Services, 'context' | 'ui'>;
+  return { services, asked, stored };
+}
+
+describe('Secrets and commands in a backup from the editor', () => {
+  it('need nobody where there are none', async () => {
+    const { services, asked } = editor(false);
+    assert.equal(await askApproval(services, cluster(), undefined), true);
+    assert.deepEqual(asked, []);
+  });
+
+  it('are allowed once, and again after each change of the commands or of who can open the backup', async () => {
+    const { services, asked, stored } = editor(true);
+    const dumps = [{ service: 'db', command: 'pg_dumpall' }];
+    const other = { encryption: { kind: 'passphrase', passphrase: 'two' } } as const;
+    for (const [one, questions] of [
+      [cluster(), 1],
+      [cluster(), 1],
+      [cluster({}, dumps), 2],
+      [cluster(other, dumps), 3],
+      [cluster(other, dumps), 3],
+    ] as const) {
+      assert.equal(await askApproval(services, one, SECRETS), true);
+      assert.equal(asked.length, questions);
+    }
+    assert.match(asked[1] ?? '', /pg_dumpall \(service db\)/);
+    assert.ok(![...stored.values()].some((value) => value.includes('two')));
+  });
+
+  it('are asked for again if a key file gets other content, which the question tells apart', async () => {
+    const { services, asked } = editor(true);
+    const withKey = (text: string) => {
+      const publicKeys = [{ path: '/keys/ops.asc', bytes: Buffer.from(text) }];
+      return cluster({ encryption: { kind: 'openpgp', publicKeys } });
+    };
+    for (const [text, questions] of [
+      ['one', 1],
+      ['one', 1],
+      ['two', 2],
+    ] as const) {
+      assert.equal(await askApproval(services, withKey(text), SECRETS), true);
+      assert.equal(asked.length, questions);
+    }
+    assert.match(asked[0] ?? '', /\/keys\/ops\.asc \(SHA-256 7692c3ad3540bb80…\)/);
+    assert.match(asked[1] ?? '', /\/keys\/ops\.asc \(SHA-256 3fc4ccfe745870e2…\)/);
+  });
+
+  it('wait in schedules until a person has allowed them', async () => {
+    const { services } = editor(true);
+    await expectError(assertApproved(services, cluster(), SECRETS), 'editor.notAllowed');
+    await askApproval(services, cluster(), SECRETS);
+    await assertApproved(services, cluster(), SECRETS);
+  });
+
+  it('are not backed up where the person does not allow it', async () => {
+    const { services, stored } = editor(false);
+    assert.equal(await askApproval(services, cluster(), SECRETS), false);
+    assert.equal(stored.size, 0);
+  });
+});
