@@ -7,4 +7,4 @@ import { build, ensureInstalled, root } from '../install.mjs';
 const editor = installEarly();
 await ensureInstalled();
 await build();
-createRequire(import.meta.url)(join(root, 'out', 'src', 'sandbox', 'start.js')).tryOut(editor);
+createRequire(import.meta.url)(join(root, 'out', 'test', 'sandbox', 'start.js')).tryOut(editor);
