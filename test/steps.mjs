@@ -72,7 +72,7 @@ const waiting = [
  * Swarm tests that depend on the engine's version: fields, networks, files of volumes. All swarm tests run on the
  * newest engine, which starts fewer helper programs. These also run on the installed one.
  */
-const ofEveryEngine = [
+const onBothEngines = [
   ...['compose', 'everyField', 'networks', 'predefinedNetworks'].map((name) => `objects/${name}`),
   ...['fileAttributes', 'files', 'volumeIdentity'].map((name) => `restore/${name}`),
 ].map((name) => `integration/swarm/${name}`);
@@ -133,7 +133,7 @@ export const rest = [
     {
       name: 'older',
       title: 'Swarm tests on the engine of this Debian',
-      ...tests(mocha(ofEveryEngine)),
+      ...tests(mocha(onBothEngines)),
     },
     ...readdirSync(join(root, 'test', 'integration'), { withFileTypes: true })
       .filter((entry) => entry.isDirectory())

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFileSync, readdirSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { builtinModules } from 'node:module';
 import { dirname, join, relative, resolve } from 'node:path';
 import { systems } from '../../src/systems/registry';
@@ -152,6 +152,31 @@ describe('the layers', () => {
         assert.equal(name, 'openpgp', `${file} loads ${name ?? ''}`);
       }
     }
+  });
+
+  it('have at most twenty files in a folder, and unit tests in the folders of their source', () => {
+    const files = ['src', 'test'].flatMap((top) =>
+      readdirSync(join(root, top), { recursive: true, withFileTypes: true }).filter((entry) =>
+        entry.isFile(),
+      ),
+    );
+    const counts = new Map<string, number>();
+    for (const { parentPath } of files) {
+      const folder = relative(root, parentPath);
+      counts.set(folder, (counts.get(folder) ?? 0) + 1);
+    }
+    assert.deepEqual(
+      [...counts].filter(([, count]) => count > 20),
+      [],
+    );
+    const unit = join('test', 'unit');
+    const mirrored = [...counts.keys()].filter(
+      (f) => f.startsWith(unit) && !f.endsWith('fixtures'),
+    );
+    assert.deepEqual(
+      mirrored.filter((f) => !existsSync(join(source, relative(unit, f)))),
+      [],
+    );
   });
 
   it('keep test code out of what is shipped', () => {

@@ -7,7 +7,7 @@ import { VERSION } from '../../core/version';
 import { messageText } from '../../text/escape';
 import { HttpClient, HttpStatusError } from '../../systems/shared/http/client';
 
-/** Returns the body of a webhook request. It is a documented interface (docs/agent.md). */
+/** Returns the body of a webhook request. It is a documented interface (docs/server.md). */
 export function webhookBody(event: AgentEvent): string {
   const { kind, cluster, at, text, schedule, backupId, error } = event;
   return JSON.stringify({

@@ -41,7 +41,7 @@ export interface ShownPolicy {
   settings?: RetentionSettings;
 
   file?: string;
-  /** As in `dueOf`. */
+  /** As in `backupDueOf`. */
   key?: string;
   /** The first is the default. */
   modes?: readonly { id: string; title: string }[];

@@ -26,7 +26,7 @@ export const configErrors = errorTable('config', {
   /** Some backups open with neither the current passphrase nor a known previous one. Nothing was changed. */
   otherPassphrase: {
     category: 'refused',
-    next: 'Enter the passphrase that the backups were made with, or change it: see "Changing the passphrase" in docs/configuration.md.',
+    next: 'Enter the passphrase that the backups were made with, or change it: see "Changing the passphrase" in docs/encryption.md.',
   },
   /** A secret that the configuration refers to is missing. */
   secretMissing: {

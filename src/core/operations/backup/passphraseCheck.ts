@@ -32,7 +32,7 @@ export async function assertPassphraseOpensNewest({
     if (toErrorInfo(error).code !== 'openpgp.wrongPassphrase') return;
     throw configErrors.otherPassphrase({
       message: `The passphrase does not open the newest encrypted backup, ${newest.manifest.file}. Nothing was backed up.`,
-      next: `Correct the passphrase. If you have changed it, also keep the previous one (see "Changing the passphrase" in docs/configuration.md). If the previous one is lost, run "cluster-backup create ${name} --new-passphrase" once.`,
+      next: `Correct the passphrase. If you have changed it, also keep the previous one (see "Changing the passphrase" in docs/encryption.md). If the previous one is lost, run "cluster-backup create ${name} --new-passphrase" once.`,
     });
   } finally {
     stored.destroy();

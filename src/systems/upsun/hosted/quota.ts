@@ -31,7 +31,7 @@ interface Counts {
 
 /**
  * Predicts which backups another manual backup replaces, from the limits in the project's settings
- * (`displacedByAnother`).
+ * (`displacedByNewBackup`).
  *
  * @param backups all backups of the environment
  * @param settings undefined if they could not be read

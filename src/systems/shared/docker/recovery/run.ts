@@ -27,9 +27,7 @@ export const recoveryErrors = errorTable('recovery', {
   /** The engine does not give the manager's key file, so it can't be seen whether autolock is on. Nothing was done. */
   keyNotSeen: {
     category: 'refused',
-    next:
-      'Check by hand whether autolock is on, and run the commands of the step. See docs/swarm-recovery.md ' +
-      'has them.',
+    next: 'Check by hand whether autolock is on, and run the commands of the step. They are in docs/swarm-recovery.md.',
   },
   /** The unlock key does not open this manager. */
   wrongUnlockKey: {
