@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import * as vscode from 'vscode';
 import { contextKeys, views } from './ids';
 import { paletteCapabilitiesOf } from './vscode/commands/paletteCapabilities';
-import { activityOwner } from './app/state/activityOwner';
+import { activityOwnerLabel } from './app/state/activityOwnerLabel';
 import { lazyActivityLog } from './app/state/lazyActivityLog';
 import { registerActivityLogs } from './vscode/editors/activityLogDocuments';
 import { registerCommands } from './vscode/commands/registerCommands';
@@ -43,7 +43,7 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
   const client = new OperationsClient(
     context.asAbsolutePath('dist/workers'),
     {
-      ...{ activities, state, by: activityOwner('editor'), env: { ...process.env } },
+      ...{ activities, state, by: activityOwnerLabel('editor'), env: { ...process.env } },
       // A getter, so that each new process gets the current value.
       get from() {
         return configuredFolder();

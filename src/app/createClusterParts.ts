@@ -19,7 +19,7 @@ import type {
 import { formatById, formatOfFile, defaultFormatId } from '../systems/formats';
 import { openFolderVault } from '../vault/folderVault';
 import { readManifestOfFile } from '../vault/manifestReader';
-import { STDIN, stdinSource } from './stdin';
+import { STDIN, stdinSource } from './stdinSource';
 import { withPreviousPassphrases } from './previousPassphrases';
 import type { ResolvedCluster } from './config/resolvedCluster';
 import { findCopy, isMissingOrDamaged, openVault } from './openVault';

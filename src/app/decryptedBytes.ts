@@ -13,7 +13,7 @@ import { snapshotErrors } from '../systems/shared/snapshotErrors';
 import { open } from '../vault/fs/retryingFs';
 import { loadEncryptor } from './createClusterParts';
 import type { SourceRef } from './createClusterParts';
-import { STDIN } from './stdin';
+import { STDIN } from './stdinSource';
 
 /**
  * Reads byte ranges of a backup that was read before. An unencrypted file is read only at those ranges. An encrypted

@@ -52,7 +52,7 @@ export function createServices(terminal: Terminal, hangUp: HangUpHandler): Servi
   const folders = async () =>
     (await import('../app/environment/userFolders')).userFolders(terminal.env);
   const owner = async (runner: Runner = 'command line') =>
-    (await import('../app/state/activityOwner')).activityOwner(runner);
+    (await import('../app/state/activityOwnerLabel')).activityOwnerLabel(runner);
   const systems = async () => (await import('../systems/registry')).systems;
   return {
     clock,

@@ -39,7 +39,7 @@ export function isChosen(
 }
 
 /** Returns the choices with these changes selected or deselected. */
-export function withChosen(
+export function withChangesSelected(
   choices: RestoreChoices,
   changes: readonly PlannedChange[],
   chosen: boolean,
@@ -81,7 +81,7 @@ export function withAnswer(choices: RestoreChoices, answer: string, value: strin
 }
 
 /** Accepts a blocker, or withdraws that. */
-export function withAccepted(
+export function withBlockerAccepted(
   choices: RestoreChoices,
   code: string,
   accepted: boolean,

@@ -78,7 +78,7 @@ export interface FactOptions {
 }
 
 /** The facts that have a value. */
-export function knownFacts(facts: List<Fact>): [string, string | number, FactOptions][] {
+export function factsWithValues(facts: List<Fact>): [string, string | number, FactOptions][] {
   return applicableEntries(facts).flatMap(([name, value, options = {}]) =>
     value || value === 0 ? [[name, value, options]] : [],
   );

@@ -149,7 +149,7 @@ async function readRecipients(
 ): Promise<Recipient[]> {
   const keys = (await Promise.all(sources.map(publicKeys))).flat();
   if (keys.length === 0) throw openpgpErrors.badKey({ message: 'No public key was given.' });
-  return Promise.all(keys.map((key) => recipient(key, now)));
+  return Promise.all(keys.map((key) => toRecipient(key, now)));
 }
 
 async function publicKeys(source: KeySource): Promise<NamedKey[]> {
@@ -163,7 +163,7 @@ async function publicKeys(source: KeySource): Promise<NamedKey[]> {
   return keys;
 }
 
-async function recipient({ key, name }: NamedKey, now: Date): Promise<Recipient> {
+async function toRecipient({ key, name }: NamedKey, now: Date): Promise<Recipient> {
   const expires = await expiryOf(key);
   const base = { key: key.toPublic(), name, expires };
   const valid = await key.getEncryptionKey(undefined, now).catch(() => undefined);

@@ -3,7 +3,7 @@ import { copyStateText } from '../core/copies/copyText';
 import { missingObjectsText, readLiveText } from '../core/model';
 import type { Backup, Differences, Manifest } from '../core/model';
 import type { InspectedFile, SystemDefinition } from '../core/ports';
-import { knownFacts, applicableEntries } from '../core/sheet';
+import { factsWithValues, applicableEntries } from '../core/sheet';
 import type { Fact, List, Notice, Section, Sheet, Table } from '../core/sheet';
 import { ageText, counted, countText } from '../text/figures';
 import { encryptionText, contentsSummaryText, utcTimeText } from '../text/terminal';
@@ -150,7 +150,7 @@ export function fileSheet(file: InspectedFile, context: BackupContext = {}): She
   const { sheet, backup, verification, error } = file;
   const versionText = `by version ${verification.by}`;
   const facts: Fact[] = [
-    ...knownFacts(sheet.facts),
+    ...factsWithValues(sheet.facts),
     ['Size', file.size, { as: 'bytes' }],
     encryptionFact(file.encryption, file.exposes),
     ['Verified', !error && verification.at, { as: 'time', detail: versionText }],

@@ -10,7 +10,7 @@ import { BACKUP_PROBLEM_LABELS, nextBackupText } from './clusterState';
 import type { ClusterState } from './clusterState';
 import { newestRestorableTime } from './hosted';
 import type { RowSheet } from './row';
-import { backupCountText, hasUnknownBackups, vaultLabels } from './vault';
+import { backupCountText, isBackupCountUnknown, vaultLabels } from './vault';
 
 export const HEALTH_DISPLAY = {
   healthy: { word: 'healthy', icon: 'server-environment', tone: 'good' },
@@ -145,7 +145,7 @@ function newestBackupText(
     : cluster.backups[0]?.manifest.created;
   if (created !== undefined) return ageText(created, now);
   if (isHosted) return hosted && 'no backup that can be restored';
-  return cluster.listed && !hasUnknownBackups(cluster) ? 'no backup yet' : undefined;
+  return cluster.listed && !isBackupCountUnknown(cluster) ? 'no backup yet' : undefined;
 }
 
 /** "every day, the newest 7; every week, the newest 4; by hand, the newest 10; 40 in total". */

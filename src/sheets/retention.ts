@@ -1,5 +1,5 @@
 import type { ForecastBackup } from '../core/retention/lifetimes';
-import { keepReasonsAt, presentAt } from '../core/retention/forecast';
+import { keepReasonsAt, backupsPresentAt } from '../core/retention/forecast';
 import { formatIntervalText } from '../core/retention/interval';
 import type { RetentionPolicy, RetentionSettings } from '../core/retention/settings';
 import { applicableEntries } from '../core/sheet';
@@ -88,7 +88,7 @@ export function forecastDatesTable(
 ): Table {
   const dateText = compact ? dayText : dateTimeText;
   const rows = dates.map((at) => {
-    const backups = presentAt(forecast, at);
+    const backups = backupsPresentAt(forecast, at);
     const rules = backups.flatMap((backup) => keepReasonsAt(backup, at));
     const count = (rule: string) => `${rule} ${rules.filter((one) => one === rule).length}`;
     const oldest = backups[0]?.made;

@@ -1,4 +1,4 @@
-import { knownFacts, applicableEntries } from '../core/sheet';
+import { factsWithValues, applicableEntries } from '../core/sheet';
 import type { List, Notice, Sheet } from '../core/sheet';
 import { ageText, bytesText } from '../text/figures';
 
@@ -17,7 +17,7 @@ export function rowFacts(
   { words: labels, facts }: Pick<RowSheet, 'words' | 'facts'>,
   now: Date,
 ): string[] {
-  const texts = knownFacts(facts).map(([, value, { as, row }]) => {
+  const texts = factsWithValues(facts).map(([, value, { as, row }]) => {
     if (row !== true) return row;
     if (as === 'time') return ageText(value, now);
     return as === 'bytes' ? bytesText(Number(value)) : String(value);

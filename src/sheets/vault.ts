@@ -22,13 +22,17 @@ export function vaultErrorLabel({ code }: Pick<ErrorInfo, 'code'>): string {
 type VaultListing = Pick<ClusterEntry, 'backups' | 'vaultError' | 'vaultProblems'>;
 
 /** Whether a cluster may have backups although none is listed, because its vault or its manifests can't be read. */
-export function hasUnknownBackups({ backups, vaultError, vaultProblems }: VaultListing): boolean {
+export function isBackupCountUnknown({
+  backups,
+  vaultError,
+  vaultProblems,
+}: VaultListing): boolean {
   return backups.length === 0 && (vaultError !== undefined || vaultProblems.length > 0);
 }
 
 /** Formats the number of a cluster's backups in its vault. */
 export function backupCountText(entry: VaultListing): string {
-  return hasUnknownBackups(entry) ? 'unknown' : String(entry.backups.length);
+  return isBackupCountUnknown(entry) ? 'unknown' : String(entry.backups.length);
 }
 
 /** Whether the system's files in the vault are backups that can be restored. */

@@ -31,7 +31,7 @@ export const DETECT_HEAD_BYTES = 64 * 1024;
 export function detectFileKind(head: Uint8Array, name = ''): FileKind {
   const bytes = Buffer.from(head.buffer, head.byteOffset, head.byteLength);
   if (isOpenPgp(bytes)) return { id: 'openpgp', title: 'OpenPGP message' };
-  const kind = identify(bytes, name.toLowerCase())?.kind;
+  const kind = identifyFormat(bytes, name.toLowerCase())?.kind;
   if (kind !== undefined) return kind;
   const packing = packingOf(bytes);
   if (packing === 'gzip') return { id: 'gzip', title: 'gzip file' };
@@ -39,7 +39,10 @@ export function detectFileKind(head: Uint8Array, name = ''): FileKind {
   return { id: 'unknown', title: 'file of an unknown kind' };
 }
 
-function identify(head: Buffer, name: string): { kind: FileKind; format: FormatInfo } | undefined {
+function identifyFormat(
+  head: Buffer,
+  name: string,
+): { kind: FileKind; format: FormatInfo } | undefined {
   for (const format of formats) {
     const kind = format.identify(head, name);
     if (kind !== undefined) return { kind, format };
@@ -85,7 +88,7 @@ export function formatOfFile(name: string): string | undefined {
  */
 export function detectFormatId(head: Buffer, assumed: string): string | undefined {
   const packing = packingOf(head);
-  const format = identify(head, '')?.format;
+  const format = identifyFormat(head, '')?.format;
   if (format?.packing === packing) return format.id;
   const alike = formats.filter((known) => known.packing === packing);
   return packing === 'text' || alike.some(({ id }) => id === assumed) ? undefined : alike[0]?.id;
@@ -93,7 +96,7 @@ export function detectFormatId(head: Buffer, assumed: string): string | undefine
 
 /** Returns the ID of the format that recognized the file, which need not be a backup of that system. */
 export function recognizingFormatId(head: Buffer, name: string): string | undefined {
-  return identify(head, name.toLowerCase())?.format.id;
+  return identifyFormat(head, name.toLowerCase())?.format.id;
 }
 
 function packingOf(bytes: Buffer): FormatInfo['packing'] {

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { asError } from '../core/util/failures';
+import { asError } from '../core/util/catchErrors';
 import { rename, rm } from './fs/retryingFs';
 import { coreErrors } from '../core/errors';
 import { errnoOf, vaultError, vaultErrors } from './errors';

@@ -1,7 +1,7 @@
 import { lstat } from 'node:fs/promises';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { defined } from '../core/util/defined';
-import { succeeds } from '../core/util/failures';
+import { succeeds } from '../core/util/catchErrors';
 import { manifestSchema } from '../core/manifest';
 import type { Backup, Manifest } from '../core/model';
 import { vaultError, vaultErrors } from './errors';

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { writeSync } from 'node:fs';
 import { lstat, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { succeeds } from '../core/util/failures';
+import { succeeds } from '../core/util/catchErrors';
 import { rename, rm } from './fs/retryingFs';
 import { manifestSchema } from '../core/manifest';
 import type { Backup } from '../core/model';

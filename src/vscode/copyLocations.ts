@@ -1,6 +1,6 @@
 import { locationText } from '../core/copies/copyAddress';
 import type { CopyTarget } from '../core/config/policy';
-import { whyNotCopied } from '../core/policy/hostedPolicy';
+import { noCopiesReason } from '../core/policy/hostedPolicy';
 import { listText } from '../text/figures';
 import type { ClusterEntry } from './store/clusterStore';
 import { vaultLabels } from '../sheets/vault';
@@ -29,6 +29,6 @@ export function copiedText(
     backups.length === 0
       ? `Nothing was copied: there are no ${noun} of ${config.name} in the vault.`
       : `The ${noun} of ${config.name} in the vault are also stored at ${listText(locations.map(locationText))}.`;
-  const onPlatform = whyNotCopied(definition, config.policy?.mode);
+  const onPlatform = noCopiesReason(definition, config.policy?.mode);
   return onPlatform === undefined ? done : `${done} ${onPlatform}`;
 }

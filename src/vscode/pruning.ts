@@ -1,7 +1,7 @@
 import type { PolicyLocation } from '../app/operations/policyOperations';
 import type { SecretLookup } from '../core/config/secrets';
 import type { HostedBackup } from '../core/model';
-import { decideHosted, isHostedMode, whyNotPrunable } from '../core/policy/hostedPolicy';
+import { decideHosted, isHostedMode, noPruningReason } from '../core/policy/hostedPolicy';
 import type { RetentionDecision } from '../core/retention/decide';
 import type { HostedListingState } from './store/onDemandStore';
 import type { ClusterEntry, ClusterStore } from './store/clusterStore';
@@ -16,7 +16,7 @@ export function prunesOnPlatform({ definition, config }: ClusterInfo): boolean {
 /** Whether the policy may delete any backups of a cluster. Some platforms do not allow that. */
 export function canPrune({ definition, config }: ClusterInfo): boolean {
   if (config.policy === undefined) return false;
-  return !prunesOnPlatform({ definition, config }) || whyNotPrunable(definition) === undefined;
+  return !prunesOnPlatform({ definition, config }) || noPruningReason(definition) === undefined;
 }
 
 /**

@@ -1,7 +1,7 @@
 import { toErrorInfo } from '../../core/errors';
 import type { ClusterConfig } from '../../core/config/parse';
 import { locationText } from '../../core/copies/copyAddress';
-import { whyNotCopied } from '../../core/policy/hostedPolicy';
+import { noCopiesReason } from '../../core/policy/hostedPolicy';
 import { isFullyRestorable, isPresentAndIntact } from '../../core/recovery/recoverySheet';
 import { ageText, counted } from '../../text/figures';
 import type { Check } from './check';
@@ -25,7 +25,7 @@ export async function checkCopies(
     .catch((): Backup[] => []);
   const newest = backups.find(isPresentAndIntact);
   const definition = (await services.systems()).find(({ id }) => id === system);
-  const notCopiedReason = definition && whyNotCopied(definition, policy?.mode);
+  const notCopiedReason = definition && noCopiesReason(definition, policy?.mode);
   if (newest === undefined && notCopiedReason !== undefined) {
     return [{ ...check, state: 'warning', message: 'There are no copies.', next: notCopiedReason }];
   }

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { defined } from '../../core/util/defined';
 import type { SourceRef } from '../../app/createClusterParts';
 import { readKeyFile } from '../../app/config/resolvedCluster';
-import { STDIN } from '../../app/stdin';
+import { STDIN } from '../../app/stdinSource';
 import { configErrors } from '../../core/config/configErrors';
 import { isRemote, parseCopyAddress, splitAddress } from '../../core/copies/copyAddress';
 import type { ClusterConfig } from '../../core/config/parse';

@@ -1,4 +1,4 @@
-import { knownFacts, applicableEntries, sortRows, totalsOf } from '../../core/sheet';
+import { factsWithValues, applicableEntries, sortRows, totalsOf } from '../../core/sheet';
 import type { Cell, Column, Fact, List, Notice, Section, Sheet, Table } from '../../core/sheet';
 import { resultLine } from '../../sheets/row';
 import { printable } from '../../text/escape';
@@ -38,7 +38,7 @@ export function renderSheet(sheet: Partial<Sheet>, layout: TerminalLayout): stri
  * @returns `lines` for stdout: one line, and the names and paths to copy; `remarks` for stderr
  */
 export function renderResult(sheet: Sheet): { lines: string[]; remarks: string[] } {
-  const codes = knownFacts(sheet.facts).filter(([, , { as, row }]) => as === 'code' && !row);
+  const codes = factsWithValues(sheet.facts).filter(([, , { as, row }]) => as === 'code' && !row);
   const notes = applicableEntries(sheet.notices).flatMap(({ tone, badge, title }) =>
     tone === 'info' ? applicableEntries([badge, title]).join(': ') : [],
   );
@@ -74,7 +74,7 @@ function wrapText(
 }
 
 function factLines(facts: List<Fact>, layout: TerminalLayout, indent = ''): string[] {
-  const known = knownFacts(facts);
+  const known = factsWithValues(facts);
   const width = columnWidth(known.map(([name]) => oneLine(name)));
   return known.flatMap(([name, value, { as, detail }]) => {
     let text = String(value);

@@ -62,7 +62,7 @@ export function editPolicy(text: string, cluster: string, edited: EditedPolicy):
     return Object.keys(fields).length === 0 ? text : editConfig(text, path, fields);
   }
   const result = EDITED_FIELDS.reduce((current, field) => {
-    if (isSame(before[field], edited[field])) return current;
+    if (isSameJson(before[field], edited[field])) return current;
     const fieldPath = [...path, field];
     if (field === 'schedules' && before.schedules !== undefined && edited.schedules !== undefined) {
       return editSchedules(current, fieldPath, before.schedules, edited.schedules);
@@ -111,7 +111,7 @@ function editFields(text: string, path: JSONPath, before: object, after: object)
   const [was, is] = [values(before), values(after)];
   return [...new Set([...was.keys(), ...is.keys()])].reduce(
     (current, name) =>
-      isSame(was.get(name), is.get(name))
+      isSameJson(was.get(name), is.get(name))
         ? current
         : editConfig(current, [...path, name], is.get(name)),
     text,
@@ -145,6 +145,6 @@ function valueAt(text: string, path: JSONPath): unknown {
   return node === undefined ? undefined : (getNodeValue(node) as unknown);
 }
 
-function isSame(a: unknown, b: unknown): boolean {
+function isSameJson(a: unknown, b: unknown): boolean {
   return JSON.stringify(a) === JSON.stringify(b);
 }

@@ -1,5 +1,5 @@
 import type { CopyTarget, VaultRetention } from '../config/policy';
-import { forecastVault, presentInVault, storageOver } from '../retention/forecastVault';
+import { forecastVault, presentInVault, storageDuringPeriod } from '../retention/forecastVault';
 import { isUsable } from '../retention/guards';
 import type { ScheduleSettings } from '../schedule/scheduledTimes';
 import type { PolicyBackup } from './policyBackup';
@@ -35,7 +35,7 @@ export function forecastCopies(
     const forecasted = forecastVault(policy, copied, from, until, { key, keep }).backups;
     const now = presentInVault(forecasted, from).filter(({ existing }) => existing);
     const bytes = now.reduce((sum, one) => sum + one.bytes, 0);
-    const most = storageOver(forecasted, { from, until }).highest.bytes;
+    const most = storageDuringPeriod(forecasted, { from, until }).highest.bytes;
     return { to, own: keep !== undefined, count: now.length, bytes, most };
   });
 }

@@ -16,7 +16,7 @@ export function isHostedMode(
 }
 
 /** Why backups of a mode have no copies in other locations: only backups in the vault can be copied. */
-export function whyNotCopied(
+export function noCopiesReason(
   definition: SystemDefinition,
   mode: string | undefined,
 ): string | undefined {
@@ -28,7 +28,7 @@ export function whyNotCopied(
 }
 
 /** Returns why we can't delete backups on a platform, or undefined if we can. */
-export function whyNotPrunable({ title, capabilities }: SystemDefinition): string | undefined {
+export function noPruningReason({ title, capabilities }: SystemDefinition): string | undefined {
   const { hosted, retention } = capabilities;
   if (retention === true) return 'the platform deletes it according to its own settings';
   if (hosted?.remove !== true) return `${title} does not let other programs delete its backups`;
@@ -92,7 +92,7 @@ export function decideHosted(
   backups: readonly HostedBackup[],
   now: Date,
 ): RetentionDecisions {
-  const notPrunableReason = whyNotPrunable(definition);
+  const notPrunableReason = noPruningReason(definition);
   const ours =
     notPrunableReason === undefined
       ? backups.filter((one) => parseScheduledLabel(one) !== undefined)

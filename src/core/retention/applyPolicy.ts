@@ -1,9 +1,9 @@
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { VaultRetention } from '../config/policy';
 import type { DateFormatter } from './dateText';
-import { isUsable, alwaysKept } from './guards';
+import { isUsable, alwaysKeptBackups } from './guards';
 import { BACKUP_KINDS, backupKindIndex } from './kinds';
-import { overLimitExcept } from './limits';
+import { unprotectedBackupsOverLimit } from './limits';
 import type { SortedBackups } from './order';
 import {
   manualReplacementOf,
@@ -61,17 +61,17 @@ export function applyPolicy(
         );
   });
   for (const index of pins) keep(index, 'pin', 'pinned');
-  const guarded = alwaysKept(byAge, time);
+  const guarded = alwaysKeptBackups(byAge, time);
   for (const { index, by, why } of guarded) if (held[index] === undefined) keep(index, by, why);
   const { maxBackups } = policy;
   const isGuarded = (index: number) => guarded.some((one) => one.index === index);
   const over = new Set(
     maxBackups === undefined
       ? []
-      : overLimitExcept(countedForLimit(byAge, held), maxBackups, isGuarded),
+      : unprotectedBackupsOverLimit(countedForLimit(byAge, held), maxBackups, isGuarded),
   );
   for (const index of over) held[index] = undefined;
-  for (const index of aside) setAside(index, of(index), { keep, time });
+  for (const index of aside) keepIfExemptFromPolicy(index, of(index), { keep, time });
   return {
     held,
     deletionReason: (index) =>
@@ -150,7 +150,7 @@ function countedForLimit(
   return limited;
 }
 
-function setAside(
+function keepIfExemptFromPolicy(
   index: number,
   { created, check, missing, pinned }: PolicyBackup,
   { keep, time }: { keep: AddKeepReason; time: number },

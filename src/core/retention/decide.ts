@@ -41,7 +41,7 @@ export interface RetentionDecisions {
  * - Pinned backups are always kept. They represent their interval, so pinning does not affect others, and they count
  * for neither `manualCount` nor `maxBackups`.
  * - If more than `maxBackups` remain, the oldest are deleted.
- * - The backups of `alwaysKept` are never deleted, and nothing is deleted while `pruneStopOf` returns a stop.
+ * - The backups of `alwaysKeptBackups` are never deleted, and nothing is deleted while `pruneStopOf` returns a stop.
  *
  * @returns decisions in the order of `backups`, which does not affect them; equal times are ordered by ID
  * @throws RangeError if the policy's time zone is invalid

@@ -31,7 +31,7 @@ export function forecastBackups(
 }
 
 /** Returns the backups of a forecast that exist at a time. */
-export function presentAt(backups: readonly ForecastBackup[], at: Date): ForecastBackup[] {
+export function backupsPresentAt(backups: readonly ForecastBackup[], at: Date): ForecastBackup[] {
   return backups.filter(({ made, until }) => made <= at && (until === undefined || at < until));
 }
 

@@ -73,7 +73,7 @@ export function forecastVault(
     const isAhead = one.existing && created > span.from;
     return { ...one, bytes, pinned, ...(isAhead && withFutureReason(one)) };
   });
-  const aside = backups.filter((backup) => !isUsable(backup)).map(toSetAside);
+  const aside = backups.filter((backup) => !isUsable(backup)).map(toUnusableForecastBackup);
   const all = [...forecasted, ...aside].sort((a, b) => a.made.getTime() - b.made.getTime());
   return { backups: all, size };
 }
@@ -96,7 +96,7 @@ export function storageAt(backups: readonly VaultForecastBackup[], at: Date): nu
 }
 
 /** Returns the total size at the start of a period, and its peak with the time of that peak. */
-export function storageOver(
+export function storageDuringPeriod(
   backups: readonly VaultForecastBackup[],
   { from, until }: { from: Date; until: Date },
 ): { now: number; highest: { bytes: number; at: Date } } {
@@ -160,7 +160,14 @@ function toFutureBackup({ id, at }: FutureBackup, bytes: number): PolicyBackup {
 }
 
 /** A damaged or missing backup is kept until a user deletes it. */
-function toSetAside({ id, created, scheduled, pinned, missing, bytes }: PolicyBackup) {
+function toUnusableForecastBackup({
+  id,
+  created,
+  scheduled,
+  pinned,
+  missing,
+  bytes,
+}: PolicyBackup) {
   const by = missing ? 'missing' : 'damaged';
   return {
     id,

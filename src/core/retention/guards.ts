@@ -57,7 +57,7 @@ interface AlwaysKept {
 }
 
 /** Returns the backups of `lastGoodIndexes`, and the last restored one. */
-export function alwaysKept(byAge: readonly PolicyBackup[], time: number): AlwaysKept[] {
+export function alwaysKeptBackups(byAge: readonly PolicyBackup[], time: number): AlwaysKept[] {
   const all = lastGoodIndexes(byAge, time).map((index): AlwaysKept => {
     const backup = byAge[index] as PolicyBackup;
     const which = !isCompleteBackup(backup)

@@ -3,7 +3,7 @@ import type { PolicyBackup } from '../policy/policyBackup';
 import { isCompleteBackup, lastRestoredIndex } from './guards';
 import type { StorageKind } from './interval';
 import { BACKUP_KINDS, backupKindIndex } from './kinds';
-import { overLimitExcept } from './limits';
+import { unprotectedBackupsOverLimit } from './limits';
 import {
   ROLE,
   STILL_KEPT,
@@ -235,7 +235,7 @@ function applyMaxBackups(
     const now = Math.max(made, from);
     live = live.filter((other) => (deletedAt[other] as number) > now);
     const over = new Set(
-      overLimitExcept(live, max, (other) => (guardedUntil[other] as number) > now),
+      unprotectedBackupsOverLimit(live, max, (other) => (guardedUntil[other] as number) > now),
     );
     if (over.size === 0) return;
     for (const other of over) ends[other] = { at: now, why, holds: ends[other]?.holds ?? [] };

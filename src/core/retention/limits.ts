@@ -14,16 +14,16 @@ export interface Displaced<T> {
  * Returns the oldest backups that exceed a limit, whatever their origin.
  * @param backups oldest first
  */
-export function overLimit<T>(backups: readonly T[], max: number | undefined): T[] {
+export function backupsOverLimit<T>(backups: readonly T[], max: number | undefined): T[] {
   return backups.slice(0, max === undefined ? 0 : Math.max(0, backups.length - max));
 }
 
 /**
- * Like `overLimit`, but the newest backup and the protected ones are always kept. They still count for the limit.
+ * Like `backupsOverLimit`, but the newest backup and the protected ones are always kept. They still count for the limit.
  *
  * @param backups oldest first
  */
-export function overLimitExcept<T>(
+export function unprotectedBackupsOverLimit<T>(
   backups: readonly T[],
   max: number,
   isProtected: (backup: T) => boolean,
@@ -31,7 +31,7 @@ export function overLimitExcept<T>(
   if (backups.length <= max) return [];
   const newest = backups.at(-1);
   const others = backups.filter((backup) => backup !== newest && !isProtected(backup));
-  return overLimit(others, Math.max(0, max - (backups.length - others.length)));
+  return backupsOverLimit(others, Math.max(0, max - (backups.length - others.length)));
 }
 
 /**
@@ -49,12 +49,12 @@ export function displacedByNewBackup<T extends Limited>(
   const time = ({ created }: Limited) => Date.parse(created) || 0;
   const all = [...backups].sort((a, b) => time(a) - time(b));
   const newBackup = undefined;
-  const overManualCount = overLimit(
+  const overManualCount = backupsOverLimit(
     [...all.filter(({ automated }) => !automated), newBackup],
     manualCount,
   );
   const remaining = all.filter((backup) => !overManualCount.includes(backup));
-  const overMaxBackups = overLimit([...remaining, newBackup], maxBackups);
+  const overMaxBackups = backupsOverLimit([...remaining, newBackup], maxBackups);
   return all.flatMap((backup): Displaced<T>[] => {
     if (overManualCount.includes(backup)) return [{ backup, by: 'manualCount' }];
     return overMaxBackups.includes(backup) ? [{ backup, by: 'maxBackups' }] : [];

@@ -53,7 +53,7 @@ export function backupDueOf(
     since: new Date(since),
     due: newest === undefined || newest < since,
     next: new Date(times.after(time)),
-    ...(newest !== undefined && missedAfter(times, newest, time)),
+    ...(newest !== undefined && missedBackupTimes(times, newest, time)),
   };
 }
 
@@ -67,7 +67,7 @@ function newestScheduled(backups: readonly PolicyBackup[], now: number): number 
   return newest;
 }
 
-function missedAfter(
+function missedBackupTimes(
   times: ScheduledTimes,
   newest: number,
   now: number,

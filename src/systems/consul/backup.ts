@@ -3,7 +3,7 @@ import { coreErrors, hasCode } from '../../core/errors';
 import type { BackupRequest, BackupSource, RunContext } from '../../core/ports';
 import { remarkText, snapshotRemarks } from './snapshot/report';
 import type { HttpReply } from '../shared/http/client';
-import { pauseFor } from '../shared/retry';
+import { sleepUnlessCancelled } from '../shared/retry';
 import { consulErrors } from './errors';
 import type { ConsulClient } from './api/client';
 import { readSettledStatus, readStatus, type ConsulStatus } from './status';
@@ -80,7 +80,7 @@ async function requestFromLeader(
     } catch (error) {
       const isLeaderLost = hasCode(error, 'consul.noLeader');
       if (isRetry || !isLeaderLost) throw error;
-      await pauseFor(LEADER_LOSS_DELAY_MS, signal);
+      await sleepUnlessCancelled(LEADER_LOSS_DELAY_MS, signal);
     }
   }
 }

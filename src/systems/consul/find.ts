@@ -1,6 +1,6 @@
 import { get } from 'node:http';
 import { get as getOverTls } from 'node:https';
-import { tryParse } from '../../core/util/failures';
+import { tryParse } from '../../core/util/catchErrors';
 import type { FoundCluster } from '../../core/ports';
 import { addressText, DEFAULT_ADDRESS, originOf, parseAddress } from './api/address';
 import type { ConsulAddress } from './api/address';

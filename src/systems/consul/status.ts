@@ -1,7 +1,7 @@
 import { defined } from '../../core/util/defined';
 import type { ClusterStatus, ServerStatus } from '../../core/model';
 import type { ClusterBackupError } from '../../core/errors';
-import { pauseFor } from '../shared/retry';
+import { sleepUnlessCancelled } from '../shared/retry';
 import { targetWarnings } from './api/connection';
 import { consulErrors } from './errors';
 import { unlessDenied } from './api/client';
@@ -105,7 +105,7 @@ export async function readSettledStatus(
     const status = await readStatus(client, signal);
     const settled = status.health !== 'noLeader' && status.healthView !== 'pending';
     if (settled || performance.now() - began >= ELECTION_TIMEOUT_MS) return status;
-    await pauseFor(1000, signal);
+    await sleepUnlessCancelled(1000, signal);
   }
 }
 

@@ -3,7 +3,7 @@ import { isCancellation, rewordError, hasCode, coreErrors } from '../../core/err
 import type { ProgressUpdate, RunContext } from '../../core/ports';
 import { capitalised, counted } from '../../text/figures';
 import { retryOnStatuses } from './http/jsonApi';
-import { pauseFor } from './retry';
+import { sleepUnlessCancelled } from './retry';
 
 /** How to poll the tasks of a platform. Times are in milliseconds. */
 export interface Platform extends Pick<PollOptions<unknown>, 'pauses' | 'stallTimeoutMs'> {
@@ -176,7 +176,7 @@ export class PlatformTask {
         log.warn(`${what} could not be checked: ${trouble.message}`);
         progress({ phase: `Waiting for ${name} to respond again (${span})` });
       },
-      pause: (milliseconds) => pauseFor(Math.max(milliseconds, askedPause), signal),
+      pause: (milliseconds) => sleepUnlessCancelled(Math.max(milliseconds, askedPause), signal),
       cancelled: (error) => (this.mayRun ? this.#cancelled(error) : error),
       pauses,
       stallTimeoutMs,
@@ -228,7 +228,13 @@ export interface PollOptions<T> {
  * @returns the last state
  */
 export async function pollUntilDone<T>(options: PollOptions<T>): Promise<T> {
-  const { pauses, stallTimeoutMs, signal, now = Date.now, pause: sleep = pauseFor } = options;
+  const {
+    pauses,
+    stallTimeoutMs,
+    signal,
+    now = Date.now,
+    pause: sleep = sleepUnlessCancelled,
+  } = options;
   const begun = now();
   let changed = begun;
   let last: { seen: T | undefined; text: string } = { seen: undefined, text: '' };

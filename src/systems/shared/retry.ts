@@ -33,13 +33,16 @@ export async function withRetries<T>(
       const retry = shouldRetry(error);
       const pause = retry?.after ?? backOffMs(failures);
       if (retry === undefined || failures === MAX_ATTEMPTS || pause > MAX_PAUSE_MS) throw error;
-      await pauseFor(pause, signal);
+      await sleepUnlessCancelled(pause, signal);
     }
   }
 }
 
 /** Sleeps, and throws `core.cancelled` immediately when the signal is aborted. */
-export async function pauseFor(milliseconds: number, signal: AbortSignal): Promise<void> {
+export async function sleepUnlessCancelled(
+  milliseconds: number,
+  signal: AbortSignal,
+): Promise<void> {
   await delay(milliseconds, undefined, { signal }).catch((error: unknown) => {
     throwIfCancelled(signal);
     throw error;

@@ -97,7 +97,11 @@ function buildSheet(found: ArchiveFindings, report: SnapshotReport, { error }: R
   const count = (kind: string) =>
     figure(definitions.filter((one) => one.kind === kind).length, kind);
   const stacks = stacksTable(found);
-  const others = tableOf('definition', ['Name', 'Kind', 'Details'], definitions.flatMap(otherRow));
+  const others = tableOf(
+    'definition',
+    ['Name', 'Kind', 'Details'],
+    definitions.flatMap(otherDefinitionRow),
+  );
   return {
     title: `Docker Swarm backup${manifest ? ` of ${manifest.cluster}` : ''}`,
     verdict: buildVerdict(found, files, error),
@@ -261,7 +265,7 @@ function containerRow(definition: ListedDefinition): Row[] {
   ];
 }
 
-function otherRow(definition: ListedDefinition): Row[] {
+function otherDefinitionRow(definition: ListedDefinition): Row[] {
   const { kind, detail = '' } = definition;
   return ['service', 'container', 'volume'].includes(kind)
     ? []

@@ -60,12 +60,12 @@ function environmentItem(
       describeEnvironment({ ...environment, title: undefined, name: undefined }),
       failure === undefined ? newestBackupAgeText(newest, now) : 'backups not known',
     ].join(' · '),
-    state: stateOf(environment, newest, failure),
+    state: environmentItemStateOf(environment, newest, failure),
     facts: facts.flatMap(([fact, value]) => (value === undefined ? [] : [[fact, value]])),
   };
 }
 
-function stateOf(
+function environmentItemStateOf(
   environment: Environment,
   newest: UpsunBackup | undefined,
   failure: Error | undefined,

@@ -1,6 +1,6 @@
 import { lstat } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { tryParse } from '../../core/util/failures';
+import { tryParse } from '../../core/util/catchErrors';
 import { rename, rm, unlink } from '../fs/retryingFs';
 import { readSmallText } from '../fs/smallFile';
 import { errnoOf, vaultErrors } from '../errors';

@@ -368,7 +368,7 @@ async function openSource(
   const session = await withReadProgress(details.file ?? details.name, (options) =>
     services.client.call('contentsOpen', { source, decryption: details.decryption }, options),
   );
-  return opened(services, { ...details, session });
+  return toOpenContents(services, { ...details, session });
 }
 
 async function openLiveContents(services: Services, entry: ClusterEntry): Promise<OpenContents> {
@@ -377,10 +377,10 @@ async function openLiveContents(services: Services, entry: ClusterEntry): Promis
   const session = await withReadProgress(name, (options) =>
     services.client.call('contentsOpenLive', { cluster }, options),
   );
-  return opened(services, { session, name: `${name} now`, decryption: {} });
+  return toOpenContents(services, { session, name: `${name} now`, decryption: {} });
 }
 
-function opened(
+function toOpenContents(
   { client, log }: Services,
   details: Omit<OpenContents, 'withSession' | 'close'>,
 ): OpenContents {

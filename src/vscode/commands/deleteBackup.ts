@@ -117,7 +117,12 @@ async function runDeletion(services: Services, { entry, plans, cluster }: Remova
   const names = plans.map(({ backup }) => backupLabel(entry, backup));
   const subject = names.length === 1 ? names.join() : counted(names.length, 'backup');
   try {
-    await runOperation(services, `Delete ${subject}`, 'remove', { plans, cluster, vault, discard });
+    await runOperation(services, `Delete ${subject}`, 'remove', {
+      plans,
+      cluster,
+      vault,
+      discard: trashOrDeleteFile,
+    });
     if (cluster !== undefined) void services.ui.info(`Deleted ${subject} of ${clusterName}.`);
   } finally {
     if (cluster !== undefined) {
@@ -128,7 +133,7 @@ async function runDeletion(services: Services, { entry, plans, cluster }: Remova
 }
 
 /** Moves a file to the trash, or deletes it if there is no trash. */
-async function discard(path: string): Promise<void> {
+async function trashOrDeleteFile(path: string): Promise<void> {
   try {
     await vscode.workspace.fs.delete(vscode.Uri.file(path), { useTrash: true });
   } catch {

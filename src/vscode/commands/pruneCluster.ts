@@ -1,7 +1,7 @@
 import * as vscode from 'vscode';
 import { isCancellation, toErrorInfo } from '../../core/errors';
 import type { PrunePlan } from '../../core/operations/prune/prune';
-import { whyNotPrunable } from '../../core/policy/hostedPolicy';
+import { noPruningReason } from '../../core/policy/hostedPolicy';
 import { applicableEntries } from '../../core/sheet';
 import { commands } from '../../ids';
 import { openReadOnlyText } from '../editors/definitionContent';
@@ -115,7 +115,7 @@ async function explainNoPrune({ ui }: Services, entry: ClusterEntry): Promise<vo
     await offer(text, 'Edit Retention on the Platform…', commands.editRetention);
   } else {
     await ui.warn(
-      `The policy does not delete backups on the platform of cluster "${config.name}": ${whyNotPrunable(definition) ?? ''}.`,
+      `The policy does not delete backups on the platform of cluster "${config.name}": ${noPruningReason(definition) ?? ''}.`,
     );
   }
 }

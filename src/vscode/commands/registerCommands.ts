@@ -90,10 +90,10 @@ const HANDLERS: Record<CommandId, Handler> = {
     (await import('./backup/createBackup')).createBackup(s, a),
   ),
   [commands.backUpItem]: clusterCommand(async (s, a) =>
-    (await import('./backup/createBackup')).backUpItem(s, a),
+    (await import('./backup/createBackup')).backUpSingleObject(s, a),
   ),
   [commands.backUpHere]: clusterCommand(async (s, a) =>
-    (await import('./backup/createBackup')).backUpHere(s, a),
+    (await import('./backup/createBackup')).backUpFromSelectedServer(s, a),
   ),
   [commands.compareDefinition]: clusterCommand(async (s, a) =>
     (await import('./compareDefinition')).compareDefinition(s, a),

@@ -7,7 +7,7 @@ import { clusterWarnings } from '../../sheets/cluster';
 import { SCHEDULES_NOT_RUNNING } from '../../sheets/clusterState';
 import {
   backupCountText,
-  hasUnknownBackups,
+  isBackupCountUnknown,
   restoresFromVault,
   vaultErrorLabel,
   vaultLabels,
@@ -203,7 +203,7 @@ function vaultNode(entry: ClusterEntry, title: string, backups: () => Node[]): S
 function emptyText(entry: ClusterEntry): string {
   const { definition, vaultError } = entry;
   if (vaultError !== undefined) return `Unknown: ${vaultErrorLabel(vaultError)}`;
-  if (hasUnknownBackups(entry)) return 'Unknown: manifests not readable';
+  if (isBackupCountUnknown(entry)) return 'Unknown: manifests not readable';
   if (entry.listed !== true) return 'Loading…';
   return `No ${definition.capabilities.exports?.title.toLowerCase() ?? 'backup'} yet`;
 }

@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import { TONE_ICONS, knownFacts, applicableEntries, noticeText } from '../../core/sheet';
+import { TONE_ICONS, factsWithValues, applicableEntries, noticeText } from '../../core/sheet';
 import type { Fact, List, Notice, Sheet, Tone } from '../../core/sheet';
 import { bytesText, counted } from '../../text/figures';
 import { markdown, iconMarkdown, markdownTable, timeText } from './text';
@@ -66,7 +66,7 @@ export function dialogText({ facts, notices }: Pick<Sheet, 'facts' | 'notices'>)
 }
 
 function factTexts(facts: List<Fact>): [name: string, text: string][] {
-  return knownFacts(facts).map(([name, value, { as, detail }]) => {
+  return factsWithValues(facts).map(([name, value, { as, detail }]) => {
     let text = String(value);
     if (as === 'time') text = `${timeText(text)} (${text})`;
     if (as === 'bytes') text = `${bytesText(Number(value))} (${counted(Number(value), 'byte')})`;

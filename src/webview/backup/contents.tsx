@@ -3,7 +3,7 @@ import type { FileReply, FileRequest } from '../../app/messages/fileMessages';
 import type { ProgressUpdate } from '../../core/ports';
 import { amountText, bytesText, counted, skippedFilesText } from '../../text/figures';
 import { Button, Icon, IconButton, Region, SearchField } from '../components/controls';
-import { announce, post, useMessages, useSavedState } from '../components/page';
+import { announceToScreenReader, post, useMessages, useSavedState } from '../components/page';
 import { ShareCell, SortHeader } from '../components/table';
 import { ContentsTree } from './contentsTree';
 import type { ContentsLine, ContentsNode, ContentsView } from './contentsTree';
@@ -68,7 +68,7 @@ export function Contents({ size, jump }: { size: number; jump: FocusRequest | un
     node.error = reply.error;
     const { rows = [], next, files, error } = node;
     const more = next === undefined ? '' : ', and there are more';
-    announce(error ?? `${counted(rows.length, 'entry', 'entries')}${more}.`);
+    announceToScreenReader(error ?? `${counted(rows.length, 'entry', 'entries')}${more}.`);
     setProgress(undefined);
     show({ tree });
     for (const row of rows) if (row.isOpen && !row.rows) load(row);

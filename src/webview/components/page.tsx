@@ -47,6 +47,6 @@ export function useSavedState<T>(key: string, initial: T): [T, (value: T) => voi
 }
 
 /** Makes a screen reader read the text, unless it is the same as the last one. */
-export function announce(text: string): void {
+export function announceToScreenReader(text: string): void {
   if (liveRegion.textContent !== text) liveRegion.textContent = text;
 }

@@ -2,7 +2,7 @@ import { createContext } from 'preact';
 import type { ComponentChildren } from 'preact';
 import { useContext, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { defined } from '../../core/util/defined';
-import { TONE_ICONS, knownFacts, applicableEntries } from '../../core/sheet';
+import { TONE_ICONS, factsWithValues, applicableEntries } from '../../core/sheet';
 import type {
   Action,
   Fact,
@@ -26,7 +26,7 @@ import {
   Select,
   TextField,
 } from './controls';
-import { announce } from './page';
+import { announceToScreenReader } from './page';
 import { TableView } from './table';
 
 interface Handlers {
@@ -43,7 +43,7 @@ export function SheetView(props: Handlers & { sheet: Sheet; children?: Component
   const figures = applicableEntries(props.sheet.figures);
   const announcement =
     verdict && `${verdict.title.replace(/\.$/, '')}. ${verdict.text ?? verdict.next ?? ''}`;
-  useLayoutEffect(() => announce(announcement ?? title), [announcement, title]);
+  useLayoutEffect(() => announceToScreenReader(announcement ?? title), [announcement, title]);
   // A new value would redraw every field, and a plan can have thousands.
   const { onAction, onAnswer } = props;
   const handlers = useMemo(() => defined({ onAction, onAnswer }), [onAction, onAnswer]);
@@ -83,7 +83,7 @@ export function SheetView(props: Handlers & { sheet: Sheet; children?: Component
 /** Renders nothing if the section is empty. */
 export function SectionView({ id, title, text, facts, notices, questions, actions }: Section) {
   const parts = [
-    knownFacts(facts),
+    factsWithValues(facts),
     applicableEntries(notices),
     applicableEntries(questions),
     applicableEntries(actions),
@@ -175,7 +175,7 @@ export function Actions({ actions, label }: { actions: List<Action>; label: stri
 export function Facts({ facts }: { facts: List<Fact> }) {
   return (
     <dl class="facts">
-      {knownFacts(facts).map(([name, value, { as, detail, tone }]) => {
+      {factsWithValues(facts).map(([name, value, { as, detail, tone }]) => {
         const [first, ...others] = valueLines(value, as);
         return (
           <div class="fact">

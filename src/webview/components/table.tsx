@@ -5,7 +5,7 @@ import { pageText } from '../../text/escape';
 import { bytesText, counted, countText } from '../../text/figures';
 import { percentText, timeTexts } from './format';
 import { Icon, IconButton, CollapsibleLines, Region, SearchField } from './controls';
-import { announce, useSavedState } from './page';
+import { announceToScreenReader, useSavedState } from './page';
 
 /** Further rows can be found with the filter. */
 const MAX_ROWS = 1_000;
@@ -33,7 +33,10 @@ export function TableView({
   const count = matches.length === rows.length ? all : `${countText(matches.length)} of ${all}`;
   const truncationNote =
     matches.length > MAX_ROWS ? `. The first ${countText(MAX_ROWS)} are shown: filter them.` : '';
-  useEffect(() => (filter === '' ? undefined : announce(count + truncationNote)), [filter]);
+  useEffect(
+    () => (filter === '' ? undefined : announceToScreenReader(count + truncationNote)),
+    [filter],
+  );
   const totals = totalsOf(table);
   const share = table.total ? columns.findIndex(({ figures }) => figures === 'bytes') : -1;
   const hasActions = rows.some(({ actions }) => actions !== undefined);

@@ -10,7 +10,7 @@ import {
   withResults,
 } from '../../sheets/restoreChanges';
 import * as restore from '../../sheets/restore';
-import { announce, post, startPage, useMessages } from '../components/page';
+import { announceToScreenReader, post, startPage, useMessages } from '../components/page';
 import { SectionView, SheetView } from '../components/sheet';
 import { TableView } from '../components/table';
 import { Changes } from './changes';
@@ -66,7 +66,9 @@ function Plan({ state }: { state: PlanState }) {
       verdict.text,
       verdict.next,
     ];
-    announce(problem ?? applicableEntries([subtitle, ...(busy ? [] : result)]).join(' '));
+    announceToScreenReader(
+      problem ?? applicableEntries([subtitle, ...(busy ? [] : result)]).join(' '),
+    );
   });
   const actions = [
     (shown.state === 'failed' || (hasStopped && (!!changes || isHostedPlan(plan)))) && {

@@ -3,9 +3,9 @@ import type { RestoreChoices } from '../../core/model';
 import { isHostedPlan } from '../../core/plan';
 import type { PlannedChange } from '../../core/plan';
 import {
-  withAccepted,
+  withBlockerAccepted,
   withAnswer,
-  withChosen,
+  withChangesSelected,
   withConflictPolicy,
 } from '../../core/restoreChoices';
 import { CONFLICT_POLICY_OPTIONS } from '../../sheets/restoreChanges';
@@ -61,7 +61,7 @@ export class PlanState {
 
   choose(changes: readonly PlannedChange[], chosen: boolean): void {
     for (const { id } of changes) this.#toggled.set(id, chosen);
-    this.change(withChosen(this.choices, changes, chosen));
+    this.change(withChangesSelected(this.choices, changes, chosen));
   }
 
   /** Sends new choices to be planned. */
@@ -79,7 +79,7 @@ export class PlanState {
     const [kind, id = ''] = key.split(/:(.*)/s);
     const policy = CONFLICT_POLICY_OPTIONS.find((one) => one.value === value)?.value;
     if (kind === 'answer') this.change(withAnswer(choices, id, String(value)));
-    else if (kind === 'accept') this.change(withAccepted(choices, id, value === true));
+    else if (kind === 'accept') this.change(withBlockerAccepted(choices, id, value === true));
     else if (kind === 'policy') this.change(withConflictPolicy(choices, id, policy));
     else if (kind === 'conflict') this.change({ ...choices, conflict: policy ?? 'skip' });
     else if (kind === 'safety') this.change(choices, value === true);

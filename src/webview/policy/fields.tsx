@@ -3,7 +3,7 @@ import type { ShownPolicy } from '../../app/messages/policyMessages';
 import { UNIT_NAMES } from '../../core/retention/interval';
 import { retentionPolicyText } from '../../sheets/retention';
 import { Button, IconButton, Select, TextField } from '../components/controls';
-import { announce } from '../components/page';
+import { announceToScreenReader } from '../components/page';
 import {
   POLICY_FIELDS,
   PRESETS,
@@ -59,7 +59,7 @@ export function PolicyFields(props: Props) {
   const preset = ({ title, hint, rows }: (typeof PRESETS)[number]) => {
     const fill = () => {
       onChange(withPreset(draft, rows, subject), 'presets');
-      announce(`The fields are filled: ${hint}`);
+      announceToScreenReader(`The fields are filled: ${hint}`);
     };
     return <Button title={title} hint={hint} disabled={!!shown.busy} onClick={fill} />;
   };

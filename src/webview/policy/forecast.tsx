@@ -1,7 +1,7 @@
 import { useMemo, useState } from 'preact/hooks';
 import type { ShownPolicy } from '../../app/messages/policyMessages';
 import type { EditedPolicy } from '../../core/config/editPolicy';
-import { byGroup, forecastBackups, presentAt } from '../../core/retention/forecast';
+import { byGroup, forecastBackups, backupsPresentAt } from '../../core/retention/forecast';
 import { forecastVault, storageAt } from '../../core/retention/forecastVault';
 import { addInterval } from '../../core/retention/interval';
 import { retentionPolicyOf } from '../../core/retention/settings';
@@ -104,7 +104,7 @@ function Timeline(props: Props & { span: Span; group: string }) {
     moveTo(position + steps);
   };
   const at = new Date(from.getTime() + position * span.step);
-  const [now = [], after] = versions.map(({ backups }) => presentAt(backups, at));
+  const [now = [], after] = versions.map(({ backups }) => backupsPresentAt(backups, at));
   const summaries = applicableEntries([now, after]).map((backups) =>
     forecastSummaryText(backups, at),
   );

@@ -1,4 +1,10 @@
-import { announce, post, startPage, useMessages, useSavedState } from '../components/page';
+import {
+  announceToScreenReader,
+  post,
+  startPage,
+  useMessages,
+  useSavedState,
+} from '../components/page';
 import './policy.css';
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import type { PolicyRequest, ShownPolicy } from '../../app/messages/policyMessages';
@@ -153,7 +159,7 @@ function Form(props: {
   };
   const undo = () => {
     props.onChange(toDraft(subject), fallbackFocusSelector(shown));
-    announce('Your changes were undone.');
+    announceToScreenReader('Your changes were undone.');
   };
   const locked = settings?.editable === true ? undefined : settings?.editable;
   const status = input ? statusText(Object.keys(problems).length) : 'Nothing has been changed.';

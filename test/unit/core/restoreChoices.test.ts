@@ -9,9 +9,9 @@ import {
   conflictPolicyOf,
   selectorOf,
   selectorMatches,
-  withAccepted,
+  withBlockerAccepted,
   withAnswer,
-  withChosen,
+  withChangesSelected,
   withName,
   withConflictPolicy,
 } from '../../../src/core/restoreChoices';
@@ -51,7 +51,7 @@ describe('Choosing objects of a backup', () => {
     fc.assert(
       fc.property(changes, choices, fc.nat(), fc.boolean(), (all, before, seed, chosen) => {
         const named = all.filter((_, i) => ((seed >> (i % 30)) & 1) === 1);
-        const after = withChosen(before, named, chosen);
+        const after = withChangesSelected(before, named, chosen);
         for (const one of all) {
           const expected = named.includes(one) ? chosen : isChosen(before, one);
           assert.equal(isChosen(after, one), expected, one.id);
@@ -66,7 +66,7 @@ describe('Choosing objects of a backup', () => {
     fc.assert(
       fc.property(changes, choices, (all, before) => {
         const out = all.filter((one) => isChosen(before, one));
-        const after = withChosen(withChosen(before, out, false), out, true);
+        const after = withChangesSelected(withChangesSelected(before, out, false), out, true);
         for (const one of all) assert.equal(isChosen(after, one), isChosen(before, one));
       }),
     );
@@ -114,9 +114,9 @@ describe('What a person says to a restore', () => {
     assert.deepEqual(withName(named, 'a', '  ').rename, {});
     assert.deepEqual(withAnswer({ answers: { b: '1' } }, 'a', '2').answers, { b: '1', a: '2' });
     assert.deepEqual(withAnswer({ answers: { b: '1' } }, 'b', '').answers, {});
-    const accepted = withAccepted(withAccepted({}, 'a', true), 'a', true);
+    const accepted = withBlockerAccepted(withBlockerAccepted({}, 'a', true), 'a', true);
     assert.deepEqual(accepted.accept, ['a']);
-    assert.deepEqual(withAccepted(accepted, 'a', false).accept, []);
+    assert.deepEqual(withBlockerAccepted(accepted, 'a', false).accept, []);
   });
 
   it('hears at once what is wrong with a name', () => {

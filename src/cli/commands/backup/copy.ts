@@ -4,7 +4,7 @@ import type { ErrorInfo } from '../../../core/errors';
 import { expandHome } from '../../../core/util/home';
 import { pathProblem } from '../../../core/config/folderProblem';
 import { locationText, parseCopyAddress, withoutLogin } from '../../../core/copies/copyAddress';
-import { whyNotCopied } from '../../../core/policy/hostedPolicy';
+import { noCopiesReason } from '../../../core/policy/hostedPolicy';
 import { locationRemarks } from '../../../core/copies/copyText';
 import type { CopyReport } from '../../../core/operations/copy/updateLocation';
 import { counted, listText } from '../../../text/figures';
@@ -53,7 +53,7 @@ export function copyCommand(program: Command, withCli: WithCli): void {
         const systems = await cli.services.systems();
         for (const { config } of jobs) {
           const definition = systems.find(({ id }) => id === config.system);
-          const reason = definition && whyNotCopied(definition, config.policy?.mode);
+          const reason = definition && noCopiesReason(definition, config.policy?.mode);
           if (reason !== undefined) cli.out.note(`${config.name}: ${reason}`);
         }
         const results = jobs

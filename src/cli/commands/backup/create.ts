@@ -5,7 +5,7 @@ import { defined } from '../../../core/util/defined';
 import { toErrorInfo } from '../../../core/errors';
 import type { BackupScope, ItemSelector, BackupChoices } from '../../../core/model';
 import { backupBlockerError, assertValidLabel } from '../../../core/operations/backup/backup';
-import { whyNotCopied } from '../../../core/policy/hostedPolicy';
+import { noCopiesReason } from '../../../core/policy/hostedPolicy';
 import type { BackupModeInfo, BackupPlan, SystemDefinition } from '../../../core/ports';
 import { destructiveLines } from '../../../core/restoreChoices';
 import { listText } from '../../../text/figures';
@@ -185,7 +185,7 @@ async function backUpCluster(
     cli.out.document({ hosted });
     if (cli.out.options.quiet) cli.out.text(`${hosted.id}\n`);
     else cli.out.result(newHostedSheet(title, hosted, { cluster: name, downloads, covers }));
-    const notCopied = system && whyNotCopied(system, mode);
+    const notCopied = system && noCopiesReason(system, mode);
     if (notCopied !== undefined && (config.policy?.copies ?? []).length > 0) {
       cli.out.note(notCopied);
     }

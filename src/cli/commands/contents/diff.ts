@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { STDIN } from '../../../app/stdin';
+import { STDIN } from '../../../app/stdinSource';
 import { countByKind } from '../../../core/contents/compare';
 import { changesText } from '../../../sheets/backup';
 import type { Cli, WithCli } from '../../cli';

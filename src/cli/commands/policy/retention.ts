@@ -2,7 +2,7 @@ import { InvalidArgumentError } from 'commander';
 import type { Command } from 'commander';
 import { assertValidRetention } from '../../../core/operations/prune/platformRetention';
 import { destructiveLines } from '../../../core/restoreChoices';
-import { byGroup, forecastBackups, presentAt } from '../../../core/retention/forecast';
+import { byGroup, forecastBackups, backupsPresentAt } from '../../../core/retention/forecast';
 import { policyProblems } from '../../../core/retention/settings';
 import type { RetainedBackup } from '../../../core/retention/settings';
 import { cliErrors } from '../../cliErrors';
@@ -162,7 +162,10 @@ export function previewRetentionCommand(retention: Command, withCli: WithCli): v
       const until = new Date(Math.max(...moments.map((moment) => moment.getTime())));
       const previews = previewGroups(kind.existing, options.group).map(([group, existing]) => {
         const backups = forecastBackups(policy, existing, now, until);
-        const at = moments.map((moment) => ({ at: moment, backups: presentAt(backups, moment) }));
+        const at = moments.map((moment) => ({
+          at: moment,
+          backups: backupsPresentAt(backups, moment),
+        }));
         return { group, at, backups };
       });
       out.document({

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { SourceRef } from '../../../app/createClusterParts';
 import type { ResolvedCluster } from '../../../app/config/resolvedCluster';
-import { STDIN } from '../../../app/stdin';
+import { STDIN } from '../../../app/stdinSource';
 import { coreErrors, toErrorInfo } from '../../../core/errors';
 import { NO_SAFETY_BACKUP_CODE } from '../../../core/operations/restore/planRestore';
 import type { RestoreResult } from '../../../core/operations/restore/itemisedRestore';

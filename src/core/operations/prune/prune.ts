@@ -71,7 +71,7 @@ interface PruneParts extends BackupStorage {
 
 /** Returns which backups the policy would delete now, and why. Changes nothing. */
 export async function planPrune(parts: PruneParts, context: RunContext): Promise<PrunePlan> {
-  return (await evaluate(parts, context, new Map())).plan;
+  return (await evaluatePrune(parts, context, new Map())).plan;
 }
 
 /** The backups that this prune has verified itself, by ID: true if intact. */
@@ -96,13 +96,13 @@ interface Evaluation extends Pick<PolicyDecisions, 'required' | 'refs'> {
 }
 
 /** Plans until all required backups are known to be intact. It reads only those that were not verified recently. */
-async function evaluateAndVerify(
+async function evaluatePruneAndVerify(
   parts: PruneParts,
   context: RunContext,
   verified: VerifiedById,
 ): Promise<Evaluation> {
   for (;;) {
-    const now = await evaluate(parts, context, verified);
+    const now = await evaluatePrune(parts, context, verified);
     const time = Date.parse(now.plan.at);
     const unverified = now.required.filter(
       (one) => needsVerification(one, time) && !verified.has(one.id),
@@ -114,7 +114,7 @@ async function evaluateAndVerify(
   }
 }
 
-async function evaluate(
+async function evaluatePrune(
   parts: PruneParts,
   context: RunContext,
   verified: VerifiedById,
@@ -208,10 +208,10 @@ export async function prune(
   const { vault, platform, plan } = parts;
   const run = async (c: RunContext, lock: VaultLock) => {
     const verified: VerifiedById = new Map();
-    let now = await evaluateAndVerify(parts, c, verified);
+    let now = await evaluatePruneAndVerify(parts, c, verified);
     const removed = await removeEach(itemsToDelete(now.plan, plan), c, async ({ id }) => {
       if (!(await areUnchanged(vault, now.required)))
-        now = await evaluateAndVerify(parts, c, verified);
+        now = await evaluatePruneAndVerify(parts, c, verified);
       if (!now.toDelete.has(id)) return false;
       if (lock.signal.aborted) throw lock.signal.reason;
       let isDeleted = true;

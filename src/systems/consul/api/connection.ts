@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
 import { decodeText } from '../../../core/config/textFile';
 import { messageOf } from '../../../core/errors';
-import { tryParse } from '../../../core/util/failures';
+import { tryParse } from '../../../core/util/catchErrors';
 import type { ConnectedCluster } from '../../../core/ports';
 import {
   FileLimitError,

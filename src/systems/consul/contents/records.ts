@@ -21,7 +21,7 @@ type RecordLayout = (
  * coordinates, tombstones, the CA.
  */
 const LAYOUTS: Readonly<Record<number, RecordLayout>> = {
-  0: registrationLayout,
+  0: registrationPathAndFields,
   3: ({ ID = null }) => ['session', [ID]],
   // Tokens from before 1.4 are identified only by their secret.
   4: ({ ID = null, ...token }) => ['acl/token', [hashOf(ID)], { ...token, SecretID: ID }],
@@ -71,7 +71,7 @@ function intentionEndName(intention: RecordFields, end: 'Source' | 'Destination'
 }
 
 /** Consul writes one record for each node, service and check (fsm/snapshot_ce.go, persistNodes). */
-function registrationLayout(record: RecordFields): ReturnType<RecordLayout> {
+function registrationPathAndFields(record: RecordFields): ReturnType<RecordLayout> {
   const { Service, Check, Checks, NodeMeta, SkipNodeUpdate: _, Token: __, ...node } = record;
   const name = node['Node'] ?? null;
   if (Service) {

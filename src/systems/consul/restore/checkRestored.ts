@@ -1,6 +1,6 @@
 import { isClusterBackupError } from '../../../core/errors';
 import type { RestoreCheck, RunContext, SnapshotReport } from '../../../core/ports';
-import { pauseFor } from '../../shared/retry';
+import { sleepUnlessCancelled } from '../../shared/retry';
 import { consulErrors } from '../errors';
 import type { ConsulClient } from '../api/client';
 import { countClusterObjects, readTokenAccess, assertTokenValid } from '../inventory';
@@ -69,7 +69,7 @@ export async function compareRestored(
         checks.splice(1, 0, ignoreIfWrittenSince(same, counts['KVS'], content));
     }
     if (checks.every(checkPasses) || waited >= SETTLE_TIMEOUT_MS) return checks;
-    await pauseFor(POLL_INTERVAL_MS, context.signal);
+    await sleepUnlessCancelled(POLL_INTERVAL_MS, context.signal);
   }
 }
 
@@ -119,6 +119,6 @@ async function waitForLeader(client: ConsulClient, context: RunContext): Promise
       failure = error;
     }
     if (performance.now() - began > LEADER_TIMEOUT_MS) throw failure;
-    await pauseFor(POLL_INTERVAL_MS, context.signal);
+    await sleepUnlessCancelled(POLL_INTERVAL_MS, context.signal);
   }
 }

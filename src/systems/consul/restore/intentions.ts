@@ -37,7 +37,7 @@ export class IntentionRestore {
     const dropsMetadata = byName && withoutEmptyValues(intention['Meta']) !== undefined;
     const entry = `config/service-intentions/${String(intention['DestinationName'])}`;
     const details = {
-      state: stateOf(now),
+      state: comparableIntentionJson(now),
       ...(dropsMetadata && {
         reason: `Its metadata is left out: Consul now stores that in ${entry}.`,
       }),
@@ -54,7 +54,7 @@ export class IntentionRestore {
   async write(intention: Json, { state }: LiveObjectState, signal: AbortSignal): Promise<boolean> {
     const lookup = await this.#lookUp(intention, signal);
     // Compare the content, not the index: all intentions of an entry share one index.
-    if (lookup === undefined || stateOf(lookup.now) !== state) return false;
+    if (lookup === undefined || comparableIntentionJson(lookup.now) !== state) return false;
     const { now, byName } = lookup;
     const options = { purpose: 'write it', needs: 'intentions = "write"', signal };
     const body = Buffer.from(JSON.stringify(writableFields(intention, byName)));
@@ -135,7 +135,7 @@ function writableFields(intention: Json, byName: boolean): Record<string, unknow
   );
 }
 
-function stateOf(now: Intention | undefined): string {
+function comparableIntentionJson(now: Intention | undefined): string {
   return now === undefined ? '' : JSON.stringify(withoutEmptyValues(writableFields(now, false)));
 }
 

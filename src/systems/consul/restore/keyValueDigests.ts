@@ -45,7 +45,7 @@ export class KeyValueDigests {
     const query = { recurse: '' };
     const entries = await client.json('/v1/kv/', keyValuesSchema, { purpose, query, signal });
     const now = new Set(
-      entries.map(({ Key, Value }) => digest(Key, Buffer.from(Value ?? '', 'base64'))),
+      entries.map(({ Key, Value }) => keyValueDigest(Key, Buffer.from(Value ?? '', 'base64'))),
     );
     const same = [...this.digests].filter((one) => now.has(one));
     return { name: 'KVS values', expected: this.digests.size, found: same.length };
@@ -81,7 +81,7 @@ export class KeyValueDigests {
       other: () => undefined,
       record: (type) => {
         if (type !== KVS) return;
-        this.digests.add(digest(key, value));
+        this.digests.add(keyValueDigest(key, value));
         value = EMPTY;
       },
     };
@@ -89,7 +89,7 @@ export class KeyValueDigests {
 }
 
 /** JSON replaces invalid UTF-8 in keys, and Go and Node use different numbers of replacement characters. */
-function digest(key: string, value: Buffer): string {
+function keyValueDigest(key: string, value: Buffer): string {
   const name = key.replace(/\uFFFD+/g, '\uFFFD');
   const hash = createHash('sha256')
     .update(`${Buffer.byteLength(name)} ${name}`)

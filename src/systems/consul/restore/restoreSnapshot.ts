@@ -73,7 +73,7 @@ export function conflictItems(content: SnapshotReport, live: LiveObjects): Resto
   return [
     ...nodeIdItems(content, live),
     ...staleLockItems(content, live),
-    ...services(content, live),
+    ...servicesWithoutAgentItems(content, live),
   ];
 }
 
@@ -133,7 +133,10 @@ function* staleLockItems(
 }
 
 /** hashicorp/consul#4212. */
-function* services(content: SnapshotReport, live: LiveObjects): Iterable<RestorePlanItem> {
+function* servicesWithoutAgentItems(
+  content: SnapshotReport,
+  live: LiveObjects,
+): Iterable<RestorePlanItem> {
   const leaving = servicesWithoutAgent(content, live);
   if (leaving.length === 0) return;
   yield info(

@@ -13,7 +13,7 @@ const UUID_SUFFIX = /-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 const REASON_FIELD = /err|message|reason|cause|detail|fail/i;
 
 /** Maps a status of the service to a state. */
-export function stateOf(status: string): HostedState {
+export function dcosBackupStateOf(status: string): HostedState {
   return STATES[status] ?? 'unknown';
 }
 
@@ -25,7 +25,7 @@ export function labelOf(id: string): string {
 /** Converts a backup from the API to the common form, and keeps all its fields. */
 export function toHostedBackup(backup: ApiBackup): HostedBackup {
   const { id, version, timestamp, status, components, extraFields } = backup;
-  const state = stateOf(status);
+  const state = dcosBackupStateOf(status);
   const created = toNanosecondTime(timestamp);
   const error = state === 'failed' ? failureReasonOf(backup) : undefined;
   const restores = restoresOf(backup);
@@ -81,7 +81,10 @@ export function findBusyBackup(list: readonly ApiBackup[]): ApiBackup | undefine
 
 /** Whether the backup is being made or restored. */
 export function isBusy(backup: ApiBackup): boolean {
-  const states = [stateOf(backup.status), ...restoresOf(backup).map(({ state }) => state)];
+  const states = [
+    dcosBackupStateOf(backup.status),
+    ...restoresOf(backup).map(({ state }) => state),
+  ];
   return states.some((state) => state === 'inProgress' || state === 'restoring');
 }
 
@@ -90,7 +93,10 @@ export function failureReasonOf(
   operation: Pick<ApiBackup, 'components' | 'extraFields'> | ApiRestore,
 ): string | undefined {
   const componentReasons = operation.components.flatMap(({ name, status, extraFields }) => {
-    if (stateOf(status) !== 'failed' && extraFields.every(([key]) => !REASON_FIELD.test(key)))
+    if (
+      dcosBackupStateOf(status) !== 'failed' &&
+      extraFields.every(([key]) => !REASON_FIELD.test(key))
+    )
       return [];
     const reasons = extraFields.filter(([key]) => REASON_FIELD.test(key));
     const words = (reasons.length > 0 ? reasons : extraFields).map(([, value]) => value);
@@ -119,7 +125,7 @@ export function statusTextWithRestore(backup: ApiBackup): string {
 
 function checkRestorable(backup: ApiBackup): true | string {
   const { status } = backup;
-  const state = stateOf(status);
+  const state = dcosBackupStateOf(status);
   if (state === 'inProgress') return 'It is not finished.';
   if (state === 'failed') return 'It failed, so it can’t be restored.';
   if (isBusy(backup)) return 'It is being restored.';
@@ -128,8 +134,8 @@ function checkRestorable(backup: ApiBackup): true | string {
 }
 
 function restoreState({ status, components }: ApiRestore): HostedState {
-  if (status !== '') return stateOf(status);
-  const states = components.map((component) => stateOf(component.status));
+  if (status !== '') return dcosBackupStateOf(status);
+  const states = components.map((component) => dcosBackupStateOf(component.status));
   for (const state of ['failed', 'restoring', 'inProgress', 'unknown'] as const) {
     if (states.includes(state)) return state;
   }
@@ -137,7 +143,7 @@ function restoreState({ status, components }: ApiRestore): HostedState {
 }
 
 function toHostedPart({ name, status, extraFields }: ApiComponent): HostedPart {
-  const state = stateOf(status);
+  const state = dcosBackupStateOf(status);
   const error =
     state === 'failed'
       ? failureReasonOf({ components: [{ name, status, extraFields }], extraFields: [] })

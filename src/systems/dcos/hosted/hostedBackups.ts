@@ -13,7 +13,7 @@ import {
   labelOf,
   newestFirst,
   restoresOf,
-  stateOf,
+  dcosBackupStateOf,
   backupStatusText,
 } from './backupState';
 import { SeenBackups } from './seenBackups';
@@ -76,9 +76,9 @@ async function createDcosBackup(
   });
   const done = await task.follow({
     ...pollOptions(api, id, signal),
-    isOver: ({ status }) => ['ready', 'failed'].includes(stateOf(status)),
+    isOver: ({ status }) => ['ready', 'failed'].includes(dcosBackupStateOf(status)),
   });
-  if ([done, ...done.components].some(({ status }) => stateOf(status) === 'failed')) {
+  if ([done, ...done.components].some(({ status }) => dcosBackupStateOf(status) === 'failed')) {
     const message = `${api.where} reports that the backup ${id} failed: ${failureText(done)}.`;
     throw dcosErrors.backupFailed({ message });
   }
@@ -221,7 +221,7 @@ export class RestoreWatch {
   /** Records a poll, and returns the result, or undefined if there is none yet. */
   poll(backup: ApiBackup): 'ready' | 'failed' | undefined {
     const newest = this.findRestore(backup);
-    const own = stateOf(backup.status);
+    const own = dcosBackupStateOf(backup.status);
     // The backup was ready before, so another status belongs to this restore.
     if (own !== 'ready' && own !== 'unknown') this.#hasStatusChanged = true;
     if (newest !== undefined && JSON.stringify(newest) !== this.#before) this.#hasNewRestore = true;

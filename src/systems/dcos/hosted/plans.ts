@@ -13,7 +13,7 @@ import { counted, truncatedListText } from '../../../text/figures';
 import type { DcosApi } from '../api/dcosApi';
 import type { DcosConnections } from '../api/connections';
 import { dcosErrors } from '../errors';
-import { isBusy, stateOf, toHostedBackup } from './backupState';
+import { isBusy, dcosBackupStateOf, toHostedBackup } from './backupState';
 import { listDeployments } from '../marathon/readStatus';
 import { readRelease } from '../status';
 import type { ApiBackup } from '../api/apiSchemas';
@@ -42,7 +42,7 @@ function busyLines(list: readonly ApiBackup[], exceptId?: string): PlanLine[] {
 
 /** Describes what the service is doing with a busy backup. */
 export function busyText({ status }: ApiBackup): string {
-  return stateOf(status) === 'inProgress' ? 'making the backup' : 'restoring the backup';
+  return dcosBackupStateOf(status) === 'inProgress' ? 'making the backup' : 'restoring the backup';
 }
 
 /** Warns about deployments that the restart of Marathon would interrupt, if they can be read. */
@@ -186,7 +186,7 @@ export async function planDcosDeletion(
       ),
     );
   }
-  const ready = list.filter(({ status }) => stateOf(status) === 'ready');
+  const ready = list.filter(({ status }) => dcosBackupStateOf(status) === 'ready');
   if (ready.length === 1 && ready[0]?.id === id) {
     items.push(
       warning(

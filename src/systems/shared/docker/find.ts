@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { tryParse } from '../../../core/util/failures';
+import { tryParse } from '../../../core/util/catchErrors';
 import type { FoundCluster } from '../../../core/ports';
 import { readSmallFile } from '../../../vault/fs/smallFile';
 import { dockerConfigFolder } from './engine/target';

@@ -64,7 +64,7 @@ export class EntryStateReader {
         entryEnd: () => {
           if (this.entry === undefined) return;
           const { path, entry, hash } = this.entry;
-          this.onEntry(path, stateOf(entry, hash?.digest('base64') ?? ''));
+          this.onEntry(path, tarEntryStateOf(entry, hash?.digest('base64') ?? ''));
         },
       },
       { what, allowTrailingZeros: true },
@@ -81,7 +81,7 @@ export class EntryStateReader {
   }
 }
 
-function stateOf(entry: TarEntry, sum: string): EntryState {
+function tarEntryStateOf(entry: TarEntry, sum: string): EntryState {
   const { type, size, mode, uid, gid, mtime, rawLink, device = '', xattrs } = entry;
   return {
     ...{ type, size, sum, mode: mode & 0o7777, uid, gid, device },

@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { pack as createPack, type Pack } from 'tar-stream';
 import { defined } from '../../../core/util/defined';
 import { coreErrors } from '../../../core/errors';
-import { asError } from '../../../core/util/failures';
+import { asError } from '../../../core/util/catchErrors';
 import type { RunContext, SnapshotReport } from '../../../core/ports';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import { SwarmChecker } from './checker';
@@ -19,7 +19,7 @@ import {
   MANIFEST_MEMBER,
   MAX_HEAD_BYTES,
   PIECE_BYTES,
-  pieceMember,
+  chunkMember,
   secretMember,
   stackMember,
   SUMMARY_MEMBER,
@@ -368,7 +368,7 @@ class PieceWriter implements ContentWriter {
     this.fill = 0;
     this.pieces++;
     await this.pendingWrite;
-    this.pendingWrite = this.take(pieceMember(this.folder, this.pieces), chunks, fill);
+    this.pendingWrite = this.take(chunkMember(this.folder, this.pieces), chunks, fill);
     // The next call that awaits this promise reports the error.
     this.pendingWrite.catch(() => undefined);
   }

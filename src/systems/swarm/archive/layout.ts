@@ -153,7 +153,7 @@ export function isPlainContent(folder: string): boolean {
 }
 
 /** Returns the path of a content's piece. Pieces are numbered from 1. */
-export function pieceMember(folder: string, piece: number): string {
+export function chunkMember(folder: string, piece: number): string {
   const kind = isPlainContent(folder) ? 'data' : 'tar';
   return `${folder}/${kind}.${String(piece).padStart(6, '0')}`;
 }

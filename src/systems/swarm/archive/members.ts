@@ -1,6 +1,6 @@
 import { defined } from '../../../core/util/defined';
 import type { ClusterBackupError } from '../../../core/errors';
-import { tryParse } from '../../../core/util/failures';
+import { tryParse } from '../../../core/util/catchErrors';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import type { TarEntry } from '../../shared/tar/tarHeaders';
 import { isObject, valueAt } from './jsonValues';
@@ -9,7 +9,7 @@ import {
   definitionId,
   definitionMember,
   MANIFEST_MEMBER,
-  pieceMember,
+  chunkMember,
   secretId,
   secretMember,
   stackFromLabels,
@@ -36,7 +36,7 @@ export function parseMemberName(name: string): Member | undefined {
   const piece = /^(.+)\/(?:tar|data)\.(\d{6,})$/.exec(name);
   if (
     piece?.[1] !== undefined &&
-    pieceMember(piece[1], Number(piece[2])) === name &&
+    chunkMember(piece[1], Number(piece[2])) === name &&
     !name.startsWith('definitions/')
   ) {
     return { kind: 'piece', folder: piece[1], piece: Number(piece[2]) };

@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import { asError } from '../../../core/util/failures';
+import { asError } from '../../../core/util/catchErrors';
 import { EntryChecker, type EntryLimits } from '../../shared/tar/entryChecker';
 import { ArchiveReader, type ArchiveListener } from './archiveReader';
 import type { SwarmHead } from './headReader';

@@ -3,7 +3,7 @@ import type { ContentWriter, SwarmArchiveWriter } from '../archive/archiveWriter
 import { RAFT_FOLDER, volumeFolder, type Definition } from '../archive/layout';
 import { JoinedTar } from '../../shared/tar/joinedTar';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
-import { pauseFor } from '../../shared/retry';
+import { sleepUnlessCancelled } from '../../shared/retry';
 import { swarmErrors } from '../../shared/docker/cluster/errors';
 import { HelperContainers, type HelperMount } from '../../shared/docker/cluster/helperContainers';
 import type { ContentSpool } from '../pause/contentSpool';
@@ -150,7 +150,7 @@ export class ContentCopier {
         }
         log.info(`Reading ${subject} again in ${delayMs / 1000} s: ${error.message}`);
         progress({ phase: `Waiting to read ${subject} again` });
-        await pauseFor(delayMs, signal);
+        await sleepUnlessCancelled(delayMs, signal);
       }
     }
     for (const path of tar.truncatedFiles) {

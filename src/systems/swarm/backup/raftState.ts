@@ -9,7 +9,7 @@ import { pack, type Pack } from 'tar-stream';
 import * as z from 'zod';
 import { defined } from '../../../core/util/defined';
 import { messageOf, throwIfCancelled } from '../../../core/errors';
-import { asError } from '../../../core/util/failures';
+import { asError } from '../../../core/util/catchErrors';
 import type { BackupSource, RunContext } from '../../../core/ports';
 import { VERSION } from '../../../core/version';
 import { swarmErrors } from '../../shared/docker/cluster/errors';

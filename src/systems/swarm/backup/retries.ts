@@ -2,7 +2,7 @@ import { isClusterBackupError } from '../../../core/errors';
 import type { ClusterBackupError } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import { EngineStatusError, isForbidden } from '../../shared/docker/engine/errors';
-import { pauseFor } from '../../shared/retry';
+import { sleepUnlessCancelled } from '../../shared/retry';
 
 /**
  * The delays between attempts when an engine is busy or does not respond: 15 seconds in total. Tests use shorter ones.
@@ -48,7 +48,7 @@ export async function retryEach<T>(
     if (remaining.length === 0 || Date.now() - began > timeoutMs) break;
     if (delayMs > 0) {
       progress({ phase: `Waiting: ${[...failed.values()][0]?.message ?? ''}` });
-      await pauseFor(delayMs, signal);
+      await sleepUnlessCancelled(delayMs, signal);
     }
     for (const item of remaining) {
       try {

@@ -1,7 +1,7 @@
 import { mkdir, stat } from 'node:fs/promises';
 import { isAbsolute, join } from 'node:path';
 import { messageOf } from '../../../core/errors';
-import { succeeds } from '../../../core/util/failures';
+import { succeeds } from '../../../core/util/catchErrors';
 import type { ChangeResult } from '../../../core/model';
 import type { SourceContent } from '../restore/model';
 import { assertContentUnchanged } from '../restore/source';

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf } from '../../../core/errors';
-import { succeeds } from '../../../core/util/failures';
+import { succeeds } from '../../../core/util/catchErrors';
 import { openEngine } from '../../shared/docker/engine/client';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { unpauseContainer } from './containers';

@@ -1,6 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { succeeds } from '../../../core/util/failures';
+import { succeeds } from '../../../core/util/catchErrors';
 import type { StartRehearsalSystem } from '../../../core/ports';
 import { swarmErrors } from '../../shared/docker/cluster/errors';
 import { openEngine } from '../../shared/docker/engine/client';

@@ -14,7 +14,7 @@ const STATES: Readonly<Record<string, HostedBackup['state']>> = {
 };
 
 /** Maps UCP's state of a backup to ours. */
-export function stateOf({ state }: ApiBackup): HostedBackup['state'] {
+export function ucpBackupStateOf({ state }: ApiBackup): HostedBackup['state'] {
   return STATES[state] ?? 'unknown';
 }
 
@@ -25,7 +25,7 @@ export function toHostedBackup(backup: ApiBackup, fetch: true | string): HostedB
   return {
     id: backup.id,
     name: fileName === '' ? backup.id : fileName,
-    state: stateOf(backup),
+    state: ucpBackupStateOf(backup),
     stateText: backup.state === '' ? 'not reported' : backup.state,
     ...defined({ created: backup.created, finished: backup.completed, encrypted }),
     ...(where !== '' && { where }),
@@ -71,7 +71,7 @@ export function checkDownloadable(
   backup: ApiBackup,
   reached: ReachedEngines | string,
 ): true | string {
-  const state = stateOf(backup);
+  const state = ucpBackupStateOf(backup);
   if (state === 'inProgress') return 'It is not finished.';
   if (state === 'failed') return 'It failed, so there is no complete file.';
   if (state !== 'ready') return `It has an unknown state: ${backup.state}.`;

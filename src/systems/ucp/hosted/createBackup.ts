@@ -9,7 +9,12 @@ import { ucpApiErrors, type UcpApi } from '../api/ucpApi';
 import type { ApiBackup, ApiBackupRequest } from '../api/apiSchemas';
 import type { UcpConnections } from '../api/connections';
 import { ucpErrors } from '../errors';
-import { checkDownloadable, toHostedBackup, stateOf, tryReachEngines } from './backupState';
+import {
+  checkDownloadable,
+  toHostedBackup,
+  ucpBackupStateOf,
+  tryReachEngines,
+} from './backupState';
 import { assertPassphraseLength, type UcpVersion } from '../versions';
 
 const UCP_PLATFORM: Omit<Platform, 'where' | 'stallTimeoutMs'> = {
@@ -76,11 +81,11 @@ export async function createUcpHostedBackup(
   });
   const done = await task.follow({
     poll: () => api.findBackup(id, signal),
-    isOver: (seen) => ['ready', 'failed'].includes(stateOf(seen)),
+    isOver: (seen) => ['ready', 'failed'].includes(ucpBackupStateOf(seen)),
     status: ({ state, nodeLocation }) => `${state || 'none'} on ${nodeLocation || 'a manager'}`,
     vanished: ucpApiErrors.hostedUnknown,
   });
-  if (stateOf(done) === 'failed') {
+  if (ucpBackupStateOf(done) === 'failed') {
     throw ucpApiErrors.hostedFailed({
       message: `The backup ${fileName} on ${done.nodeLocation || 'the manager'} failed: ${done.shortError.trim() || 'no reason given'}.`,
     });
@@ -91,7 +96,7 @@ export async function createUcpHostedBackup(
 
 /** Throws if a backup is running: UCP makes one at a time. */
 function assertNoBackupRunning(api: UcpApi, backups: readonly ApiBackup[], cause?: unknown): void {
-  const running = backups.find((backup) => stateOf(backup) === 'inProgress');
+  const running = backups.find((backup) => ucpBackupStateOf(backup) === 'inProgress');
   if (running === undefined) return;
   const since = running.created === undefined ? '' : ` since ${running.created}`;
   throw ucpErrors.busy({

@@ -1,5 +1,5 @@
 import type { RestoreCheck, RunContext, WholeRestoreRequest } from '../../../core/ports';
-import { pauseFor } from '../../shared/retry';
+import { sleepUnlessCancelled } from '../../shared/retry';
 import type { UcpConnections } from '../api/connections';
 import { ucpErrors } from '../errors';
 import { checkManagersHealth, reachManagers, type ManagersHealth } from '../health/managerHealth';
@@ -55,7 +55,7 @@ export async function waitUntilHealthy(
       if (expected.length > 0 && done === expected.length) return health;
     }
     if (performance.now() > deadline) throw notHealthyError(health, timeouts.healthy);
-    await pauseFor(POLL_INTERVAL_MS, context.signal);
+    await sleepUnlessCancelled(POLL_INTERVAL_MS, context.signal);
   }
 
   async function pollHealth(): Promise<ManagersHealth | { failure: unknown }> {

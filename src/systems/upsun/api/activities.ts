@@ -3,7 +3,7 @@ import { hasCode, isCancellation, coreErrors, messageOf } from '../../../core/er
 import type { RunContext, ProgressUpdate } from '../../../core/ports';
 import { capitalised } from '../../../text/figures';
 import type { PlatformTask } from '../../shared/platformTask';
-import { pauseFor } from '../../shared/retry';
+import { sleepUnlessCancelled } from '../../shared/retry';
 import { LOG_TIMEOUTS, streamActivityOutput } from './activityOutput';
 import type { UpsunApi } from './upsunApi';
 import { upsunErrors } from '../errors';
@@ -144,7 +144,7 @@ async function followActivity(api: UpsunApi, task: PlatformTask, started: UpsunA
     // The last lines come with the seal of the log, which may never come.
     await Promise.race([
       reading,
-      pauseFor(LOG_TIMEOUTS.rest, logController.signal).catch(() => undefined),
+      sleepUnlessCancelled(LOG_TIMEOUTS.rest, logController.signal).catch(() => undefined),
     ]);
     return requireSuccess(latest, capitalised(subject), lines);
   } catch (error) {

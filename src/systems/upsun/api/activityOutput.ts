@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 import { isCancellation } from '../../../core/errors';
 import { hasHttpStatus, parseJson } from '../../shared/http/jsonApi';
-import { pauseFor } from '../../shared/retry';
+import { sleepUnlessCancelled } from '../../shared/retry';
 import type { UpsunApi } from './upsunApi';
 import { withoutQuery } from './links';
 import { logLineSchema } from './apiSchemas';
@@ -118,7 +118,7 @@ export async function streamActivityOutput(
     }
     if (isTooLong) onMessage('The log is too long: the rest is not shown here.');
     if (isTooLong || reader.isSealed() || signal.aborted) return;
-    await pauseFor(timeouts.pause, signal).catch(() => undefined);
+    await sleepUnlessCancelled(timeouts.pause, signal).catch(() => undefined);
   }
 }
 

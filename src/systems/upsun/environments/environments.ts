@@ -1,4 +1,4 @@
-import { pauseFor } from '../../shared/retry';
+import { sleepUnlessCancelled } from '../../shared/retry';
 import type { UpsunApi } from '../api/upsunApi';
 import { upsunErrors } from '../errors';
 import type { Environment } from '../api/apiSchemas';
@@ -85,7 +85,7 @@ export async function readEnvironmentWithLinks(
 ): Promise<Environment> {
   const first = await api.readEnvironment(id, signal);
   if (!lacksBackupLink(first)) return first;
-  await pauseFor(REREAD_DELAY_MS, signal);
+  await sleepUnlessCancelled(REREAD_DELAY_MS, signal);
   return api.readEnvironment(id, signal);
 }
 

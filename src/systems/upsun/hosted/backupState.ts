@@ -43,7 +43,7 @@ export function toHostedBackup(
     id: backup.id,
     name: backup.id,
     group: source.id,
-    state: isRestoring ? 'restoring' : stateOf(backup),
+    state: isRestoring ? 'restoring' : upsunBackupStateOf(backup),
     stateText: isRestoring ? running.state : (backup.status ?? 'not reported'),
     ...defined({ automated: backup.automated, mode, expires: backup.expires_at }),
     restore: isRestoring ? 'It is being restored.' : restorability,
@@ -52,7 +52,7 @@ export function toHostedBackup(
   };
 }
 
-function stateOf({ status }: UpsunBackup): HostedBackup['state'] {
+function upsunBackupStateOf({ status }: UpsunBackup): HostedBackup['state'] {
   if (status === 'CREATED') return 'ready';
   return status !== undefined && DELETING_STATUSES.includes(status) ? 'deleting' : 'unknown';
 }

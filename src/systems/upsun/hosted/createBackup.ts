@@ -3,7 +3,7 @@ import type { HostedBackup } from '../../../core/model';
 import type { PlanLine } from '../../../core/plan';
 import { applicableLines, info, warning } from '../../../core/planLines';
 import type { BackupPlan, BackupRequest, RunContext } from '../../../core/ports';
-import { pauseFor } from '../../shared/retry';
+import { sleepUnlessCancelled } from '../../shared/retry';
 import { ensureEnvironmentReady } from '../environments/activate';
 import { runActivity } from '../api/activities';
 import type { UpsunApi } from '../api/upsunApi';
@@ -156,7 +156,7 @@ async function readCreatedBackup(
         : await api.backup(environment, name, signal);
     if (created !== undefined) return created;
     if (poll === MAX_POLLS) break;
-    await pauseFor(POLL_INTERVAL_MS, signal);
+    await sleepUnlessCancelled(POLL_INTERVAL_MS, signal);
   }
   throw upsunErrors.unknownBackup({
     message: `${api.where} reports that the backup of ${environment} succeeded, but does not list it${name === undefined ? '' : ` (${name})`}.`,

@@ -74,19 +74,21 @@ function earlierDeletionLines({ kind, before, after, existing, now }: ChangeFact
 }
 
 function deletionSummary(affected: readonly EarlierDeletion[], now: Date): string {
-  const names = affected.map(({ backup, after }) => `${backup.id} ${whenText(after, now)}`);
+  const names = affected.map(
+    ({ backup, after }) => `${backup.id} ${dateOrImmediatelyText(after, now)}`,
+  );
   return truncatedListText(names, MAX_NAMES);
 }
 
 function describeDeletion({ backup, before, after, why }: EarlierDeletion, now: Date): string {
   const date = (time: Date) => time.toISOString().slice(0, 10);
   const made = `${backup.id} (${backup.created.slice(0, 10)}, ${backup.automated ? 'automatic' : 'manual'})`;
-  const deleted = whenText(after, now);
+  const deleted = dateOrImmediatelyText(after, now);
   const kept = before === undefined ? 'permanently' : `until ${date(before)}`;
   return `${made} will be deleted ${deleted}: ${why}. Currently it is kept ${kept}`;
 }
 
-function whenText(time: Date, now: Date): string {
+function dateOrImmediatelyText(time: Date, now: Date): string {
   return time <= now ? 'immediately' : `on ${time.toISOString().slice(0, 10)}`;
 }
 

@@ -9,7 +9,7 @@ import type {
   RetentionSettings,
 } from '../../../core/retention/settings';
 import { hasHttpStatus } from '../../shared/http/jsonApi';
-import { pauseFor } from '../../shared/retry';
+import { sleepUnlessCancelled } from '../../shared/retry';
 import { followActivities } from '../api/activities';
 import type { UpsunApi } from '../api/upsunApi';
 import type { UpsunConnections } from '../api/connections';
@@ -123,7 +123,7 @@ export class UpsunRetention implements HostedRetention {
   ): Promise<{ settings: DataRetention; known: RetentionSettings }> {
     const [settings, editable, environments] = await Promise.all([
       readDataRetention(api, signal),
-      checkEditable(api, signal),
+      readRetentionEditability(api, signal),
       api.environments(signal),
     ]);
     const limit = pLimit(this.upsun.connection.parallel);
@@ -165,7 +165,7 @@ export class UpsunRetention implements HostedRetention {
           message: `${api.where} accepted the backup policy, but stored other values: ${differing.join('; ')}.`,
         });
       }
-      await pauseFor(intervalMs, signal);
+      await sleepUnlessCancelled(intervalMs, signal);
     }
   }
 }
@@ -191,7 +191,10 @@ async function readDataRetention(api: UpsunApi, signal: AbortSignal): Promise<Da
   return settings;
 }
 
-async function checkEditable(api: UpsunApi, signal: AbortSignal): Promise<true | string> {
+async function readRetentionEditability(
+  api: UpsunApi,
+  signal: AbortSignal,
+): Promise<true | string> {
   const { data_retention: retention } = await api.readCapabilities(signal);
   return retention?.enabled === true ? true : LOCKED_MESSAGE;
 }

@@ -31,7 +31,7 @@ export async function createBackup(
 }
 
 /** *Back Up…* of one object of a cluster: a stack, a service, a volume. */
-export async function backUpItem(
+export async function backUpSingleObject(
   services: Services,
   argument?: ClusterArgument & { item?: ContentsItem },
 ): Promise<void> {
@@ -50,7 +50,7 @@ export async function backUpItem(
 }
 
 /** *Back Up Here*: backs up from the selected server, if the system allows choosing one. */
-export async function backUpHere(
+export async function backUpFromSelectedServer(
   services: Services,
   argument?: ClusterArgument & { item?: ContentsItem },
 ): Promise<void> {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
 import type { Activity } from '../../../../src/core/operations/activity';
-import { activityOwner } from '../../../../src/app/state/activityOwner';
+import { activityOwnerLabel } from '../../../../src/app/state/activityOwnerLabel';
 import { ProblemNotifier } from '../../../../src/vscode/ui/problemNotifier';
 import type { Services } from '../../../../src/vscode/services';
 import {
@@ -73,7 +73,7 @@ describe('Notices in a window', () => {
     const writer = await services.activityLog.start({
       kind: 'backup',
       cluster: name,
-      by: activityOwner('agent'),
+      by: activityOwnerLabel('agent'),
       scheduled: true,
     });
     writer.log('info', 'The cluster was asked.');
@@ -130,7 +130,7 @@ describe('Notices in a window', () => {
     const writer = await services.activityLog.start({
       kind: 'backup',
       cluster: name,
-      by: activityOwner('editor'),
+      by: activityOwnerLabel('editor'),
     });
     await writer.finish({ state: 'failed', error });
     await services.runs.refresh();

@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { forecastBackups, keepReasonsAt, presentAt } from '../../../../src/core/retention/forecast';
+import {
+  forecastBackups,
+  keepReasonsAt,
+  backupsPresentAt,
+} from '../../../../src/core/retention/forecast';
 import type { ExistingBackup, RetentionPolicy } from '../../../../src/core/retention/settings';
 import { slowForecast } from './slowForecast';
 
@@ -27,7 +31,7 @@ describe('which backups there will be', () => {
   it('one a day, the newest seven', () => {
     const all = forecastBackups(policyOf('1d=7'), [], FROM, YEAR);
     assert.equal(all.length, 366);
-    assert.deepEqual(madeOn(presentAt(all, at('2027-03-03'))), [
+    assert.deepEqual(madeOn(backupsPresentAt(all, at('2027-03-03'))), [
       '2027-02-25',
       '2027-02-26',
       '2027-02-27',
@@ -44,7 +48,7 @@ describe('which backups there will be', () => {
 
   it('several schedules make one of fathers and grandfathers: the last of each week and month stays', () => {
     const all = forecastBackups(policyOf('1d=3', '1w=2', '1M=3'), [], FROM, YEAR);
-    const there = presentAt(all, at('2027-03-03'));
+    const there = backupsPresentAt(all, at('2027-03-03'));
     assert.deepEqual(madeOn(there), [
       '2027-01-31',
       '2027-02-28',
@@ -76,7 +80,7 @@ describe('which backups there will be', () => {
       '2026-11-23T03:00:00.000Z',
     ]);
     assert.deepEqual(
-      presentAt(all, FROM).map(({ id }) => id),
+      backupsPresentAt(all, FROM).map(({ id }) => id),
       ['20', '21'],
     );
     assert.equal(
@@ -90,7 +94,7 @@ describe('which backups there will be', () => {
     const existing = ['10', '11', '12'].map((day) => byHand(day, `2026-11-${day}T03:00:00Z`));
     const there = (manualCount?: number) => {
       const policy = { ...policyOf('1d=1'), ...(manualCount === undefined ? {} : { manualCount }) };
-      return presentAt(forecastBackups(policy, existing, FROM, YEAR), at('2027-01-01'))
+      return backupsPresentAt(forecastBackups(policy, existing, FROM, YEAR), at('2027-01-01'))
         .filter(({ existing: old }) => old)
         .map(({ id }) => id);
     };
@@ -217,7 +221,7 @@ describe('which backups there will be', () => {
         (daily, weekly, max, day) => {
           const date = new Date(FROM.getTime() + day * 86_400_000);
           const there = (d: number, cap: number) =>
-            presentAt(
+            backupsPresentAt(
               forecastBackups(
                 { ...policyOf(`1d=${d}`, `1w=${weekly}`), maxBackups: cap },
                 [],

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { forecastBackups, presentAt } from '../../../../src/core/retention/forecast';
+import { forecastBackups, backupsPresentAt } from '../../../../src/core/retention/forecast';
 import { displacedByNewBackup } from '../../../../src/core/retention/limits';
 
 const HOUR = 3_600_000;
@@ -59,7 +59,7 @@ describe('Retention: what goes for one more backup made by hand', () => {
               ? [{ interval: '1h', count: 9999 }]
               : [],
           };
-          const there = presentAt(
+          const there = backupsPresentAt(
             forecastBackups(policy, [...backups, made('another', 0, false)], now, now),
             now,
           ).map(({ id }) => id);

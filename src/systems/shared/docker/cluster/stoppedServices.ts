@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { tryParse } from '../../../../core/util/failures';
+import { tryParse } from '../../../../core/util/catchErrors';
 import { counted } from '../../../../text/figures';
-import { pauseFor } from '../../retry';
+import { sleepUnlessCancelled } from '../../retry';
 import type { DockerEngine } from '../engine/engine';
 import { isStatus } from '../engine/errors';
 import { swarmErrors } from './errors';
@@ -195,7 +195,7 @@ async function updateService(
       const outdated =
         isStatus(error, 400, 409, 500) && /update out of sequence/i.test(error.engineMessage);
       if (!outdated || attempt >= MAX_ATTEMPTS) throw error;
-      await pauseFor(RETRY_DELAY_MS, signal);
+      await sleepUnlessCancelled(RETRY_DELAY_MS, signal);
     }
   }
 }

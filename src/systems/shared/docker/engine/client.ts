@@ -2,7 +2,7 @@ import type { Duplex, Readable } from 'node:stream';
 import type * as z from 'zod';
 import { defined } from '../../../../core/util/defined';
 import { hasCode, throwIfCancelled } from '../../../../core/errors';
-import { asError } from '../../../../core/util/failures';
+import { asError } from '../../../../core/util/catchErrors';
 import type { ConnectionErrorContext } from '../../http/httpErrors';
 import { StallDetector } from '../../http/stallDetector';
 import { BulkResponse } from './bulkResponse';

@@ -5,7 +5,7 @@ import { createSecureContext } from 'node:tls';
 import * as z from 'zod';
 import { decodeText } from '../../../../core/config/textFile';
 import { messageOf } from '../../../../core/errors';
-import { succeeds, tryParse } from '../../../../core/util/failures';
+import { succeeds, tryParse } from '../../../../core/util/catchErrors';
 import { readSmallFile, readSmallText, unreadableReasonText } from '../../../../vault/fs/smallFile';
 import type { TlsSettings } from '../../http/client';
 import { dockerErrors } from './errors';

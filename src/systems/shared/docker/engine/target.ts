@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { succeeds } from '../../../../core/util/failures';
+import { succeeds } from '../../../../core/util/catchErrors';
 import type { TlsSettings } from '../../http/client';
 import {
   readCurrentContext,

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterBackupError, hasCode } from '../../../../core/errors';
-import { asError } from '../../../../core/util/failures';
+import { asError } from '../../../../core/util/catchErrors';
 import { infoSchema } from '../cluster/apiSchemas';
 import type { DockerEngine } from '../engine/engine';
 import { EngineStatusError } from '../engine/errors';

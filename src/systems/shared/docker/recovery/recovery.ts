@@ -13,7 +13,7 @@ import {
   nodeName,
   managerPortOf,
   readSwarmState,
-  situationOf,
+  recoverySituationOf,
   surveyEngines,
 } from './survey';
 import type { ListedEngines, SurveyedEngine } from './survey';
@@ -73,7 +73,7 @@ export async function runRecoveryStep(
     });
   }
   context.log.info(`Recovery: step ${id}.`);
-  await action(new RecoveryRun(situationOf(survey), engines, answers, context));
+  await action(new RecoveryRun(recoverySituationOf(survey), engines, answers, context));
   context.log.info(`Recovery: step ${id} taken.`);
   return readRecovery(swarm, context);
 }
@@ -218,7 +218,7 @@ async function waitUntilHealthy(run: RecoveryRun): Promise<void> {
     300,
     async () => {
       const nodes = await listNodes(lead, signal);
-      const now = situationOf({
+      const now = recoverySituationOf({
         engines: [seen],
         lead: { ...seen, nodes },
         ...(await readSwarmState(lead, signal)),

@@ -1,6 +1,6 @@
 import type { Recovery, RecoveryStep } from '../../../../core/recovery/quorumRecovery';
 import type { SurveyedEngine, Situation, Survey } from './survey';
-import { managerPortOf, situationOf } from './survey';
+import { managerPortOf, recoverySituationOf } from './survey';
 import { stepsAfterQuorum } from './stepsAfterQuorum';
 import { engineFacts, engineQuestion, situationSummary, unlockKeyQuestion } from './stepText';
 import { commentText, shellWord } from '../../../../text/escape';
@@ -8,7 +8,7 @@ import { counted } from '../../../../text/figures';
 
 /** Derives the recovery steps from the survey alone, so that a recovery can be interrupted and continued. */
 export function planRecovery(survey: Survey): Recovery {
-  const situation = situationOf(survey);
+  const situation = recoverySituationOf(survey);
   const steps = [
     checkManagersStep(situation),
     ...(noManagerLeft(situation) ? [coldStartStep(situation)] : []),

@@ -214,7 +214,7 @@ export interface Situation extends Survey {
   degradedServices: string[];
 }
 
-export function situationOf(survey: Survey): Situation {
+export function recoverySituationOf(survey: Survey): Situation {
   const { engines, lead, services } = survey;
   const nodes = lead?.nodes ?? [];
   const members = nodes.filter(isVotingManager);

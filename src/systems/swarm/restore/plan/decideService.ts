@@ -209,7 +209,7 @@ function meetsConstraint(
  * Lists the constraints that keep a service off every node: those that no node meets, or all of them if only their
  * combination excludes every node.
  */
-function unsatisfiable(
+function unsatisfiableConstraints(
   constraints: readonly string[],
   nodes: readonly TargetNode[],
   labelsOf: (node: TargetNode) => Readonly<Record<string, string>>,
@@ -245,5 +245,5 @@ function resolveConstraints(spec: JsonObject, { target, source }: Planning) {
 function unmetConstraints(spec: JsonObject, planning: Planning): string[] {
   const { constraints, gone } = resolveConstraints(spec, planning);
   const labels = (node: TargetNode) => planning.labelsOf(node);
-  return [...gone, ...unsatisfiable(constraints, planning.target.nodes, labels)];
+  return [...gone, ...unsatisfiableConstraints(constraints, planning.target.nodes, labels)];
 }

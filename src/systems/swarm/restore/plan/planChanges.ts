@@ -145,7 +145,7 @@ async function buildPlan(
     choices,
     payloads,
   };
-  const first = withNamedVolumes(input, unnamedAsSame(input));
+  const first = withNamedVolumes(input, assumeUnnamedVolumesUnchanged(input));
   const comparison = { source, open, live, choices, journal, helpers, looks: previousLooks };
   const { states: contents, looks } = await compareVolumes(planObjects(first), comparison, context);
   input = withNamedVolumes(input, contents);
@@ -178,7 +178,7 @@ function withNamedVolumes(input: PlanInput, contents: TargetFacts['contents']): 
 }
 
 /** Unnamed volumes that still exist count as unchanged until they have been compared. */
-function unnamedAsSame({ source, target }: PlanInput): TargetFacts['contents'] {
+function assumeUnnamedVolumesUnchanged({ source, target }: PlanInput): TargetFacts['contents'] {
   const ids = [...unnamedVolumesByService(source).values()].flat().map(({ id }) => id);
   return new Map(
     ids.flatMap((id) => (target.definitions.some((one) => one.id === id) ? [[id, 'same']] : [])),

@@ -16,7 +16,7 @@ import { targetNodeFor } from '../plan/planner';
 import {
   isSamePath,
   KEEP_UNNAMED,
-  mountedAt,
+  mountSourceAt,
   unnamedVolumesByService,
   type UnnamedVolume,
 } from './unnamed';
@@ -167,7 +167,7 @@ export function servicesToName(input: Input, changes: readonly PlannedChange[]):
     const volumeChanges = changes.filter(({ id }) => volumes.some((volume) => volume.id === id));
     const hasGeneratedName = (path: string) =>
       live !== undefined &&
-      mountedAt(live, path)?.startsWith(volumeNameFor(service, path)) === true;
+      mountSourceAt(live, path)?.startsWith(volumeNameFor(service, path)) === true;
     if (live === undefined || volumes.some(({ path }) => hasGeneratedName(path)))
       found.add(service);
     else if (change?.chosen !== true) {

@@ -56,7 +56,7 @@ export function serviceMounts(service: Pick<Definition, 'value'>) {
 }
 
 /** Returns the source that a service mounts at a path. Undefined if there is no mount, or it has no name. */
-export function mountedAt(service: Definition, path: string): string | undefined {
+export function mountSourceAt(service: Definition, path: string): string | undefined {
   const mount = serviceMounts(service).find((one) => isSamePath(textAt(one, 'Target'), path));
   return textAt(mount, 'Source') || undefined;
 }

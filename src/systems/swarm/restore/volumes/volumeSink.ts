@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { PassThrough } from 'node:stream';
 import { coreErrors } from '../../../../core/errors';
-import { asError } from '../../../../core/util/failures';
+import { asError } from '../../../../core/util/catchErrors';
 import { POOL_BUFFER_BYTES, releaseBuffer, acquireBuffer } from '../../../../core/util/bufferPool';
 import type { PlannedChange } from '../../../../core/plan';
 import { isFound } from '../../../shared/docker/engine/errors';

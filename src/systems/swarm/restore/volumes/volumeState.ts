@@ -148,7 +148,7 @@ export async function compareVolumes(
       const identity = await readVolumeIdentity(engine.engine, volumeName, context.signal);
       const recorded = await recordedState(journal, engine, volumeName, identity, content.sha256);
       const key = [engineId(engine), volumeName, identity, content.sha256].join(' ');
-      const cached = freshState(previous[key], context);
+      const cached = recentComparisonResult(previous[key], context);
       if (cached === undefined && expected > budget) {
         if (recorded !== undefined) states.set(targetId, recorded);
         continue;
@@ -186,7 +186,10 @@ function namesToCompare(
 const COMPARED_STATES = ['same', 'differs', 'empty'] as const;
 
 /** Returns the result of a recent comparison, if there is one. */
-function freshState(comparison: CachedReads[string] | undefined, { clock }: RunContext) {
+function recentComparisonResult(
+  comparison: CachedReads[string] | undefined,
+  { clock }: RunContext,
+) {
   if (
     comparison === undefined ||
     Math.abs(clock.now().getTime() - comparison.at) > COMPARISON_MAX_AGE_MS

@@ -10,7 +10,7 @@ import type { ApiBackup } from '../../../../../src/systems/ucp/api/apiSchemas';
 import {
   toHostedBackup,
   fileLocationOf,
-  stateOf,
+  ucpBackupStateOf,
 } from '../../../../../src/systems/ucp/hosted/backupState';
 import { uniqueFileName } from '../../../../../src/systems/ucp/hosted/createBackup';
 import { extractSingleFile } from '../../../../../src/systems/shared/tar/singleFile';
@@ -41,7 +41,7 @@ describe('what the HTTP API of UCP says of a backup', () => {
     assert.equal(backup.completed, undefined);
     const other = read({ ID: '1', file_name: 'a.tar', BackupState: 'SUCCESS', createdAt: 'soon' });
     assert.equal(other.fileName, 'a.tar');
-    assert.equal(stateOf(other), 'ready');
+    assert.equal(ucpBackupStateOf(other), 'ready');
     assert.equal(other.created, undefined);
     assert.deepEqual(apiBackupsSchema.parse(null), []);
     assert.ok(!apiBackupsSchema.safeParse([{ fileName: 'a' }]).success);

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 
 /** Identifies this process in the activity log. */
-export function activityOwner(kind: 'editor' | 'command line' | 'agent'): string {
+export function activityOwnerLabel(kind: 'editor' | 'command line' | 'agent'): string {
   return `${hostname()}:${process.pid} (${kind})`;
 }
