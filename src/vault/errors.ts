@@ -82,7 +82,7 @@ export const vaultErrors = errorTable('vault', {
     category: 'failed',
     next: 'Put the file back next to its manifest, or delete the backup from the list.',
   },
-  /** A link, or a name that leads out of the vault. */
+  /** A path is a link, or leads out of the vault. */
   outside: {
     category: 'refused',
     next: 'Put the real file, not a link, into the folder of its cluster in the vault.',

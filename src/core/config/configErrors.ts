@@ -1,10 +1,10 @@
 import { errorTable } from '../errors';
 
-/** The configuration, and the secrets that it refers to. */
+/** Errors of the configuration, and of the secrets that it refers to. */
 export const configErrors = errorTable('config', {
   /** A file can't be read: the configuration, a key file or a snapshot. */
   unreadable: { category: 'usage', next: 'Check that the file exists and that you may read it.' },
-  /** The configuration has a mistake; the message names file and line. */
+  /** The configuration is not valid. The message names the file and the line. */
   invalid: { category: 'usage', next: 'Open the file and fix the line in the message.' },
   /** The file is larger than 8 MB, which is too large for a configuration. */
   tooLarge: {
@@ -13,7 +13,7 @@ export const configErrors = errorTable('config', {
   },
   /** The configuration could not be written. */
   notWritten: { category: 'failed', next: 'Check that you may write to the folder.' },
-  /** The file already has a cluster with that name. */
+  /** The configuration already contains a cluster with that name. */
   nameTaken: { category: 'usage', next: 'Choose another name for the cluster.' },
   /**
    * A secret contains an invisible character, or is neither UTF-8 nor UTF-16. The value used would differ from what you

@@ -1,6 +1,9 @@
 import { errorTable } from '../../core/errors';
 
-/** HashiCorp Consul. Only after `consul.restoreUnconfirmed` is it open whether a restore changed the cluster. */
+/**
+ * HashiCorp Consul. `consul.restoreUnconfirmed` is the only error that leaves it unknown whether a restore changed
+ * the cluster.
+ */
 export const consulErrors = errorTable('consul', {
   /** The configuration of the cluster is not valid: its address, or a file that it names. */
   badConnection: {
@@ -17,7 +20,7 @@ export const consulErrors = errorTable('consul', {
     category: 'refused',
     next: 'Use a token whose policy has acl = "write", e.g. the built-in policy global-management.',
   },
-  /** Consul does not know the token. */
+  /** The token does not exist in this Consul cluster. */
   tokenUnknown: {
     category: 'refused',
     next: 'Enter a token that is valid in this cluster.',
@@ -32,7 +35,7 @@ export const consulErrors = errorTable('consul', {
     category: 'refused',
     next: 'Correct `datacenter`, or leave it out to use the one of the agent.',
   },
-  /** In mode `stale`, the server has not heard from a leader for longer than `staleLimit`. */
+  /** In mode `stale`, the server has had no contact with a leader for longer than `staleLimit`. */
   staleTooOld: {
     category: 'refused',
     next: 'Use a server that is connected to the leader, or raise `staleLimit` to accept older data.',
@@ -42,7 +45,7 @@ export const consulErrors = errorTable('consul', {
     category: 'refused',
     next: 'Repair the failed servers, or back up in mode "stale".',
   },
-  /** Consul limits the number of requests, and still did so after several attempts. */
+  /** Consul rejected the request because of its rate limit, even after several attempts. */
   rateLimited: {
     category: 'failed',
     next: "Try again later, or raise the request limit in Consul's configuration.",

@@ -118,7 +118,7 @@ export const snapshotErrors = errorTable('snapshot', {
     category: 'usage',
     next: 'Use a newer version of Cluster Backup for this backup.',
   },
-  /** A `state.bin` without its `meta.json`. */
+  /** The file is a `state.bin`, and its `meta.json` is missing. */
   notRaftFolder: {
     category: 'usage',
     next: 'Choose a folder in raft/snapshots that contains meta.json and state.bin.',

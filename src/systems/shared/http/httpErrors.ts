@@ -2,8 +2,8 @@ import type { ClusterBackupError } from '../../../core/errors';
 import { coreErrors, errorTable, isClusterBackupError } from '../../../core/errors';
 
 /**
- * What happens between this machine and a cluster. Questions that change nothing are repeated up to four times in all,
- * with growing pauses, before one of these is shown. A restore is never repeated.
+ * Errors of the connection to a cluster. Requests that change nothing are tried up to four times, with growing
+ * pauses, before an error is shown. A restore is never repeated.
  */
 export const httpErrors = errorTable('http', {
   /**

@@ -14,27 +14,30 @@ const SOCKET_ACCESS_ADVICE =
   }[process.platform as string] ??
   'Add this user to the group "docker" (`sudo usermod -aG docker $USER`), then log in again. All members of this group have root access to that machine.';
 
-/** What happens between this machine and a Docker engine: docs/docker.md. */
+/** Errors of the connection to a Docker engine. See docs/docker.md. */
 export const dockerErrors = errorTable('docker', {
   /**
-   * The engine's entry can't be used: the address, two fields that contradict each other, or a certificate or key that
-   * can't be read.
+   * The engine's configuration is not valid: the address is wrong, two fields contradict each other, or a certificate
+   * or key can't be read.
    */
   badConnection: {
     category: 'usage',
     next: "Correct the engine's entry in cluster-backup.jsonc. docs/docker.md describes its fields.",
   },
-  /** The Docker context is not there or names no engine, or Docker's `config.json` can't be read. */
+  /** The Docker context does not exist or names no engine, or Docker's `config.json` can't be read. */
   badContext: {
     category: 'usage',
     next: 'List the contexts with `docker context ls` and use one of them, or set `host`.',
   },
-  /** The folder is no client bundle: `env.sh` is missing or names no engine in plain text. It is read, never run. */
+  /**
+   * The folder is not a client bundle: `env.sh` is missing, or does not contain the engine's address as plain text.
+   * `env.sh` is only read, never run.
+   */
   badBundle: {
     category: 'usage',
     next: 'Download the client bundle again and unpack it. It contains env.sh, ca.pem, cert.pem and key.pem.',
   },
-  /** Nothing says which engine is meant, and none listens at the usual places. */
+  /** No engine is configured, and no engine listens on the default sockets. */
   noSocket: {
     category: 'failed',
     next: "Start Docker, or set its address: `host`, `context` or `clientBundle` in the cluster's entry, or DOCKER_HOST.",
@@ -44,40 +47,34 @@ export const dockerErrors = errorTable('docker', {
     category: 'refused',
     next: 'Add this user to the group "docker" (on Windows "docker-users"), then log in again.',
   },
-  /** No connection: nothing is listening, the name is unknown, or there is no route. */
+  /** Could not connect: nothing is listening at this address, the name is unknown, or there is no route. */
   unreachable: {
     category: 'failed',
     next: 'Check the address and port, whether the engine is running, and the firewall.',
   },
-  /**
-   * ssh ended without a connection; the message has its own words. A host key that is unknown or has changed is refused
-   * here too.
-   */
+  /** `ssh` could not connect, or the host key is unknown or has changed. The message contains the output of `ssh`. */
   sshFailed: {
     category: 'failed',
     next: 'Run `ssh HOST docker version`. It must work without a prompt: add the key to the ssh agent and accept the host key.',
   },
-  /** The engine took the request, and no answer came in time. */
+  /** The engine accepted the request, but did not respond in time. */
   timeout: {
     category: 'failed',
     next: 'Try again. If it fails again, check the log of the engine (`journalctl -u docker`), or allow more time in `timeouts.headers`.',
   },
-  /**
-   * In the middle of an answer nothing more came, or the engine took nothing more of what it was sent. Nothing of it
-   * was kept.
-   */
+  /** The engine stopped sending its response, or stopped accepting an upload. No partial data was kept. */
   stalled: {
     category: 'failed',
     next: 'No partial backup was kept. Try again, or increase `timeouts.idle`.',
   },
-  /** The answer ended early. Nothing of it was kept. */
+  /** The response ended early. No partial data was kept. */
   cut: {
     category: 'failed',
     next: 'No partial backup was kept. Check whether the engine is running, then try again.',
   },
-  /** The connection broke before an answer. */
+  /** The connection was closed before the engine responded. */
   reset: { category: 'failed', next: 'Check whether the engine is running, then try again.' },
-  /** No CA that is known here signed the engine's certificate. */
+  /** The engine's certificate is not signed by a trusted CA. */
   tlsUntrusted: {
     category: 'refused',
     next: "Set `caFile` to the CA that signed the engine's certificate. If you already did, another server may be responding instead.",
@@ -92,24 +89,24 @@ export const dockerErrors = errorTable('docker', {
     category: 'refused',
     next: "Renew the engine's certificate, or correct the clock of this machine.",
   },
-  /** The engine wants a client certificate, and got none or one it does not take. */
+  /** The engine requires a client certificate, and none was sent or the certificate was rejected. */
   tlsClientCertificate: {
     category: 'refused',
     next: 'Set `clientCert` to a certificate that the engine accepts, and `clientKey` to its key.',
   },
-  /** No TLS connection came about, or the other side speaks no HTTP. */
+  /** The TLS connection failed, or the server does not use HTTP. */
   tls: {
     category: 'failed',
     next: 'Check the port: usually, 2376 uses TLS and 2375 does not. `https://` or `http://` in the address sets it explicitly.',
   },
   /** The engine is older than Docker 1.13 (API 1.25). */
   apiTooOld: { category: 'refused', next: 'Update the engine to Docker 1.13 or newer.' },
-  /** What answers is no Docker engine, or says what an engine does not say. */
+  /** The server is not a Docker engine, or its response has an unexpected format. */
   badAnswer: {
     category: 'failed',
     next: 'Check whether this is the address of a Docker engine, and see the log.',
   },
-  /** The engine answered, and said no; its own words are in the message. */
+  /** The engine responded with an error. The message contains the engine's text. */
   status: {
     category: 'failed',
     next: 'Fix the problem that the engine reported. Its own log may have details.',

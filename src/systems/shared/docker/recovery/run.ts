@@ -6,48 +6,51 @@ import type { SurveyedEngine, Situation } from './survey';
 
 /** Recovery of a swarm that lost its quorum: docs/swarm-recovery.md. */
 export const recoveryErrors = errorTable('recovery', {
-  /** The walk has no such step. */
+  /** The recovery has no step with this ID. */
   unknownStep: { category: 'usage', next: 'List the recovery steps again and use one of them.' },
-  /** The step waits for another one, or the engine it needs does not answer. */
+  /** The step can't run yet: another step has to run first, or the required engine does not respond. */
   notNow: { category: 'refused', next: 'Refresh the recovery steps and run the next one.' },
-  /** Only you can take this step. */
+  /** This step has to be done manually. */
   byHand: { category: 'refused', next: 'Type the commands beside the step, then refresh.' },
-  /** A question of the step was not answered, or names no engine of it. */
+  /** A question of the step was not answered, or the answer is not one of the step's engines. */
   badAnswer: { category: 'usage', next: 'Answer the step’s questions and try again.' },
-  /** A majority of the managers is there, so the swarm is not rebuilt; nothing was changed. */
+  /** A majority of the managers is available, so the swarm was not rebuilt. Nothing was changed. */
   quorumExists: {
     category: 'refused',
     next: 'Nothing has to be rebuilt. Continue with the managers that respond.',
   },
-  /** Autolock is on: `force-new-cluster` would fail and throw the manager out of its swarm. Nothing was done. */
+  /** Autolock is on, so `force-new-cluster` would fail and remove the manager from its swarm. Nothing was changed. */
   autolocked: {
     category: 'refused',
     next: 'First run the step "Decrypt the manager’s key". It asks for the unlock key.',
   },
-  /** The engine does not give the manager's key file, so it can't be seen whether autolock is on. Nothing was done. */
+  /**
+   * The manager's key file can't be read through the engine, so it is unknown whether autolock is on. Nothing was
+   * changed.
+   */
   keyNotSeen: {
     category: 'refused',
     next: 'Check by hand whether autolock is on, and run the commands of the step. They are in docs/swarm-recovery.md.',
   },
-  /** The unlock key does not open this manager. */
+  /** The unlock key is wrong for this manager. */
   wrongUnlockKey: {
     category: 'refused',
     next: 'Enter the unlock key of this swarm; it begins with SWMKEY-1-.',
   },
   /**
-   * The engine waits for a leader since it was started or unlocked, and a rebuild would queue up behind that. Nothing
-   * was done.
+   * The engine has been waiting for a leader since it was started or unlocked, which would block a rebuild. Nothing was
+   * changed.
    */
   engineBusy: {
     category: 'refused',
     next: 'Restart that engine (systemctl restart docker; it may take 90 seconds), refresh, and take this step again.',
   },
-  /** The manager's key file has a form that is not known, or could not be replaced. */
+  /** The manager's key file has an unknown format, or could not be replaced. */
   badKeyFile: {
     category: 'failed',
     next: 'Nothing was changed. Check the file, and restore a backup if it is damaged.',
   },
-  /** What a step waited for did not come. */
+  /** A step timed out. The message says what the step was waiting for. */
   notInTime: {
     category: 'failed',
     next: 'Refresh and continue with the next step. Completed steps stay completed. The engine’s log may have details.',
