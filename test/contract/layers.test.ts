@@ -92,9 +92,9 @@ describe('the layers', () => {
     assert.deepEqual(found.sort(), [
       // These read /proc, our own state, or a configuration that was read before.
       'app/environment/container.ts',
-      'systems/swarm/pause/pauseRules.ts',
-      'systems/swarm/pause/ownContainer.ts',
       'systems/swarm/backup/raftState.ts',
+      'systems/swarm/pause/ownContainer.ts',
+      'systems/swarm/pause/pauseRules.ts',
       'vault/locks/processOwner.ts',
       'vscode/commands/backup/createBackup.ts',
     ]);

@@ -59,7 +59,7 @@ export interface ApiCommand extends ApiRequest {
   /** Values in the body to redact from messages. */
   secrets?: readonly string[];
   /** Statuses other than 429 that mean that nothing was done, so that a retry is safe. */
-  again?: readonly number[];
+  retryStatuses?: readonly number[];
 }
 
 /**
@@ -102,7 +102,7 @@ export class JsonApi {
    * @throws like `get`
    */
   async send<T extends z.ZodType>(command: ApiCommand, schema: T): Promise<z.infer<T> | undefined> {
-    const { method, path, body, signal, again = [], secrets = [] } = command;
+    const { method, path, body, signal, retryStatuses = [], secrets = [] } = command;
     this.#secrets.push(...secrets.filter((secret) => !this.#secrets.includes(secret)));
     const bytes = body === undefined ? undefined : Buffer.from(JSON.stringify(body));
     const once = (headers: Readonly<Record<string, string>>) =>
@@ -120,7 +120,7 @@ export class JsonApi {
           });
           return reply.text;
         },
-        retryOnStatuses([429, ...again]),
+        retryOnStatuses([429, ...retryStatuses]),
         signal,
       );
     const text = await this.#withLogin(command, once);
@@ -241,7 +241,7 @@ export async function postLogin<T extends z.ZodType>(
   const api = new JsonApi(target);
   // Not cancellable, because several callers may wait for it. A login changes nothing, so it may be retried.
   const { signal } = new AbortController();
-  const command = { ...request, purpose: 'log in', again: [502, 503, 504], signal };
+  const command = { ...request, purpose: 'log in', retryStatuses: [502, 503, 504], signal };
   const answer = await api.send({ ...command, method: 'POST' }, schema).finally(() => api.close());
   if (answer !== undefined) return answer;
   throw target.errors.notApi({ message: `${api.where} responds to the login without a token.` });
