@@ -159,7 +159,7 @@ describe('the JSON API of a platform', () => {
 
   it('asks again at a status at which nothing was done, where that is said', async () => {
     server.replies = [{ status: 503, headers: { 'retry-after': '0' } }, GOOD];
-    assert.deepEqual(await send({ again: [503] }), { name: 'x' });
+    assert.deepEqual(await send({ retryStatuses: [503] }), { name: 'x' });
     assert.equal(server.seen.length, 2);
   });
 
