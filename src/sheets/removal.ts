@@ -2,7 +2,7 @@ import { isInVault } from '../core/operations/prune/deleteBackup';
 import type { RemovePlan } from '../core/plan';
 import { applicableEntries } from '../core/sheet';
 import type { Notice, Sheet } from '../core/sheet';
-import { bytesText, firstNames } from '../text/figures';
+import { bytesText, truncatedListText } from '../text/figures';
 import { backupSheet } from './backup';
 import { hostedFacts } from './hosted';
 import { planNotices } from './planLines';
@@ -40,7 +40,7 @@ export function removalSheet(
     title: singlePlan
       ? `Delete backup "${singlePlan.name}" of cluster "${singlePlan.cluster}"?`
       : `Delete ${plans.length} backups?`,
-    facts: [['Backups', firstNames(names, 12)]],
+    facts: [['Backups', truncatedListText(names, 12)]],
     ...details,
     notices: [...applicableEntries(details.notices), ...planNotices([...lines.values()])],
     verdict: {

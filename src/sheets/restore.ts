@@ -7,7 +7,14 @@ import { countActions, destructiveChanges, destructiveLines } from '../core/rest
 import { applicableEntries } from '../core/sheet';
 import type { Fact, List, Notice, Sheet, Table, Tone } from '../core/sheet';
 import { shellWord } from '../text/escape';
-import { ageText, bytesText, counted, countText, firstNames, pluralOf } from '../text/figures';
+import {
+  ageText,
+  bytesText,
+  counted,
+  countText,
+  truncatedListText,
+  pluralOf,
+} from '../text/figures';
 import { contentsSummaryText } from '../text/terminal';
 import { changeSections, statusCountsText, resultsSection } from './restoreChanges';
 import { hostedFacts } from './hosted';
@@ -276,7 +283,7 @@ export function restoreConfirmation(plan: AnyPlan) {
     applicableEntries([id, target]).join(' as '),
   );
   const dataLossText = overwritten.length
-    ? `Existing data will be lost from: ${firstNames(overwritten, 8)}.`
+    ? `Existing data will be lost from: ${truncatedListText(overwritten, 8)}.`
     : 'No existing data will be lost.';
   const warnings = items.filter((line) => line.severity === 'warning' && !line.destructive);
   return {

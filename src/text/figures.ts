@@ -105,12 +105,6 @@ export function listText(names: readonly string[]): string {
   return `${names.slice(0, -1).join(', ')} and ${names.at(-1) ?? ''}`;
 }
 
-/** `a, b and 3 more`. */
-export function firstNames(names: readonly string[], count: number): string {
-  const more = names.length > count ? ` and ${names.length - count} more` : '';
-  return names.slice(0, count).join(', ') + more;
-}
-
 export function pluralOf(noun: string): string {
   return /[^aeiou]y$/.test(noun) ? `${noun.slice(0, -1)}ies` : `${noun}s`;
 }

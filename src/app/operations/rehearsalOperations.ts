@@ -71,12 +71,12 @@ export function createRehearsalOperations({
     context: RunContext,
   ): Promise<{ notes: string[]; restored: Record<string, number> }> {
     const { clock, log, signal } = context;
+    const start = await definition.loadRehearsal?.();
     const folder = await mkdtemp(join(tmpdir(), 'cluster-backup-rehearsal-'));
     const notes: string[] = [];
     const restored: Record<string, number> = {};
     const count = (kind: string) => (restored[kind] = (restored[kind] ?? 0) + 1);
     const { openTempFile, close } = createTempFileSet(join(options.state, 'scratch'));
-    const start = await definition.loadRehearsal?.();
     try {
       context.progress({ phase: 'Reading the backup' });
       const reader = await openContentsReader(

@@ -42,7 +42,7 @@ import {
   withDecryptionOptions,
 } from '../../lookup/source';
 import type { DecryptionOptions, SourceDocument } from '../../lookup/source';
-import { counted, firstNames } from '../../../text/figures';
+import { counted, truncatedListText } from '../../../text/figures';
 
 /** The options that all restores have. */
 export interface RestoreOptions extends ChoiceOptions {
@@ -296,7 +296,7 @@ function assertChosenRestorable({ cluster, source, changes = [] }: AnyPlan): voi
   if (missing.length === 0) return;
   const names = missing.map(({ id }) => id);
   throw coreErrors.notRestorable({
-    message: `${counted(missing.length, 'chosen object')} can't be restored to "${cluster}" from ${source}: ${firstNames(names, 5)}.`,
+    message: `${counted(missing.length, 'chosen object')} can't be restored to "${cluster}" from ${source}: ${truncatedListText(names, 5)}.`,
     next: 'The plan shows the reason for each object. Resolve it, or leave the object out with --except.',
   });
 }

@@ -41,9 +41,9 @@ function parseSubnet(subnet: string): Subnet | undefined {
 }
 
 function containsAddress(range: Subnet, other: Subnet): boolean {
-  const shortListText = new BlockList();
-  shortListText.addSubnet(range.address, range.prefix, range.family);
-  return shortListText.check(other.address, other.family);
+  const subnet = new BlockList();
+  subnet.addSubnet(range.address, range.prefix, range.family);
+  return subnet.check(other.address, other.family);
 }
 
 /** Whether two CIDR subnets have an address in common. False if either is invalid. */
