@@ -65,7 +65,8 @@ export async function readMountedFiles(
       const target = textAt(mount, 'Destination') ?? '';
       const isReadOnly = valueAt(mount, 'RW') === false;
       if (textAt(mount, 'Type') !== 'bind' || !isReadOnly || !path.startsWith('/')) continue;
-      const isSecret = target.startsWith(SECRETS_FOLDER) || SECRET_NAME.test(`${path}\n${target}`);
+      const isSecret =
+        target.startsWith(SECRETS_FOLDER) || [path, target].some((name) => SECRET_NAME.test(name));
       if (!isSecret && !path.startsWith(`${folder}/`)) continue;
       const filesByPath = found[isSecret ? 'secrets' : 'configs'];
       const existing = filesByPath.get(path);
