@@ -162,10 +162,11 @@ function buildVerdict(found: ArchiveFindings, files: number, error: ReadBackup['
     if (manifest === undefined) {
       return damagedNotice(error, 'nothing.', 'Not a swarm backup, or damaged at the beginning');
     }
-    const whole = contents.filter((content) => content.whole).length;
+    const folders = new Set(manifest.volumes.map(({ folder }) => folder));
+    const intact = contents.filter(({ whole, folder }) => whole && folders.has(folder)).length;
     const volumes = manifest.volumes.length;
-    const read = ['what it says of itself', counted(definitions.length, 'definition')];
-    if (volumes > 0) read.push(`${whole} of ${counted(volumes, 'volume')} whole`);
+    const read = ['its manifest', counted(definitions.length, 'definition')];
+    if (volumes > 0) read.push(`${intact} of ${counted(volumes, 'volume')} intact`);
     return damagedNotice(error, `${read.join(', ')}.`);
   }
   const intactText = `every checksum matches, over ${counted(files, 'file')} of its volumes and every definition.`;

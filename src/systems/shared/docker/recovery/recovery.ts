@@ -63,7 +63,7 @@ export async function runRecoveryStep(
   if (step.state === 'done') return recovery;
   if (step.state === 'waiting' || step.state === 'blocked') {
     throw recoveryErrors.notNow({
-      message: `"${step.title}" can’t be taken now. ${step.reason ?? recovery.summary}`,
+      message: `"${step.title}" can’t be run now. ${step.reason ?? recovery.summary}`,
     });
   }
   const action = ACTIONS[id];
@@ -148,7 +148,7 @@ async function joinAsManager(run: RecoveryRun): Promise<void> {
   const leadNode = situation.lead?.nodes?.find((n) => n.ID === situation.lead?.nodeId);
   const manager = leadNode?.ManagerStatus?.Addr ?? '';
   if (JoinToken === '' || manager === '') {
-    throw recoveryErrors.notNow({ message: 'The swarm gives no join token now.' });
+    throw recoveryErrors.notNow({ message: 'The swarm returned no join token.' });
   }
   const previousEntry = findOldNodeEntry(seen, situation.lead?.nodes ?? []);
   if (seen.state !== 'inactive') {

@@ -4,6 +4,7 @@ import { createSwarmArchive } from '../../../../../src/systems/swarm/archive/arc
 import { openInspector } from '../../../../../src/systems/swarm/sheet';
 import { manifestOf } from '../../../../support/snapshots/swarm';
 import { file } from '../../../../support/swarm/containers';
+import { toErrorInfo } from '../../../../../src/core/errors';
 import { applicableEntries } from '../../../../../src/core/sheet';
 
 describe('The page of a swarm backup', () => {
@@ -38,5 +39,29 @@ describe('The page of a swarm backup', () => {
       .flatMap(({ groups }) => applicableEntries(groups))
       .flatMap(({ lines }) => lines);
     assert.deepEqual(told, ['dump db/users: The dump command of db failed.']);
+  });
+
+  it('does not count dumps among the intact volumes of a damaged backup', async () => {
+    const dump = { id: 'dump/db/orders', service: 'db', name: 'orders', folder: 'dumps/db/orders' };
+    const manifest = manifestOf({
+      volumes: [{ node: 'node1', name: 'data', tar: Buffer.alloc(0) }],
+    });
+    const writer = createSwarmArchive();
+    const all = buffer(writer.stream);
+    await writer.manifest({ ...manifest, dumps: [dump] });
+    for (const { folder } of [...manifest.volumes, dump]) {
+      const content = writer.content(folder);
+      await content.write(Buffer.alloc(1024));
+      await content.end();
+    }
+    await writer.finish(new Date(0));
+
+    const reader = openInspector();
+    await reader.push((await all).subarray(0, -1536));
+    const error = await reader.finish().then(() => undefined, toErrorInfo);
+    const { verdict } = reader.describe({ now: new Date(), error }).sheet;
+    assert.deepEqual(verdict?.facts, [
+      ['What can still be read', 'its manifest, 0 definitions, 1 of 1 volume intact.'],
+    ]);
   });
 });
