@@ -12,7 +12,8 @@ interface Manifest {
     viewsWelcome: { when?: string; contents: string }[];
     customEditors: { viewType: string }[];
     configuration: { properties: Record<string, { scope: string }> };
-    menus: Record<string, { command: string; when?: string; group?: string }[]>;
+    menus: Record<string, { command?: string; submenu?: string; when?: string; group?: string }[]>;
+    submenus: { id: string }[];
   };
 }
 
@@ -42,10 +43,35 @@ describe('ids and package.json', () => {
 
   it('have menus only of commands there are', () => {
     const known = new Set<string>([...Object.values(commands), ...Object.keys(aliases)]);
-    const used = Object.values(contributes.menus).flatMap((list) => list.map((m) => m.command));
+    const used = Object.values(contributes.menus).flatMap((list) =>
+      list.flatMap((m) => m.command ?? []),
+    );
     assert.ok(used.length > 20);
     assert.deepEqual(
       used.filter((id) => !known.has(id)),
+      [],
+    );
+  });
+
+  it('have submenus that are declared, filled and used', () => {
+    const declared = contributes.submenus.map(({ id }) => id);
+    const used = Object.values(contributes.menus).flatMap((l) => l.flatMap((m) => m.submenu ?? []));
+    assert.deepEqual(new Set(used), new Set(declared));
+    for (const id of declared) assert.ok((contributes.menus[id] ?? []).length > 1, id);
+  });
+
+  it('have a short palette, and a menu entry for each other command', () => {
+    const { commandPalette = [], ...menus } = contributes.menus;
+    const hidden = commandPalette.filter(({ when }) => when === 'false').map((m) => m.command);
+    const shown = Object.values(commands).filter((id) => !hidden.includes(id));
+    assert.ok(shown.length <= 20, `The palette has ${shown.length} commands.`);
+    // The keyboard opens a row's menu, which does not list the inline icons.
+    const entries = Object.values(menus).flatMap((l) =>
+      l.filter((m) => !m.group?.startsWith('inline')),
+    );
+    const reachable = [...shown, ...entries.map(({ command }) => command)];
+    assert.deepEqual(
+      Object.values(commands).filter((id) => !reachable.includes(id)),
       [],
     );
   });
@@ -71,7 +97,7 @@ describe('ids and package.json', () => {
       const [, pattern = ''] = new RegExp(`${contextKeys.can} =~ /([^/]+)/`).exec(when) ?? [];
       return pattern.match(/\w+/g) ?? [];
     });
-    assert.ok(words.length > 10);
+    assert.ok(words.length > 5);
     const known = Object.keys(PALETTE_CAPABILITIES);
     assert.deepEqual(
       words.filter((word) => !known.includes(word)),

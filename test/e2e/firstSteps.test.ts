@@ -75,7 +75,7 @@ describe('A person who begins, with a Consul cluster', function () {
     await workbench.customEditorFrame().getByRole('heading', { name: 'Verified' }).waitFor();
     await (await workbench.row(VIEW, older)).click({ modifiers: ['Shift'] });
     const menu = await workbench.contextMenuEntries(VIEW, time);
-    assert.deepEqual(menu, ['Verify Backup', 'Compare Backups…', 'Delete Backup…']);
+    assert.deepEqual(menu, ['Compare Backups…', 'Verify Backup', 'Delete Backup…']);
     await workbench.pressUntil('Delete', workbench.dialog());
     assert.match(await workbench.dialogText(), /Delete 2 backups\?/);
     await workbench.answerDialog('Delete 2 Backups');

@@ -138,7 +138,7 @@ describe('A person with a policy', function () {
     const oldest = (await workbench.rows(VIEW)).findLast((row) => SCHEDULED.test(row)) ?? '';
     const time = oldest.slice(0, 'YYYY-MM-DD hh:mm:ss'.length);
     const isPinned = workbench.notificationToast(/is pinned\. No policy will delete it/);
-    await workbench.contextMenu(VIEW, time, 'Pin', isPinned);
+    await workbench.contextMenu(VIEW, time, 'Manage > Pin Backup', isPinned);
     await workbench.row(VIEW, new RegExp(`^${time}.*pinned`));
     await workbench.hideNotifications();
     await writePolicy({ schedules: [{ interval: '1d', count: 1 }] });

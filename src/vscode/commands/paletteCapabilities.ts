@@ -9,7 +9,7 @@ const isSecret = (value: unknown) =>
   typeof value === 'object' && value !== null && 'secret' in value;
 
 /**
- * Keywords that the command palette's `when` clauses look for in `contextKeys.can`. No keyword may be a substring of
+ * Keywords that the `when` clauses of the palette and of menus look for in `contextKeys.can`. No keyword may be a substring of
  * another.
  */
 export const PALETTE_CAPABILITIES = {
@@ -17,25 +17,15 @@ export const PALETTE_CAPABILITIES = {
   secret: ({ config: { connection, encryption }, definition }) =>
     definition.secretFields.some((field) => isSecret(connection[field])) ||
     (typeof encryption === 'object' && Object.values(encryption).some(isSecret)),
-  passphrase: ({ config: { encryption } }) =>
-    typeof encryption === 'object' && 'passphrase' in encryption,
   recover: ({ definition }) => definition.capabilities.recovery === true,
   retention: ({ definition }) => definition.capabilities.retention === true,
   prune: canPrune,
-  schedule: ({ config }) => (config.policy?.schedules ?? []).length > 0,
   restore: ({ definition }) =>
     restoresFromVault(definition) || definition.capabilities.hosted?.restore === true,
-  rehearse: ({ definition, backups }) =>
-    (definition.loadRehearsal !== undefined && backups.length > 0) ||
-    definition.capabilities.hosted?.rehearse === true,
   copies: (entry) => copyTargets(entry).length > 0,
   inside: ({ definition, backups }) =>
     definition.capabilities.inside !== undefined && backups.length > 0,
   vault: ({ backups }) => backups.length > 0,
-  pin: ({ definition, backups }) => restoresFromVault(definition) && backups.length > 0,
-  hosted: ({ definition }) => definition.capabilities.hosted !== undefined,
-  remove: ({ definition }) => definition.capabilities.hosted?.remove === true,
-  fetch: ({ definition }) => definition.capabilities.hosted?.fetch === true,
 } satisfies Record<string, (entry: ClusterInfo) => boolean>;
 
 /** Returns the keywords of all that the configured clusters support, so that the palette offers only those commands. */

@@ -82,6 +82,7 @@ export class Views extends Questions {
    * Right-clicks a row and picks a menu entry. If the list refreshes while the menu is open, the command runs without
    * its row and asks for a cluster, so it is retried.
    *
+   * @param entry the title, or for an entry of a submenu both titles: `Manage > Pin Backup`
    * @param expected an element that appears when the command has run
    */
   async contextMenu(
@@ -144,13 +145,18 @@ export class Views extends Questions {
   }
 
   async #openMenu(view: string, text: string | RegExp, entry: string): Promise<Locator> {
-    const item = this.page.locator('.monaco-menu .action-item').filter({ hasText: entry }).first();
+    const [title = '', subtitle] = entry.split(' > ');
+    const itemIn = (menu: string, hasText: string) =>
+      this.page.locator(`${menu} .action-item`).filter({ hasText }).first();
+    const first = itemIn('.monaco-menu', title);
+    const item = subtitle === undefined ? first : itemIn('.monaco-submenu', subtitle);
     const isOpen = () => item.waitFor({ timeout: 5_000 }).then(() => true as const);
     await waitFor(
       `the menu of ${String(text)}`,
       async () => {
         // A page that is still opening takes the focus, which closes the menu.
         await (await this.row(view, text)).click({ button: 'right' });
+        if (item !== first) await first.hover({ timeout: 5_000 });
         return isOpen();
       },
       { timeoutMs: 60_000 },

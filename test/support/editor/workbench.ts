@@ -142,6 +142,16 @@ export class Workbench extends Views {
     await this.quickPickItem(title).click();
   }
 
+  /** What the palette offers for a text, from top to bottom. */
+  async paletteEntries(text: string): Promise<string[]> {
+    await this.#openPalette('F1', `>${text}`);
+    const titles = this.quickInput().locator('.monaco-list-row .label-name');
+    await titles.locator('.highlight').first().waitFor();
+    const entries = await titles.allInnerTexts();
+    await this.page.keyboard.press('Escape');
+    return entries;
+  }
+
   /** Opens a workspace file in its default editor. */
   async openFile(name: string): Promise<void> {
     const found = this.quickPickItem(name);
