@@ -133,6 +133,22 @@ describe('A person with a policy', function () {
     }
   });
 
+  it('finds the intended command first in the palette, and a short menu on a backup', async () => {
+    const [backUp] = await workbench.paletteEntries('backup');
+    assert.equal(backUp, 'Cluster Backup: Back Up Now…');
+    const [restore] = await workbench.paletteEntries('restore');
+    assert.equal(restore, 'Cluster Backup: Restore…');
+    assert.deepEqual(await workbench.contextMenuEntries(VIEW, SCHEDULED), [
+      'Restore…',
+      'Browse Backup…',
+      'Compare Backups…',
+      'Verify Backup',
+      'Test Restore',
+      'Manage',
+      'Delete Backup…',
+    ]);
+  });
+
   it('pins a backup, and prunes by a plan that gives its reasons', async () => {
     const [pinned, ...others] = await backups();
     const oldest = (await workbench.rows(VIEW)).findLast((row) => SCHEDULED.test(row)) ?? '';
