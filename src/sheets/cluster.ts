@@ -25,6 +25,11 @@ const FAILURE_LABELS: Record<string, string> = {
   wrongDatacenter: 'wrong datacenter',
 };
 
+/** Whether the cluster responds, but rejects the token or login, or denies it a permission. */
+export function isCredentialError(code: string): boolean {
+  return /(denied|login|\.token(Unknown|Expired)|\.badToken|\.notOffered)$/i.test(code);
+}
+
 export function healthDisplay({ health }: ClusterEntry): {
   word: string;
   icon: string;

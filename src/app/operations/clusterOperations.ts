@@ -9,6 +9,13 @@ import type { RetentionChange, RetentionPlan } from '../../core/retention/settin
 import type { ResolvedCluster } from '../config/resolvedCluster';
 import type { Runtime, ActivityParams } from './runtime';
 
+interface StatusParams {
+  /** Also fails if the credentials do not allow a backup. */
+  testAccess?: boolean;
+  /** The backup mode to test. */
+  mode?: string | undefined;
+}
+
 /** Operations that query a cluster or its platform, or repair it. */
 export function createClusterOperations({ onCluster, asActivity }: Runtime) {
   const interrupted = onCluster(async ({ adapter }) => (await adapter.interrupted?.()) ?? []);
@@ -17,8 +24,11 @@ export function createClusterOperations({ onCluster, asActivity }: Runtime) {
     () => ({ kind: 'resume' }),
   );
   return {
-    status: onCluster(async ({ adapter, encryptor, encryption }, _, c): Promise<ClusterStatus> => {
+    status: onCluster(async (parts, p: StatusParams, c): Promise<ClusterStatus> => {
+      const { adapter, encryptor, encryption } = parts;
       const status = await adapter.status(c);
+      // Without a leader, a cluster can't look up permissions.
+      if (p.testAccess && status.health !== 'noLeader') await adapter.testAccess?.(p.mode, c);
       const keyWarnings = (await encryptor.warnings?.(encryption)) ?? [];
       const warningTexts = keyWarnings.map(({ message, next }) => `${message} ${next}`);
       return { ...status, warnings: [...status.warnings, ...warningTexts] };

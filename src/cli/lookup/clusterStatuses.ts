@@ -40,12 +40,14 @@ export interface StatusResult {
  * are in the order of the clusters.
  *
  * @param timeoutSeconds for each cluster, counted from the start of its query
+ * @param testAccess also reports an error if a cluster's credentials do not allow a backup
  * @throws `core.cancelled`
  */
 export async function queryClusterStatuses(
   cli: Cli,
   clusters: readonly ClusterConfig[],
   timeoutSeconds: number,
+  { testAccess = true } = {},
 ): Promise<StatusResult[]> {
   const limit = pLimit(INITIAL_CONCURRENCY);
   const total = clusters.length;
@@ -57,7 +59,7 @@ export async function queryClusterStatuses(
   void raiseConcurrencyWhenIdle(limit, finished.signal);
   try {
     return await limit.map(clusters, async (cluster) => {
-      const result = await queryClusterStatus(cli, cluster, timeoutSeconds);
+      const result = await queryClusterStatus(cli, cluster, timeoutSeconds, testAccess);
       done += 1;
       reportProgress();
       return result;
@@ -93,6 +95,7 @@ async function queryClusterStatus(
   cli: Cli,
   cluster: ClusterConfig,
   timeoutSeconds: number,
+  testAccess: boolean,
 ): Promise<StatusResult> {
   const { context } = cli;
   throwIfCancelled(context.signal);
@@ -109,7 +112,7 @@ async function queryClusterStatus(
     const resolvedCluster = await resolveClusterSecrets(cli, cluster, { ask: false });
     const operations = await cli.operations();
     const request = operations.status(
-      { cluster: resolvedCluster },
+      { cluster: resolvedCluster, testAccess, mode: cluster.policy?.mode },
       { ...context, progress: () => undefined, signal },
     );
     return { status: await Promise.race([request, failOnTimeout()]) };

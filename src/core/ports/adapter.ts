@@ -27,6 +27,13 @@ export interface AdapterBase {
   /** Returns the cluster's status. Throws if the cluster is unreachable or denies access. */
   status(context: RunContext): Promise<ClusterStatus>;
   /**
+   * Throws if the cluster would refuse a backup with these credentials. Changes nothing. Absent if `status` needs the
+   * same permissions as a backup.
+   *
+   * @param mode undefined for the default mode
+   */
+  testAccess?(mode: string | undefined, context: RunContext): Promise<void>;
+  /**
    * Starts a backup for the vault. The stream fails if the cluster cuts it off. A refusal is an error of category
    * `refused`. Absent if every mode is `hosted`.
    */

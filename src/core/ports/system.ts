@@ -172,6 +172,8 @@ export type SetupQuestion =
       options: readonly {
         label: string;
         detail?: string;
+        /** This choice uses no credentials. It is listed last, unless the cluster allows a backup without any. */
+        anonymous?: boolean;
         /** Fields this choice sets. */
         set?: Readonly<Record<string, unknown>>;
         /** Questions that follow from this choice. */

@@ -18,6 +18,7 @@ import { readRecovery } from './recovery';
 import { servicesWithoutAgent, sendRestore } from './restore/restoreSnapshot';
 import { restorePlanItems, readTargetState } from './restore/restorePlan';
 import { readStatus } from './status';
+import { testSnapshotAccess } from './testAccess';
 import { ObjectRestore } from './restore/restoreObjects';
 
 /** Creates the adapter for Consul's HTTP API. It reads the same environment variables as the Consul CLI. */
@@ -43,6 +44,9 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
     const { healthView: _, index: __, serverIds: ___, ...status } = all;
     return status;
   };
+
+  readonly testAccess = async (_mode: unknown, { signal }: RunContext): Promise<void> =>
+    testSnapshotAccess(await this.#defaultClient(), signal);
 
   readonly recovery = async ({ signal }: RunContext): Promise<Recovery> =>
     readRecovery(await this.#defaultClient(), this.cluster.name, signal);

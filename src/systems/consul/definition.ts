@@ -69,7 +69,7 @@ const consulSetup: readonly SetupQuestion[] = [
     title: 'ACL token',
     prompt: 'Backing up needs a token with acl = "write" where ACLs are enabled.',
     options: [
-      { label: 'No token', detail: 'ACLs are not enabled' },
+      { label: 'No token', detail: 'Only for a cluster without ACLs', anonymous: true },
       {
         label: 'Enter a token',
         detail: 'Stored in the secret storage of the editor, for this address only',

@@ -4,7 +4,7 @@ import { exportGroups, readLiveObjectText } from './marathon/exportGroups';
 import { readMarathonContents } from './marathon/exportGroups';
 import { dcosHostedBackups } from './hosted/hostedBackups';
 import { planDcosBackup } from './hosted/plans';
-import { readDcosStatus, countInventory } from './status';
+import { readDcosStatus, countInventory, testDcosAccess } from './status';
 
 /** Creates the adapter for DC/OS Enterprise: its backup service and Marathon. */
 export function createDcosAdapter(
@@ -15,6 +15,7 @@ export function createDcosAdapter(
   const dcos = new DcosConnections(cluster, state);
   return {
     status: (context) => readDcosStatus(dcos, context),
+    testAccess: (mode, context) => testDcosAccess(dcos, mode, context),
     inventory: (context) => countInventory(dcos, context),
     planBackup: (request, context) => planDcosBackup(dcos, request, context),
     backup: (_request, context) => exportGroups(dcos, context),

@@ -1,5 +1,5 @@
 import { defined } from '../../core/util/defined';
-import { isCancellation, isClusterBackupError } from '../../core/errors';
+import { hasCode, isCancellation, isClusterBackupError } from '../../core/errors';
 import type { ClusterStatus, Inventory } from '../../core/model';
 import type { RunContext } from '../../core/ports';
 import type { DcosApi, DcosRelease } from './api/dcosApi';
@@ -38,6 +38,18 @@ export async function readDcosStatus(
     servers: [],
     warnings: [...editionWarnings, ...warnings],
   };
+}
+
+/** Tests the permission for the backup service, which a Marathon export does not need. @throws `dcos.denied` */
+export async function testDcosAccess(
+  dcos: DcosConnections,
+  mode: string | undefined,
+  { signal }: RunContext,
+): Promise<void> {
+  if (mode === 'export') return;
+  await (await dcos.api()).list(signal).catch((error: unknown) => {
+    if (isCancellation(error) || hasCode(error, DENIED_CODE)) throw error;
+  });
 }
 
 /** Reads the version and edition. The result is empty if the response is not understood. */

@@ -1,3 +1,4 @@
+import { hasCode, isCancellation } from '../../core/errors';
 import { defined } from '../../core/util/defined';
 import type { ClusterStatus, Inventory } from '../../core/model';
 import type { AdapterFolders, ConnectedCluster, RunContext, WholeAdapter } from '../../core/ports';
@@ -30,6 +31,7 @@ export function createUcpAdapter(
   const ucp = new UcpConnections(cluster, env, folders.state);
   return {
     status: (context) => readUcpStatus(ucp, context),
+    testAccess: (mode, context) => testUcpAccess(ucp, mode, context),
     inventory: (context) => countInventory(ucp, context),
     contents: (context) => readUcpContents(ucp, context),
     planBackup: (request, context) => planUcpBackup(ucp, request, context),
@@ -91,6 +93,20 @@ async function readUcpStatus(
             })),
     warnings,
   };
+}
+
+/** Tests the login for backups over the HTTP API, if that is configured. @throws `ucp.apiLogin`, `ucp.apiDenied` */
+async function testUcpAccess(
+  connections: UcpConnections,
+  mode: string | undefined,
+  context: RunContext,
+): Promise<void> {
+  if (mode === 'container' || connections.connection.apiFolder === undefined) return;
+  await ucpHostedBackups(connections)
+    .list(context)
+    .catch((error: unknown) => {
+      if (isCancellation(error) || hasCode(error, /^ucp\.api(Login|Denied)$/)) throw error;
+    });
 }
 
 /** Counts the volumes that a backup would contain, under the same key as the archive's checker. */

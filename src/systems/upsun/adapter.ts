@@ -11,7 +11,14 @@ import { planUpsunBackup } from './hosted/createBackup';
 import { UpsunConnections } from './api/connections';
 import { readUpsunContents } from './contents';
 import { createUpsunBackup } from './hosted/createBackup';
-import { isActive, selectEnvironments } from './environments/environments';
+import {
+  isActive,
+  lacksBackupLink,
+  readEnvironmentWithLinks,
+  resolveEnvironment,
+  selectEnvironments,
+} from './environments/environments';
+import { upsunErrors } from './errors';
 import { listSetupOptions } from './setupOptions';
 import { listUpsunBackups, readEnvironmentBackups } from './hosted/listBackups';
 import { planUpsunRemove, removeUpsunBackup } from './hosted/deleteBackup';
@@ -30,6 +37,7 @@ export const createUpsunAdapter = (
   const upsun = new UpsunConnections(cluster);
   return {
     status: (context) => readUpsunStatus(upsun, context),
+    testAccess: (_mode, context) => testUpsunAccess(upsun, context),
     inventory: (context) => readUpsunInventory(upsun, context),
     contents: (context) => readUpsunContents(upsun, context),
     planBackup: (request, context) => planUpsunBackup(upsun, request, context),
@@ -78,6 +86,22 @@ async function readUpsunStatus(
       ...(shown.some(isActive) ? [] : ['No environment is active, so none can be backed up.']),
     ],
   };
+}
+
+/** Tests the role for the environment that is backed up by default. @throws `upsun.notOffered` */
+async function testUpsunAccess(upsun: UpsunConnections, { signal }: RunContext): Promise<void> {
+  const api = await upsun.api();
+  const { shown } = selectEnvironments(
+    await api.environments(signal),
+    upsun.connection.environments,
+  );
+  if (shown.length === 0) return;
+  const listed = resolveEnvironment(shown, undefined);
+  if (!lacksBackupLink(listed)) return;
+  if (!lacksBackupLink(await readEnvironmentWithLinks(api, listed.id, signal))) return;
+  throw upsunErrors.notOffered({
+    message: `${api.where} would refuse a backup of ${listed.id}: the user of the API token lacks the role.`,
+  });
 }
 
 function findProjectProblem({ status, subscription }: Project): string | undefined {

@@ -276,6 +276,7 @@ describe('DC/OS: backups of the stand-in’s service', function () {
     assert.equal(seen.health, 'healthy');
     assert.match(seen.warnings[0] ?? '', /The status of Marathon is unknown/);
     // This user can make backups, but can't read Marathon.
+    await site.operations.status({ cluster: less, testAccess: true }, site.context());
     assert.equal((await site.create('by-operator', less)).state, 'ready');
     assert.equal(site.requestsMatching(LIST).length > 0, true);
   });

@@ -273,6 +273,10 @@ describe('Upsun: backups of the stand-in, listed, made and deleted', function ()
         site.operations.backup({ cluster, mode: 'live' }, site.context()),
       );
       await site.refused(create, 'upsun.notOffered');
+      const test = async (of: typeof cluster) =>
+        site.operations.status({ cluster: of, testAccess: true }, site.context());
+      await site.refused(test(cluster), 'upsun.notOffered');
+      assert.equal((await test(await site.cluster())).health, 'healthy');
       assert.deepEqual(site.sent(/^POST \/projects/), []);
     } finally {
       await proxy.close();

@@ -44,7 +44,7 @@ export function clustersCommand(program: Command, withCli: WithCli): void {
         const { file, clusters, problems, hint } = await cli.configuration();
         const { found, failures } = await listBackups(cli, { adopt: false });
         const statusResults = options.status
-          ? await queryClusterStatuses(cli, clusters, options.timeout)
+          ? await queryClusterStatuses(cli, clusters, options.timeout, { testAccess: false })
           : [];
         const backups = groupByCluster(found);
         const documents = clusters.map(({ name, system, vault }, index): ClusterDocument => {

@@ -5,7 +5,7 @@ import { addCluster as addToText } from '../../../core/config/edit';
 import { parseConfig } from '../../../core/config/parse';
 import { secretNeeds } from '../../../core/config/secretNeeds';
 import { configErrors } from '../../../core/config/configErrors';
-import { isCancellation, toErrorInfo } from '../../../core/errors';
+import { isCancellation, toErrorInfo, unlessCancelled } from '../../../core/errors';
 import type { ClusterStatus } from '../../../core/model';
 import { systems } from '../../../systems/registry';
 import { askPassphrase } from '../../secrets/askPassphrase';
@@ -16,10 +16,12 @@ import type { Services } from '../../services';
 import { ClusterWizard, targetFiles } from './clusterWizard';
 import type { WizardInputs, NewCluster } from './clusterWizard';
 import type { Probe } from './probeAddress';
+import { isCredentialError } from '../../../sheets/cluster';
 import type { OptionLoader } from './wizardSteps';
 import { resolveDraft, writeClusterEntry } from './draftCluster';
 
 const CHANGE = 'Change Settings';
+const CHANGE_CREDENTIALS = 'Change Credentials';
 const TRY_AGAIN = 'Try Again';
 const ADD_ANYWAY = 'Add Anyway';
 
@@ -41,7 +43,8 @@ export async function addCluster(services: Services): Promise<void> {
     summary = await testConnectionWithRetry(services, cluster);
     if (summary === undefined) return;
     if (summary === CHANGE) questions.back();
-  } while (summary === CHANGE);
+    if (summary === CHANGE_CREDENTIALS) questions.backToCredentials();
+  } while (summary === CHANGE || summary === CHANGE_CREDENTIALS);
   if (!(await confirmPublicKeys(services, cluster))) return;
   await writeClusterEntry(cluster);
   for (const { need, value } of secretsToStore(cluster)) {
@@ -61,7 +64,7 @@ export async function addCluster(services: Services): Promise<void> {
   if (entry !== undefined) await services.reveal(entry);
 }
 
-/** @returns a summary of the cluster's status, `CHANGE` to edit the settings, or undefined if the user cancels */
+/** @returns a summary of the cluster's status, `CHANGE` or `CHANGE_CREDENTIALS` to go back, or undefined if the user cancels */
 async function testConnectionWithRetry(
   services: Services,
   cluster: NewCluster,
@@ -71,14 +74,16 @@ async function testConnectionWithRetry(
       return describeStatus(await testConnection(services, cluster));
     } catch (error) {
       if (isCancellation(error)) throw error;
-      const { message, next, code } = toErrorInfo(error);
+      const { message, next, code, category } = toErrorInfo(error);
       services.log.warn(`Add cluster ${cluster.name}: ${code}: ${message}`);
       const answer = await services.ui.decide({
         message: `The connection test for ${cluster.name} failed.`,
         detail: `${message} ${next} [${code}]`,
         buttons: [CHANGE, TRY_AGAIN, ADD_ANYWAY],
       });
-      if (answer === ADD_ANYWAY) return 'not reachable yet';
+      if (answer === ADD_ANYWAY)
+        return category === 'refused' ? 'no backup is possible yet' : 'not reachable yet';
+      if (answer === CHANGE && isCredentialError(code)) return CHANGE_CREDENTIALS;
       if (answer !== TRY_AGAIN) return answer;
     }
   }
@@ -112,7 +117,17 @@ function createProbe({ client }: Services): Probe {
     const status = await client.call('status', { cluster }, { signal });
     const { version, datacenter, health } = status;
     const facts = [version, datacenter, health].filter((fact) => fact !== undefined);
-    return { text: `connected: ${facts.join(', ')}`, name: datacenter };
+    const offersAnonymous = draft.system.setup?.some(
+      (question) => question.kind === 'choice' && question.options.some((one) => one.anonymous),
+    );
+    const allowsAnonymous =
+      offersAnonymous === true &&
+      health !== 'noLeader' &&
+      (await client.call('status', { cluster, testAccess: true }, { signal }).then(
+        () => true,
+        unlessCancelled(() => false),
+      ));
+    return { text: `connected: ${facts.join(', ')}`, name: datacenter, allowsAnonymous };
   };
 }
 
@@ -168,7 +183,7 @@ async function testConnection(services: Services, cluster: NewCluster): Promise<
     return typed === undefined ? services.secrets.stored(need) : Promise.resolve(typed);
   });
   return withProgress(`Connecting to ${cluster.name}`, ({ signal }) =>
-    services.client.call('status', { cluster: resolved }, { signal }),
+    services.client.call('status', { cluster: resolved, testAccess: true }, { signal }),
   );
 }
 

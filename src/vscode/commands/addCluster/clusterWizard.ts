@@ -81,6 +81,15 @@ export class ClusterWizard {
     if (this.#history.length > 1) this.#history.pop();
   }
 
+  /** Returns to the last question that asks for a secret or offers to, or else to the previous question. */
+  backToCredentials(): void {
+    const at = this.#history.findLastIndex(({ system, answers }) =>
+      asksForSecret(firstUnanswered(system?.setup ?? [], answers)),
+    );
+    if (at < 0) this.back();
+    else this.#history.length = at + 1;
+  }
+
   /** Probes the cluster once its address is entered, and adds the result to the draft. */
   async #probe(draft: WizardDraft): Promise<WizardDraft | typeof BACK | undefined> {
     const { system } = draft;
@@ -204,6 +213,11 @@ export class ClusterWizard {
     this.#previousAnswers.set('file', picked.label);
     return { ...draft, file: picked.file };
   }
+}
+
+function asksForSecret(question: SetupQuestion | undefined): boolean {
+  if (question?.kind !== 'choice') return question?.kind === 'secret';
+  return question.options.some(({ ask = [] }) => ask.some(asksForSecret));
 }
 
 function triggersProbe(question: SetupQuestion): boolean {

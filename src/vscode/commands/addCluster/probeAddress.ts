@@ -9,6 +9,8 @@ export interface ProbeResult {
   text: string;
   /** A suggested name for the cluster. */
   name?: string | undefined;
+  /** The cluster allows a backup without credentials. */
+  allowsAnonymous?: boolean;
 }
 
 /** Contacts a cluster using only its address. */

@@ -71,7 +71,9 @@ export async function askSetupQuestion(
   const titledStep = withTitle(step, question);
   if (question.kind === 'choice') {
     const key = choiceKey(question);
-    const items = question.options.map((option) => ({
+    const isLast = ({ anonymous = false }) => anonymous && draft.reached?.allowsAnonymous !== true;
+    const options = [...question.options].sort((a, b) => Number(isLast(a)) - Number(isLast(b)));
+    const items = options.map((option) => ({
       label: option.label,
       ...defined({ detail: option.detail }),
       option,

@@ -1,0 +1,36 @@
+import * as z from 'zod';
+import { hasCode } from '../../core/errors';
+import { tryParse } from '../../core/util/catchErrors';
+import { unlessDenied } from './api/client';
+import type { ConsulClient } from './api/client';
+import { consulErrors } from './errors';
+
+/** A snapshot contains all tokens, so Consul requires this permission even to read one. */
+const SNAPSHOT_PERMISSION = [{ Resource: 'acl', Access: 'write' }];
+const decisionsSchema = z.array(z.object({ Allow: z.boolean() }));
+
+/**
+ * Asks Consul whether the token may make a snapshot, without making one. Uses the endpoint of Consul's own UI
+ * (agent/acl_endpoint.go, ACLAuthorize), which responds with status 401 if ACLs are disabled. Only an explicit refusal
+ * fails the test, because old versions and some proxies do not offer the endpoint.
+ *
+ * @throws `consul.denied`, `consul.tokenUnknown`, `http.*`
+ */
+export async function testSnapshotAccess(client: ConsulClient, signal: AbortSignal): Promise<void> {
+  const body = Buffer.from(JSON.stringify(SNAPSHOT_PERMISSION));
+  const options = { method: 'POST', purpose: 'test its permissions', signal } as const;
+  const reply = await unlessDenied(
+    client.write('/v1/internal/acl/authorize', body, options),
+    (error) => {
+      if (hasCode(error, 'consul.tokenUnknown')) throw error;
+    },
+  );
+  const decisions = tryParse(() => decisionsSchema.parse(JSON.parse(reply?.text ?? '')));
+  if (decisions?.[0]?.Allow !== false) return;
+  const { where, token, tokenFile } = client.target;
+  const reason =
+    token === undefined && tokenFile === undefined
+      ? 'ACLs are enabled, and no token is set'
+      : 'the token lacks acl = "write"';
+  throw consulErrors.denied({ message: `${where} would refuse a backup: ${reason}.` });
+}
