@@ -105,7 +105,7 @@ export const coreErrors = errorTable('core', {
   /** The label can't be used. */
   badLabel: {
     category: 'usage',
-    next: 'Use 3 to 25 characters of A-Z a-z 0-9 _ . - that do not start with "..".',
+    next: 'Change the label, or leave it out.',
   },
   /** No vault contains a backup with that name, or it was deleted in the meantime. */
   unknownBackup: { category: 'usage', next: 'List the backups and choose one of them.' },

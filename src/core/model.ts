@@ -1,8 +1,7 @@
 import { truncatedListText } from '../text/figures';
 import type { Manifest } from './manifest';
 
-/** 3 to 25 characters of `A-Za-z0-9_.-`, not starting with `..`. */
-export const LABEL_PATTERN = /^(?!\.\.)[A-Za-z0-9_.-]{3,25}$/;
+const MAX_LABEL_LENGTH = 200;
 
 /** Cluster names become folder names in a vault, so they must be valid on every file system. */
 export const CLUSTER_NAME_PATTERN = /^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$/;
@@ -240,14 +239,21 @@ export function labelProblem(
   label: string,
   system?: { labelProblem?(label: string): string | undefined },
 ): string | undefined {
-  return generalLabelProblem(label) ?? (label === '' ? undefined : system?.labelProblem?.(label));
+  if (label === '') return undefined;
+  if (label.length > MAX_LABEL_LENGTH) return `A label has up to ${MAX_LABEL_LENGTH} characters.`;
+  if (/\p{Cc}/u.test(label) || label.trim() === '') return 'A label is one line of text.';
+  return system?.labelProblem?.(label);
 }
 
-function generalLabelProblem(label: string): string | undefined {
-  if (label === '' || LABEL_PATTERN.test(label)) return undefined;
-  if (label.length < 3 || label.length > 25) return 'A label has 3 to 25 characters.';
-  if (label.startsWith('..')) return 'A label does not start with "..".';
-  return 'A label has only letters, digits, "_", "." and "-".';
+/** Returns up to 25 characters of a label that are safe in any file name. It is empty if the label has none. */
+export function labelForFileName(label = ''): string {
+  return label
+    .normalize('NFKD')
+    .replace(/\p{M}/gu, '')
+    .split(/(?:[^\w.-]|\.{2,})+/)
+    .filter((word) => word !== '')
+    .join('-')
+    .slice(0, 25);
 }
 
 /** The result of a chosen change. */

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { CLUSTER_NAME_PATTERN, labelProblem } from '../core/model';
+import { CLUSTER_NAME_PATTERN, labelForFileName } from '../core/model';
 import type { Manifest } from '../core/model';
 import { isPartialScope } from '../core/policy/policyBackup';
 import type { Vault } from '../core/ports';
@@ -48,14 +48,12 @@ export function backupFileName({ id, cluster, created, label, ending }: BackupNa
   if (!ENDING.test(ending)) {
     throw vaultErrors.badRequest({ message: `"${ending}" is not a file ending.` });
   }
-  const problem = label === undefined ? undefined : labelProblem(label);
-  if (problem !== undefined) throw vaultErrors.badRequest({ message: problem });
   const time = created
     .toISOString()
     .replace(/\.\d+Z$/, 'Z')
     .replace(/[-:]/g, '');
-  const parts = [cluster, time, ...(label ? [label] : []), id.slice(-6).toLowerCase()];
-  return parts.join('-') + ending;
+  const parts = [cluster, time, labelForFileName(label), id.slice(-6).toLowerCase()];
+  return parts.filter((part) => part !== '').join('-') + ending;
 }
 
 /**

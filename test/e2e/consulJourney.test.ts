@@ -41,8 +41,8 @@ describe('A person with a Consul cluster', function () {
       workbench.quickPickItem('Back Up Now'),
     );
     await workbench.pick('Label');
-    await workbench.answer('no spaces', { expect: 'Label' });
-    await workbench.questionMessage(/letters, digits/);
+    await workbench.answer('   ', { expect: 'Label' });
+    await workbench.questionMessage(/one line of text/);
     await workbench.answer('before-upgrade', { expect: 'Label' });
     await workbench.pick('Back Up Now');
     const told = await (await workbench.notification('Backed up prod')).innerText();

@@ -192,10 +192,7 @@ export const dcos: SystemDefinition = {
   },
   format: marathonFormatInfo,
   setup: dcosSetup,
-  labelProblem: (label) =>
-    LABEL_PATTERN.test(label)
-      ? undefined
-      : 'DC/OS does not accept a label with "." or "-" in its first two characters.',
+  labelProblem,
   secretBinding: (connection) => new URL(dcosConnectionSchema.parse(connection).address).origin,
   warnings: (connection) => {
     const { protocol, hostname } = new URL(dcosConnectionSchema.parse(connection).address);
@@ -209,6 +206,14 @@ export const dcos: SystemDefinition = {
 };
 
 /** From the API specification. It is stricter than the text next to it, which only forbids `..` at the start. */
-const LABEL_PATTERN = /^[A-Za-z0-9_][A-Za-z0-9_][A-Za-z0-9_.-]*$/;
+function labelProblem(label: string): string | undefined {
+  if (!/^[\w.-]{3,25}$/.test(label)) {
+    return 'DC/OS accepts 3 to 25 characters: letters A to Z, digits, "_", "." and "-".';
+  }
+  return /^\w\w/.test(label)
+    ? undefined
+    : 'DC/OS does not accept a label with "." or "-" in its first two characters.';
+}
+
 const LOOPBACK_HOST = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])$/;
 const UNENCRYPTED_WARNING = 'The password and the token are sent unencrypted: use https://.';

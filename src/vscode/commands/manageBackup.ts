@@ -59,8 +59,7 @@ export async function labelBackup(services: Services, argument?: ClusterArgument
   const { entry, backup } = chosen;
   const label = await services.ui.input({
     title: 'Label Backup',
-    prompt:
-      'Use 3 to 25 characters: letters A to Z, digits, "_", "." and "-". Leave it empty to remove the label.',
+    prompt: 'Enter any text. Leave it empty to remove the label.',
     value: backup.manifest.label ?? '',
     validateInput: (value) => labelProblem(value),
   });

@@ -38,7 +38,7 @@ describe('Arguments of the command line', () => {
     'a key filter without --kvdetails': ['inspect', 'x', '--kvfilter', 'a'],
     'no target of a restore': ['restore', ID],
     'an unknown cluster': ['create', 'nope'],
-    'a bad label': ['create', 'prod', '--label', '..x'],
+    'a bad label': ['create', 'prod', '--label', ' '],
     'a variable that is not set': [
       'restore',
       ID,

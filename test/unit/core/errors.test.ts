@@ -48,11 +48,11 @@ describe('errors', () => {
 });
 
 describe('labels', () => {
-  it('are 3 to 25 characters that do not start with two dots', () => {
-    for (const good of ['', 'abc', 'a.b', '.ab', 'before-upgrade_1.2', 'x'.repeat(25)]) {
+  it('are one line of any text', () => {
+    for (const good of ['', 'x', 'before the change', '../a', 'größe 変更', 'x'.repeat(200)]) {
       assert.equal(labelProblem(good), undefined, good);
     }
-    for (const bad of ['ab', 'x'.repeat(26), '..abc', 'a b c', 'a/b', 'größe']) {
+    for (const bad of ['x'.repeat(201), 'a\nb', '\x1b[2J', '  ']) {
       assert.notEqual(labelProblem(bad), undefined, bad);
     }
   });

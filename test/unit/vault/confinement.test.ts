@@ -6,6 +6,7 @@ import { ulid } from 'ulid';
 import type { FolderVault } from '../../../src/vault/folderVault';
 import { temporaryVault, withCode, writeBackup } from './fixtures';
 import { requireUnixFeature, PRIVATE_FILE, PRIVATE_FOLDER } from '../../support/platform';
+import { backupFileName } from '../../../src/vault/names';
 
 describe('folder vault: what is kept in and what is kept out', () => {
   let vault: FolderVault;
@@ -70,12 +71,28 @@ describe('folder vault: what is kept in and what is kept out', () => {
       { id: 'x' },
       { ending: '/../x' },
       { ending: 'snap' },
-      { label: 'a/b' },
-      { label: '..abc' },
     ];
     for (const part of bad) {
       await assert.rejects(vault.create({ ...name, ...part }), withCode('vault.badRequest'));
     }
     assert.equal(existsSync(folder), false);
+  });
+
+  it('uses only the safe characters of a label in a file name', () => {
+    const name = { id: ulid(), cluster: 'prod', created: new Date(0), ending: '.snap' };
+    const parts = {
+      'before-upgrade_1.2': 'before-upgrade_1.2-',
+      'before the change!': 'before-the-change-',
+      '../../a/b\\c:*': 'a-b-c-',
+      'café für 2': 'cafe-fur-2-',
+      変更: '',
+      ['x'.repeat(200)]: `${'x'.repeat(25)}-`,
+    };
+    for (const [label, part] of Object.entries(parts)) {
+      assert.equal(
+        backupFileName({ ...name, label }),
+        `prod-19700101T000000Z-${part}${name.id.slice(-6).toLowerCase()}.snap`,
+      );
+    }
   });
 });

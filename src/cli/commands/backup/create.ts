@@ -52,7 +52,7 @@ export function createCommand(program: Command, withCli: WithCli): void {
     .description('back up a cluster')
     .argument('[cluster]', 'name of a cluster of the configuration')
     .option('--all', 'back up all clusters of the configuration, one after the other')
-    .option('--label <label>', '3 to 25 characters of A-Za-z0-9_.-')
+    .option('--label <label>', 'any text that describes the backup')
     .option('--mode <mode>', 'backup mode, e.g. consistent or stale (default: the safest)')
     .option('--part <id>', 'also back up this part, e.g. raft; repeatable', collectValues)
     .addOption(noPart.argParser(collectValues))

@@ -91,7 +91,7 @@ export function hostedCommand(program: Command, withCli: WithCli): void {
   for (const name of ['download', 'fetch']) {
     command(name, 'download a backup to the vault, if the platform allows it')
       .argument('<id>', ID_HELP)
-      .option('--label <label>', '3 to 25 characters of A-Za-z0-9_.-')
+      .option('--label <label>', 'any text that describes the backup')
       .option(
         '--passphrase-env <name>',
         'environment variable with the passphrase of the backup, if it differs from the one in the configuration',

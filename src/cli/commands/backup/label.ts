@@ -10,7 +10,7 @@ export function labelCommand(program: Command, withCli: WithCli): void {
     .command('label')
     .description('change the label of a backup; "" removes it')
     .argument('<backup>', 'ID, at least 6 characters of its start or end, or file name')
-    .argument('<label>', '3 to 25 characters of A-Za-z0-9_.-')
+    .argument('<label>', 'any text that describes the backup')
     .action(
       withCli<object>(async (cli, [text = '', label = '']) => {
         const problem = labelProblem(label);

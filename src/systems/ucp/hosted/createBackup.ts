@@ -1,4 +1,5 @@
 import { hasCode, unlessCancelled } from '../../../core/errors';
+import { labelForFileName } from '../../../core/model';
 import type { HostedBackup } from '../../../core/model';
 import type { PlanLine } from '../../../core/plan';
 import { blocker, applicableLines, info, warning, blockerOf } from '../../../core/planLines';
@@ -133,7 +134,7 @@ export function uniqueFileName(
   taken: readonly string[],
 ): string {
   const time = now.toISOString().replace(/[-:]|\.\d+/g, '');
-  const name = [cluster, time, ...(label ? [label] : [])].join('-');
+  const name = [cluster, time, labelForFileName(label)].filter((part) => part !== '').join('-');
   const used = new Set(taken.map((each) => each.toLowerCase()));
   for (let n = 1; ; n++) {
     const file = `${name}${n === 1 ? '' : `-${n}`}.tar`;

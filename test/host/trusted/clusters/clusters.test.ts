@@ -368,7 +368,7 @@ describe('Clusters in the editor', function () {
     await assert.rejects(
       services.client.call('backup', {
         cluster: resolved,
-        label: '..bad',
+        label: '..bad\n',
         origin: { kind: 'manual' },
       }),
       /\.\.bad/,

@@ -206,7 +206,7 @@ describe('backups that a platform keeps', () => {
         'core.unsupported',
         /no backup mode/,
       );
-      await assertFails(backUp(parts, { label: 'a b' }, context), 'core.badLabel');
+      await assertFails(backUp(parts, { label: 'a\nb' }, context), 'core.badLabel');
       assert.deepEqual(platform.calls, []);
     });
 

@@ -14,9 +14,10 @@ describe('DC/OS: labels', () => {
     for (const only of ['.ab', 'a.b', '-ab']) assert.equal(labelProblem(only), undefined, only);
   });
 
-  it('are told what all systems have in common first', () => {
-    assert.equal(labelProblem('ab', dcos), labelProblem('ab'));
-    assert.equal(labelProblem('x'.repeat(26), dcos), labelProblem('x'.repeat(26)));
+  it('are refused with the rule that they break', () => {
+    for (const bad of ['ab', 'x'.repeat(26), 'before the change']) {
+      assert.match(labelProblem(bad, dcos) ?? '', /3 to 25 characters/);
+    }
     assert.match(labelProblem('.ab', dcos) ?? '', /first two characters/);
   });
 });

@@ -103,7 +103,7 @@ describe('hosted on the command line', () => {
       assert.equal(outcome.code, 2);
       assert.match(outcome.err, /core\.unknownBackup/);
     }
-    const label = await run(['hosted', 'fetch', 'prod', ready.id, '--label', 'a b'], world());
+    const label = await run(['hosted', 'fetch', 'prod', ready.id, '--label', 'a\nb'], world());
     assert.equal(label.code, 2);
     assert.deepEqual(label.calls, []);
   });
