@@ -112,6 +112,8 @@ export interface Table {
 export interface Column {
   title: string;
   figures?: 'count' | 'bytes';
+  /** A terminal that is too narrow leaves out such columns, the lowest number first. */
+  dropOrder?: number;
 }
 
 export interface Row {
@@ -124,6 +126,8 @@ export type Cell =
   | number
   | {
       text: string;
+      /** Replaces the text in a terminal that is too narrow. */
+      short?: string;
       /** What the cell is sorted by, instead of its text. */
       value?: string | number | undefined;
       as?: 'code' | 'time';

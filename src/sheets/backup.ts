@@ -4,7 +4,7 @@ import { missingObjectsText, readLiveText } from '../core/model';
 import type { Backup, Differences, Manifest } from '../core/model';
 import type { InspectedFile, SystemDefinition } from '../core/ports';
 import { factsWithValues, applicableEntries } from '../core/sheet';
-import type { Fact, List, Notice, Section, Sheet, Table } from '../core/sheet';
+import type { Column, Fact, List, Notice, Section, Sheet, Table } from '../core/sheet';
 import { ageText, counted, countText } from '../text/figures';
 import { encryptionText, contentsSummaryText, utcTimeText } from '../text/terminal';
 
@@ -187,7 +187,7 @@ export function backupsTable(
     ]);
     const keptBy = policy && (policy.keep ? policy.holds.join(', ') : 'nothing');
     const cells = applicableEntries([
-      manifest.id,
+      { text: manifest.id, short: manifest.id.slice(-6).toLowerCase() },
       manifest.cluster,
       utcTimeText(manifest.created),
       ageText(manifest.created, now),
@@ -201,13 +201,19 @@ export function backupsTable(
     ]);
     return { cells };
   });
-  const toColumns = (titles: List<string>) => applicableEntries(titles).map((title) => ({ title }));
-  const columns: Table['columns'] = [
-    ...toColumns(['ID', 'Cluster', 'Created', 'Age']),
+  const columns = applicableEntries<Column>([
+    { title: 'ID' },
+    { title: 'Cluster' },
+    { title: 'Created', dropOrder: 3 },
+    { title: 'Age' },
     { title: 'Size', figures: 'bytes' },
-    { title: 'Index', figures: 'count' },
-    ...toColumns(['Mode', 'Encrypted', 'Verified', showsKept && 'Kept by', 'Label']),
-  ];
+    { title: 'Index', figures: 'count', dropOrder: 1 },
+    { title: 'Mode', dropOrder: 2 },
+    { title: 'Encrypted', dropOrder: 4 },
+    { title: 'Verified' },
+    showsKept && { title: 'Kept by' },
+    { title: 'Label' },
+  ]);
   return { id: 'backups', title: '', noun: ['backup', 'backups'], columns, rows };
 }
 

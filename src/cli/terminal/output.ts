@@ -38,6 +38,7 @@ export class Output {
         write: (text) => void terminal.stderr.write(text),
         columns: () => terminal.columns(),
         now: () => performance.now(),
+        isAscii: !/utf-?8/i.test(env.LC_ALL || env.LC_CTYPE || env.LANG || 'UTF-8'),
       });
     }
   }

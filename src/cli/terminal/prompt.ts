@@ -1,5 +1,7 @@
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
+import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises';
+import { ReadStream } from 'node:tty';
 import { coreErrors, throwIfCancelled } from '../../core/errors';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
@@ -71,10 +73,26 @@ export async function confirmByTyping(
 ): Promise<void> {
   if (yes) return;
   cli.out.clearProgress();
+  await discardTypedInput(cli.terminal);
   const answer = await promptLine(cli.terminal, question, {
     hidden: false,
     signal: cli.context.signal,
   });
   if (answer?.trim() === word) return;
   throw cliErrors.notConfirmed({ message: `Your input was not "${word}".` });
+}
+
+/** The time in which a terminal delivers the input that it has buffered. */
+const DISCARD_MS = 30;
+
+/** Discards what was typed before the question, because it can't be an answer to the plan above the question. */
+async function discardTypedInput(terminal: Terminal): Promise<void> {
+  const input = terminal.stdin();
+  if (!(input instanceof ReadStream)) return;
+  // In raw mode, the terminal also delivers an unfinished line.
+  input.setRawMode(true).resume();
+  await delay(DISCARD_MS);
+  // On a busy machine, the timer can end before the input is read.
+  await nextTurn();
+  input.pause().setRawMode(false);
 }

@@ -13,6 +13,8 @@ export interface TerminalLayout {
 
 /** A longer text overflows its column. If 20,000 rows were padded to its length, they would not fit into a string. */
 const MAX_COLUMN_WIDTH = 200;
+/** A narrower column would be harder to read than a list. */
+const MIN_WRAPPED_WIDTH = 12;
 const columnWidth = (texts: string[]) =>
   maxTextLength(texts.filter(({ length }) => length <= MAX_COLUMN_WIDTH));
 const oneLine = (text: string) => printable(text.includes('\n') ? text.replace(/\s+/g, ' ') : text);
@@ -89,37 +91,79 @@ function factLines(facts: List<Fact>, layout: TerminalLayout, indent = ''): stri
   });
 }
 
-function cellText(cell: Cell, { figures }: Column): string {
+function cellText(cell: Cell, { figures }: Column, isShort: boolean): string {
   if (typeof cell === 'number' && figures === 'bytes') return bytesText(cell);
   if (typeof cell !== 'object') return oneLine(String(cell));
+  if (isShort && cell.short !== undefined) return oneLine(cell.short);
   const text = cell.as === 'time' ? utcTimeText(cell.text) : cell.text;
   return oneLine([text, ...(cell.lines ?? [])].filter(Boolean).join('; '));
 }
 
-/** A table that is too wide becomes a list: the first cell of each row, and the others below it. */
+/**
+ * A table that is too wide gets its short cells, loses its less important columns, and wraps its last column. If that is
+ * not enough, it becomes a list: the first cell of each row, and the others below it.
+ */
 function tableLines(table: Table, layout: TerminalLayout): string[] {
   const { columns, sortBy = -1 } = table;
   if (table.rows.length === 0) return [];
   const sorted = sortRows(table.rows, sortBy, columns[sortBy]?.figures !== undefined);
   const total = `Total: ${counted(sorted.length, ...table.noun)}`;
   if (table.total) sorted.push({ cells: [total, ...totalsOf(table).slice(1)] });
-  const rows = sorted.map(({ cells }) =>
-    columns.map((column, at) => cellText(cells[at] ?? '', column)),
-  );
-  const all = [columns.map(({ title }) => oneLine(title).toUpperCase()), ...rows];
-  const widths = columns.map((_, at) => columnWidth(all.map((row) => row[at] ?? '')));
-  const pad = (cell: string, at: number) =>
-    columns[at]?.figures ? cell.padStart(widths[at] ?? 0) : cell.padEnd(widths[at] ?? 0);
-  const lines = all.map((row) => row.map(pad).join('  ').trimEnd());
+  const textColumns = (isShort: boolean) =>
+    columns.map((column, at): TextColumn => {
+      const texts = sorted.map(({ cells }) => cellText(cells[at] ?? '', column, isShort));
+      texts.unshift(oneLine(column.title).toUpperCase());
+      return { ...column, texts, width: columnWidth(texts) };
+    });
+  const fits = (lines: string[]) => maxTextLength(lines) <= layout.width;
   const head = [table.title, table.about].flatMap((text) => (text ? wrapText(text, layout) : []));
-  if (maxTextLength(lines) <= layout.width) return head.concat(lines);
-  const entryLines = ([name = '', ...cells]: string[]) => {
-    const named = cells.flatMap((cell, at) =>
-      cell ? [columns[at + 1]?.title, cell].filter(Boolean).join(': ') : [],
+  const complete = textColumns(false);
+  const lines = alignedLines(complete);
+  if (fits(lines)) return head.concat(lines);
+  const narrow = narrowLines(textColumns(true), layout);
+  if (fits(narrow)) return head.concat(narrow);
+  const [first, ...others] = complete;
+  const entries = (first?.texts ?? []).slice(1).flatMap((name, row) => {
+    const named = others.flatMap(({ title, texts }) =>
+      texts[row + 1] ? [title, texts[row + 1]].filter(Boolean).join(': ') : [],
     );
     return [name, ...wrapText(named.join(', '), layout, '  ')];
-  };
-  return head.concat(rows.flatMap(entryLines));
+  });
+  return head.concat(entries);
+}
+
+/** A column with its title as the first text. */
+interface TextColumn extends Column {
+  texts: string[];
+  width: number;
+}
+
+function paddedLines(columns: readonly TextColumn[]): string[] {
+  return (columns[0]?.texts ?? []).map((_, row) =>
+    columns
+      .map(({ texts, figures, width }) =>
+        (texts[row] ?? '')[figures ? 'padStart' : 'padEnd'](width),
+      )
+      .join('  '),
+  );
+}
+
+const alignedLines = (columns: readonly TextColumn[]) =>
+  paddedLines(columns).map((line) => line.trimEnd());
+
+function narrowLines(columns: readonly TextColumn[], layout: TerminalLayout): string[] {
+  const lines = alignedLines(columns);
+  const last = columns.at(-1);
+  if (last === undefined || maxTextLength(lines) <= layout.width) return lines;
+  const next = Math.min(...columns.map(({ dropOrder = Infinity }) => dropOrder));
+  if (next < Infinity) {
+    const kept = columns.filter(({ dropOrder }) => dropOrder !== next);
+    return narrowLines(kept, layout);
+  }
+  const starts = paddedLines(columns.slice(0, -1));
+  if (starts.length === 0 || last.figures) return lines;
+  if (maxTextLength(starts) + 2 + MIN_WRAPPED_WIDTH > layout.width) return lines;
+  return starts.flatMap((start, row) => wrapText(last.texts[row] ?? '', layout, `${start}  `));
 }
 
 function sectionLines(section: Section, layout: TerminalLayout): string[] {

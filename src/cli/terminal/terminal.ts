@@ -1,5 +1,7 @@
 import { isatty } from 'node:tty';
 import type { Readable, Writable } from 'node:stream';
+import { tryParse } from '../../core/util/catchErrors';
+import { cliErrors } from '../cliErrors';
 
 /** The parts of the process that a command uses, so that tests can mock them. */
 export interface Terminal {
@@ -19,6 +21,7 @@ export interface Terminal {
  * remaining output is dropped.
  */
 export function processTerminal(): Terminal {
+  const cwd = tryParse(() => process.cwd());
   return {
     stdout: ignoreWriteErrors(process.stdout),
     stderr: ignoreWriteErrors(process.stderr),
@@ -26,7 +29,13 @@ export function processTerminal(): Terminal {
     isTerminal: { stdin: isatty(0), stdout: isatty(1), stderr: isatty(2) },
     columns: () => process.stderr.columns || 80,
     env: process.env,
-    cwd: process.cwd(),
+    get cwd() {
+      if (cwd !== undefined) return cwd;
+      throw cliErrors.usage({
+        message: 'The current folder no longer exists.',
+        next: 'Change to another folder, and run the command again.',
+      });
+    },
   };
 }
 

@@ -10,6 +10,8 @@ export interface ProgressOptions {
   columns(): number;
   /** The time in milliseconds, from any origin. */
   now(): number;
+  /** Whether the terminal may not understand UTF-8. */
+  isAscii?: boolean;
 }
 
 /** The line at the bottom of a terminal that shows the current phase, its progress and its rate. */
@@ -38,10 +40,9 @@ export class TerminalProgress {
       update.done === undefined || seconds < 0.5
         ? undefined
         : (update.done - this.doneAtPhaseStart) / seconds;
-    const line = formatProgressLine(update, rate).slice(
-      0,
-      Math.max(10, this.options.columns() - 1),
-    );
+    const text = formatProgressLine(update, rate);
+    const width = Math.max(10, this.options.columns() - 1);
+    const line = (this.options.isAscii ? toAscii(text) : text).slice(0, width);
     this.options.write(CLEAR_LINE + line);
     this.drawn = true;
   }
@@ -53,6 +54,15 @@ export class TerminalProgress {
     this.lastDraw = -Infinity;
     this.options.write(CLEAR_LINE);
   }
+}
+
+/** Decomposing turns "…" into "..." and separates accents from their letters. */
+function toAscii(text: string): string {
+  return text
+    .normalize('NFKD')
+    .replace(/\p{M}/gu, '')
+    .replace(/[‘’]/g, "'")
+    .replace(/[^ -~]/gu, '?');
 }
 
 /** @param rate in units per second; omitted while it is too early to measure */

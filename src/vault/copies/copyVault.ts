@@ -59,7 +59,10 @@ export async function listCopies(
   const either = AbortSignal.any([signal, stop.signal]);
   const copies: StoredCopy[] = [];
   const unreadable: UnreadableCopy[] = [];
-  const manifests = files.filter(({ name }) => name.endsWith(only + MANIFEST_SUFFIX));
+  // A Mac stores a file's attributes in a second file, whose name starts with "._".
+  const manifests = files.filter(
+    ({ name }) => name.endsWith(only + MANIFEST_SUFFIX) && !/(^|\/)\._/.test(name),
+  );
   if (
     manifests.reduce((sum, { bytes }) => sum + Math.min(bytes, MAX_MANIFEST_BYTES), 0) >
     MAX_TOTAL_MANIFEST_BYTES

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { existsSync, statSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import type { Writable } from 'node:stream';
 import type { Command } from 'commander';
 import { throwIfCancelled } from '../../../core/errors';
@@ -47,8 +47,15 @@ export function exportCommand(program: Command, withCli: WithCli): void {
       }
       const { id, file } = found.backup.manifest;
       const path = resolve(cli.terminal.cwd, target);
-      const isFolder = statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
-      const to = isFolder ? join(path, file) : path;
+      const to = isExistingFolder(path) ? join(path, file) : path;
+      // "missing/" means a folder, and must not become a file of that name.
+      const folder = /[/\\]$/.test(target) ? path : dirname(to);
+      if (!isExistingFolder(folder)) {
+        throw cliErrors.usage({
+          message: `There is no folder ${folder}.`,
+          next: 'Create the folder, or export to another one.',
+        });
+      }
       if (existsSync(to)) {
         throw cliErrors.fileExists({ message: `${to} already exists.` });
       }
@@ -58,6 +65,8 @@ export function exportCommand(program: Command, withCli: WithCli): void {
     }),
   );
 }
+
+const isExistingFolder = (path: string) => existsSync(path) && statSync(path).isDirectory();
 
 /** Streams the stored bytes and verifies them on the way. The reader learns of damage from the exit code. */
 async function exportToStdout(cli: Cli, { vault, backup }: FoundBackup): Promise<void> {

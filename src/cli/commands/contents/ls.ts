@@ -6,7 +6,6 @@ import { readAllPages, openContents } from '../../lookup/openContents';
 import type { WithCli } from '../../cli';
 import { sourceDocument, SOURCE_HELP, withDecryptionOptions } from '../../lookup/source';
 import type { DecryptionOptions } from '../../lookup/source';
-import { formatTable } from '../../../text/terminal';
 
 export function lsCommand(program: Command, withCli: WithCli): void {
   withDecryptionOptions(
@@ -24,14 +23,11 @@ export function lsCommand(program: Command, withCli: WithCli): void {
       });
       if (entries.length === 0 && path !== '') throw pathNotFoundError(path);
       cli.out.document({ source: sourceDocument(source), path, entries });
-      cli.out.text(
-        entries.length === 0
-          ? `${source.name} is empty.\n`
-          : formatTable(
-              [{ title: 'PATH' }, { title: 'KIND' }, { title: 'HOLDS' }],
-              entries.map(entryRow),
-            ),
-      );
+      if (entries.length === 0) cli.out.text(`${source.name} is empty.\n`);
+      const columns = ['Path', 'Kind', 'Holds'].map((title) => ({ title }));
+      const rows = entries.map((entry) => ({ cells: entryRow(entry) }));
+      const noun = ['entry', 'entries'] as const;
+      cli.out.sheet({ tables: [{ id: 'entries', title: '', noun, columns, rows }] });
     }),
   );
 }

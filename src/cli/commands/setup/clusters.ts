@@ -92,9 +92,14 @@ function groupByCluster(found: readonly FoundBackup[]): Map<string, FoundBackup[
   return backups;
 }
 
+const DROP_ORDER: Readonly<Record<string, number>> = { Leader: 1, Version: 2 };
+
 function clusterTable(clusters: readonly ClusterDocument[], withStatus: boolean, now: Date): Table {
   const titles = ['Name', 'System', ...(withStatus ? ['Health', 'Version', 'Leader'] : [])];
-  const columns: Column[] = titles.map((title) => ({ title }));
+  const columns: Column[] = titles.map((title) => ({
+    title,
+    ...defined({ dropOrder: DROP_ORDER[title] }),
+  }));
   columns.push({ title: 'Backups', figures: 'count' }, { title: 'Last backup' });
   const rows = clusters.map(({ name, system, status, error, backups, lastBackup }) => {
     const health = status ? healthCell(status) : (error?.code ?? 'unknown');

@@ -84,6 +84,19 @@ ${ID}  prod     2026-11-20 12:00:00Z  1 day ago      36.4 kB   3272  consistent 
     assert.equal((await run(['list', '-q'], { backups })).out, `${OTHER_ID}\n${ID}\n`);
   });
 
+  it('fits the list into a terminal of 80 columns', async () => {
+    const label = 'before the change of the database, as agreed with the team';
+    const backups = [backup({ label }), backup({ id: OTHER_ID })];
+    assert.equal(
+      (await run(['list'], { backups, typed: '' })).out,
+      `ID      CLUSTER  AGE           SIZE  VERIFIED  LABEL
+eaya38  prod     1 day ago  36.4 kB  ok        before the change of the
+                                               database, as agreed with the team
+yyyyyy  prod     1 day ago  36.4 kB  ok
+`,
+    );
+  });
+
   it('lists what is left of a cluster that is not configured any more, but no unknown name', async () => {
     const backups = [backup({ cluster: 'gone' })];
     assert.equal((await run(['list', 'gone'], { backups })).code, 0);
@@ -132,6 +145,6 @@ slow  consul  cli.noAnswer           -        -                    0  never
     assert.equal((paramsOfCall(named, 'update') as { label?: string }).label, 'new-one');
     const none = await run(['label', ID, ''], { backups });
     assert.ok(!('label' in (paramsOfCall(none, 'update') as object)));
-    assert.equal((await run(['label', ID, 'x'], { backups })).code, 2);
+    assert.equal((await run(['label', ID, 'a\nb'], { backups })).code, 2);
   });
 });
