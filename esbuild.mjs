@@ -11,7 +11,8 @@ import {
   copyFile,
   readFile,
 } from 'node:fs/promises';
-import { createRequire } from 'node:module';
+import { createHash } from 'node:crypto';
+import { createRequire, isBuiltin } from 'node:module';
 import { basename, dirname, join, posix, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -59,52 +60,203 @@ const unused = {
   },
 };
 
-/** The extension, the command line and the workers share chunks, so lazily loaded code is loaded once. */
+/** The options of every bundle that runs in Node.js. */
+const forNode = {
+  absWorkingDir: root,
+  bundle: true,
+  platform: 'node',
+  target: 'node20',
+  // readable-stream is only a copy of node:stream for old Node.js versions.
+  alias: { 'readable-stream': 'node:stream' },
+  // Prefer ES modules, because UMD builds hide their `require` calls from the bundler.
+  mainFields: ['module', 'main'],
+  minify: production,
+  legalComments: 'none',
+  write: false,
+};
+
+/** The packages that quick commands need. They are part of the command line's script; all others are chunks. */
+const SMALL_PACKAGES = [
+  'commander',
+  'env-paths',
+  'jsonc-parser',
+  'p-limit',
+  'proper-lockfile',
+  'ulid',
+  'write-file-atomic',
+  'zod',
+];
+
+const chunkOfPackage = (name) => `package-${name.replace(/\W+/g, '_')}`;
+
+/** Returns the packages that the sources outside the editor import, each with the names that they use ('*' for all). */
+async function usedPackages() {
+  const packages = new Map();
+  const add = (name, used) => {
+    if (name === 'vscode' || isBuiltin(name)) return;
+    packages.set(name, new Set([...(packages.get(name) ?? []), ...used]));
+  };
+  const files = (await filesIn('src', '.ts')).filter((f) => !/^src\/(vscode|webview)\//.test(f));
+  for (const text of await Promise.all(files.map((f) => readFile(join(root, f), 'utf8')))) {
+    for (const [, name] of text.matchAll(/await import\('([^'.][^']*)'\)/g)) add(name, ['*']);
+    const imports =
+      /^(?:import|export) (?!type )(?:\* as (\w+)|(\w+)?,? ?(?:\{([^}]*)\})?) from '([^'.][^']*)'/gm;
+    for (const [, namespace, main, list = '', name] of text.matchAll(imports)) {
+      const named = list.split(',').map((one) => one.trim().split(' ')[0]);
+      add(name, [...named.filter((one) => one && one !== 'type'), ...(main ? ['default'] : [])]);
+      if (namespace === undefined || !packages.has(name)) continue;
+      const { code } = await transform(text, { loader: 'ts' });
+      add(name, code.match(new RegExp(`(?<=\\b${namespace}\\.)\\w+`, 'g')) ?? []);
+    }
+  }
+  return packages;
+}
+
+/** Resolves `used:NAME` to a module that exports only what the sources use of a package, so that the rest is left out. */
+const usedExports = {
+  name: 'used',
+  setup(b) {
+    let packages;
+    b.onStart(() => void (packages = usedPackages()));
+    b.onResolve({ filter: /^used:/ }, ({ path }) => ({ path: path.slice(5), namespace: 'used' }));
+    b.onLoad({ filter: /.*/, namespace: 'used' }, async ({ path }) => {
+      const names = (await packages).get(path);
+      const list = names.has('*') ? '*' : `{ ${[...names].sort().join(', ')} }`;
+      return { contents: `export ${list} from '${path}';`, resolveDir: root };
+    });
+  },
+};
+
+/**
+ * Makes each source file run when one of its exports is first used, instead of when it is imported. The same goes for
+ * packages and Node's own modules. Only an import without names (`import './setHome'`) runs at once.
+ */
+const lazyImports = {
+  name: 'lazy',
+  setup(b) {
+    b.onResolve({ filter: /^[^.]/, namespace: 'file' }, ({ path, kind, importer }) => {
+      // Commander needs this only for commands that are programs of their own.
+      if (path === 'node:child_process' && /node_modules.commander/.test(importer)) {
+        return { path, namespace: 'unused' };
+      }
+      if (kind === 'entry-point' || !importer.endsWith('.ts') || isBuiltin(path)) return undefined;
+      if (SMALL_PACKAGES.includes(path)) return { path, namespace: 'used' };
+      return { path: `./chunks/${chunkOfPackage(path)}.js`, external: true };
+    });
+    b.onLoad({ filter: /\.ts$/, namespace: 'file' }, async ({ path }) => {
+      const { code } = await transform(await readFile(path, 'utf8'), {
+        loader: 'ts',
+        sourcefile: path,
+        format: 'cjs',
+        target: 'node20',
+        supported: { 'dynamic-import': false },
+        define: versionDefine,
+      });
+      return { contents: `"use strict";${withPlainExports(withLazyRequires(code))}`, loader: 'js' };
+    });
+  },
+};
+
+/** Moves each `require` of esbuild's CommonJS output to the places that use its result. */
+function withLazyRequires(code) {
+  const requires = /^var (import_\w+) = ((?:__toESM\()?require\(".*);$/gm;
+  let lazy = code;
+  for (const [line, name, call] of code.matchAll(requires)) {
+    const uses = new RegExp(`\\b${name}\\.`, 'g');
+    if (!uses.test(code)) continue;
+    lazy = lazy.replace(line, `var ${name};`).replace(uses, `(${name} ??= ${call}).`);
+  }
+  // A namespace is used at once, and needs no copy.
+  return lazy.replace(/^(var (?!import_)\w+ = )__toESM\((require\(".*"\))\);$/gm, '$1$2;');
+}
+
+/** Replaces the getters for a file's own exports with properties, which are faster to create and to read. */
+function withPlainExports(code) {
+  const found = /^__export\(\w+, \{\n([^]*?)\n\}\);\nmodule\.exports = .*\n/m.exec(code);
+  if (found === null || /^__reExport\(/m.test(code)) return code;
+  const members = found[1].split(/,?\n/).map((line) => {
+    const [, name, value] = /^ *(\S+): \(\) => (.*)$/.exec(line);
+    const isConstant = /^[\w$]+$/.test(value) && !code.includes(`\nlet ${value}`);
+    return isConstant ? `${name}: ${value}` : `get ${name}() { return ${value}; }`;
+  });
+  return `${code.replace(found[0], '')}\nmodule.exports = { ${members.join(', ')} };`;
+}
+
+/**
+ * Builds the command line as one script, dist/chunks/commandLine.js, because opening a hundred chunks takes longer than
+ * starting Node.js. dist/cli.js starts it.
+ */
+async function commandLineBundle() {
+  const write = async ({ errors, outputFiles }) => {
+    if (errors.length > 0) return;
+    const script = `(function (require, __dirname) {${outputFiles[0].text}\n})`;
+    await mkdir(join(root, 'dist/chunks'), { recursive: true });
+    // The launcher reads it as Latin-1, which is fastest.
+    const escaped = (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`;
+    await writeFile(join(root, COMMAND_LINE), script.replace(/[\u0080-\uffff]/g, escaped));
+    const hash = createHash('sha256').update(script).digest('hex');
+    await build({
+      ...forNode,
+      entryPoints: ['src/cli/launch/launcher.ts'],
+      outfile: 'dist/cli.js',
+      // An old Node.js must get as far as the message that it is too old.
+      target: 'node12',
+      banner: { js: '#!/usr/bin/env node' },
+      define: { __SCRIPT_HASH__: JSON.stringify(hash) },
+      write: true,
+    });
+    await chmod(join(root, 'dist/cli.js'), 0o755);
+  };
+  await runOrWatch({
+    ...forNode,
+    entryPoints: ['src/cli/main.ts'],
+    format: 'cjs',
+    plugins: [lazyImports, usedExports, unused, { name: 'write', setup: (b) => b.onEnd(write) }],
+  });
+}
+
+const COMMAND_LINE = 'dist/chunks/commandLine.js';
+
+/** The extension, the workers and the command line's large packages share chunks, so lazily loaded code is loaded once. */
 async function nodeBundle() {
   const workers = [
     ...(await filesIn('src/app/workers', '.worker.ts')),
     ...(await filesIn('src/systems', '.worker.ts')),
   ];
-  const entryPoints = { extension: 'src/extension.ts', cli: 'src/cli/main.ts' };
+  const entryPoints = { extension: 'src/extension.ts' };
+  for (const name of (await usedPackages()).keys()) {
+    if (SMALL_PACKAGES.includes(name)) continue;
+    entryPoints[`chunks/${chunkOfPackage(name)}`] = `used:${name}`;
+  }
   for (const file of workers) {
     entryPoints[`workers/${posix.basename(file, '.ts')}`] = file;
   }
   const options = {
-    absWorkingDir: root,
+    ...forNode,
     entryPoints,
     outdir: 'dist',
-    bundle: true,
     splitting: true,
     // esbuild splits ES modules only; each chunk becomes CommonJS in a second step.
     format: 'esm',
-    platform: 'node',
-    target: 'node20',
     external: ['vscode'],
-    // readable-stream is only a copy of node:stream for old Node.js versions.
-    alias: { 'readable-stream': 'node:stream' },
-    // Prefer ES modules, because UMD builds hide their `require` calls from the bundler.
-    mainFields: ['module', 'main'],
     chunkNames: 'chunks/[name]-[hash]',
-    minify: production,
     sourcemap: production ? false : 'inline',
-    legalComments: 'none',
     define: importMeta.define,
-    write: false,
     metafile: true,
-    plugins: [unused, { name: 'commonjs', setup: (b) => b.onEnd(writeCommonJs) }],
+    plugins: [usedExports, unused, { name: 'commonjs', setup: (b) => b.onEnd(writeCommonJs) }],
   };
   await runOrWatch(options);
 }
 
 async function writeCommonJs(result) {
   if (result.errors.length > 0) return;
-  await rm(join(root, 'dist/chunks'), { recursive: true, force: true });
+  const old = await filesIn('dist/chunks', '.js').catch(() => []);
+  await Promise.all(old.filter((f) => f !== COMMAND_LINE).map((f) => rm(join(root, f))));
   const start = loadedWith('dist/extension.js', result.metafile.outputs);
   const parts = [];
   await Promise.all(
     result.outputFiles.map(async (file) => {
-      const isCli = file.path === join(root, 'dist/cli.js');
-      const source = isCli ? file.text.replace(/^#!.*\n/, '') : file.text;
+      const source = file.text;
       const { code: asCommonJs } = await transform(source, {
         format: 'cjs',
         platform: 'node',
@@ -112,16 +264,12 @@ async function writeCommonJs(result) {
         supported: { 'dynamic-import': false },
         minify: production,
         sourcemap: production ? false : 'inline',
-        banner: [
-          ...(isCli ? ['#!/usr/bin/env node'] : []),
-          ...(source.includes('__importMetaUrl') ? [importMeta.banner] : []),
-        ].join('\n'),
+        banner: source.includes('__importMetaUrl') ? importMeta.banner : '',
       });
       // Uses `vscode` directly. Copying its 400 members for each chunk would take a third of the activation time.
       const code = asCommonJs.replace(/\b\w+\((require\("vscode"\))\)/g, '$1');
       await mkdir(dirname(file.path), { recursive: true });
       await writeFile(file.path, start.has(posixPath(file.path)) ? asPart(file.path, code) : code);
-      if (isCli) await chmod(file.path, 0o755);
     }),
   );
   await writeFile(join(root, 'dist/chunks/start.js'), startOf(parts));
@@ -181,12 +329,10 @@ module.exports = load;
  * its own list.
  */
 async function writeLate(outputs) {
-  const entry = 'dist/cli.js';
-  const found = new Set([entry]);
+  const found = new Set(Object.keys(outputs).filter((f) => f.startsWith('dist/chunks/package-')));
   for (const file of found) {
     for (const { path, external } of outputs[file].imports) if (!external) found.add(path);
   }
-  found.delete(entry);
   for (const folder of ['dist', 'dist/chunks']) {
     const lines = [...found].map((file) => `require('.${file.slice(folder.length)}');\n`);
     const more = folder === 'dist' ? "require('./chunks/late.js');\n" : '';
@@ -308,7 +454,7 @@ async function bundles() {
   await rm(join(root, MARK), { force: true });
   if (production) await rm(join(root, 'dist'), { recursive: true, force: true });
   const began = new Date();
-  await Promise.all([nodeBundle(), webviewBundle(), codicons()]);
+  await Promise.all([nodeBundle(), commandLineBundle(), webviewBundle(), codicons()]);
   await configSchema();
   if (production || watch) return;
   await mkdir(join(root, 'out'), { recursive: true });

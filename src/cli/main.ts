@@ -8,9 +8,15 @@ import { createServices } from './services';
 import type { HangUpHandler } from './services';
 import { flushStream, processTerminal } from './terminal/terminal';
 
+/** Quick commands have ended by then. */
+const LONG_RUN_MS = 150;
+
 // V8 counts streamed buffers against the small heap. By default it would run a full collection every 30 MB, which takes
-// a quarter of a backup's time.
-setFlagsFromString('--heap-growing-percent=500');
+// a quarter of a backup's time. While a flag is changed, V8 accepts no cached code, not even for Node's own modules.
+setTimeout(() => {
+  setFlagsFromString('--heap-growing-percent=500');
+  process.prependListener('exit', () => setFlagsFromString('--heap-growing-percent=0'));
+}, LONG_RUN_MS).unref();
 
 const terminal = processTerminal();
 const controller = new AbortController();
