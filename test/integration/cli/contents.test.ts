@@ -121,6 +121,11 @@ describe('Looking inside a backup from the command line', function () {
       .object({ things: z.array(z.object({ path: z.string(), text: z.string() })) })
       .parse(await at.json(['cat', ...shared, '--show-secrets']));
     assert.deepEqual(things[0], { path: 'kv/share/db/password', text: 'hunter2' });
+    const piped = await at.run(['cat', backup.manifest.id, 'kv/share/db/password']);
+    assert.equal(piped.out, 'hunter2', 'a script gets the value of the key that it names');
+    const find = ['find', backup.manifest.id, 'hunter2'];
+    assert.doesNotMatch((await at.run(find)).out, /password/);
+    assert.match((await at.run([...find, '--show-secrets'])).out, /kv\/share\/db\/password/);
     const all = await at.run(['cat', backup.manifest.id, '--all']);
     assert.match(all.out, /^==> acl\/token\//m);
     assert.ok(!all.out.includes(MASTER) && !all.out.includes('hunter2'));

@@ -59,7 +59,12 @@ export function catCommand(program: Command, withCli: WithCli): void {
         cli.out.raw(`${JSON.stringify(all, null, '\t')}\n`);
         return;
       }
-      const read = await operations.contentsRead({ session, path, secrets }, cli.context);
+      let read = await operations.contentsRead({ session, path, secrets }, cli.context);
+      const isForProgram = cli.out.options.json || !cli.terminal.isTerminal.stdout;
+      // A script that reads one key must get its value, never the mask.
+      if (isForProgram && read.masked === true && read.kind === 'key') {
+        read = await operations.contentsRead({ session, path, secrets: true }, cli.context);
+      }
       const { kind, facts, masked } = read;
       const bytes = Buffer.from(read.bytes);
       const { form, text: shown } = formatValue(bytes);

@@ -88,6 +88,9 @@ function patchText(
   const head = `${changeLabel} in the backup of ${utcTimeText(created)}${since} (${id})\n`;
   const [oldText, newText] = [versionText(before), versionText(version)];
   if (oldText === undefined || newText === undefined) return `${head}Too long to show.\n`;
+  if (oldText === newText && version.content?.masked === true) {
+    return `${head}The difference is masked. To see a version, use "cluster-backup cat --show-secrets".\n`;
+  }
   const patch = unifiedDiff(
     { name: path, text: oldText },
     { name: path, text: newText, state: '' },

@@ -7,11 +7,14 @@ import { decodeMsgpack } from './msgpack';
 import type { RecordFields, RecordValue } from './msgpack';
 
 const EMPTY = Buffer.alloc(0);
+const MASK = '********';
+/** The value of a key is masked if its path matches. docs/consul.md lists these words. */
+const SECRET_PATH =
+  /passw(or)?d|passphrase|secret|credential|token(?!i[sz])|(?<![a-z])(pass|pwd)(?![a-z])|(api|access|private)[-_.]?key|\.key$/i;
 
 /** A key with its value. */
 export class KeyObject implements ContentsObject {
   readonly kind = 'key';
-  readonly secret = false;
   private decoded: RecordFields | undefined;
 
   /** @param record including the type byte */
@@ -22,6 +25,10 @@ export class KeyObject implements ContentsObject {
 
   get size(): number {
     return this.value.length;
+  }
+
+  get secret(): boolean {
+    return SECRET_PATH.test(this.path) && this.size > 0;
   }
 
   /** Ignores the lock session, which is not part of the content. */
@@ -37,12 +44,14 @@ export class KeyObject implements ContentsObject {
     return this.facts['ModifyIndex'];
   }
 
-  contains(bytes: Buffer): boolean {
-    return this.record.includes(bytes) && this.value.includes(bytes);
+  contains(bytes: Buffer, secrets: boolean): boolean {
+    return this.record.includes(bytes) && this.value.includes(bytes) && (secrets || !this.secret);
   }
 
-  content(): Promise<Content> {
-    return Promise.resolve({ bytes: this.value, facts: this.facts });
+  content(secrets: boolean): Promise<Content> {
+    const { facts } = this;
+    if (secrets || !this.secret) return Promise.resolve({ bytes: this.value, facts });
+    return Promise.resolve({ bytes: Buffer.from(MASK), masked: true, facts });
   }
 
   /** Uses the format of `consul kv export` (hashicorp/consul command/kv/impexp/kvimpexp.go). */
@@ -145,7 +154,6 @@ const USER_DEFINED_FIELDS = new Set(['Config', 'Header', 'Meta', 'Opaque', 'Tagg
 const SECRET_FIELD =
   /(SecretID|Token|Secret|Password|ServiceAccountJWT|PrivateKey|Authorization)$/i;
 const DURATION_FIELD = /(After|Delay|Interval|Timeout|TTL)$/;
-const MASK = '********';
 
 interface JsonOptions {
   secrets: boolean;

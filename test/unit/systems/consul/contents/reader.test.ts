@@ -58,6 +58,23 @@ describe('the tree of a Consul snapshot', () => {
     assert.deepEqual(facts, { CreateIndex: 5, ModifyIndex: 300, Flags: String(2n ** 64n - 1n) });
   });
 
+  it('masks the values of keys that are named like passwords, also in a search', async () => {
+    const secret = ['db/password', 'DB_PASS', 'secrets/db', 'ci/apiKey', 'tls/site.key', 'token'];
+    const plain = ['db/url', 'keycloak/url', 'proxy/bypass', 'search/tokenizer', 'cache/key'];
+    const keys = [...secret, ...plain];
+    const contents = await holding(...keys.map((key) => kv(key, 'hunter2')), kv('pwd', ''));
+    for (const key of keys) {
+      const [path, isSecret] = [`kv/${key}`, secret.includes(key)];
+      const object = contents.find(path);
+      assert.equal(object?.secret, isSecret, key);
+      assert.equal(await text(contents, path), isSecret ? '********' : 'hunter2');
+      assert.equal(await text(contents, path, true), 'hunter2');
+      assert.equal(object.contains(Buffer.from('hunter'), false), !isSecret);
+      assert.ok(object.contains(Buffer.from('hunter'), true));
+    }
+    assert.equal(await text(contents, 'kv/pwd'), '');
+  });
+
   it('tells a key from a folder of the same name, wherever its slashes are', async () => {
     const keys = ['/', '//x', '/a', 'a', 'a/', 'a//', 'a/b', 'a/b/', 'a0'];
     const contents = await holding(...keys.map((key) => kv(key, `<${key}>`)));
