@@ -51,7 +51,12 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
     },
     log,
   );
-  const secrets = new SecretStore(context.secrets, process.env, () => services.ui);
+  const secrets = new SecretStore(
+    context.secrets,
+    context.globalState,
+    process.env,
+    () => services.ui,
+  );
   const store = new ClusterStore(client, secrets, log, process.env);
   const contents = new OnDemandStore(store, secrets, async (cluster) => ({
     groups: await client.call('contents', { cluster }),

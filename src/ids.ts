@@ -6,6 +6,7 @@ export const commands = {
   openConfig: 'clusterBackup.cluster.openConfig',
   refreshClusters: 'clusterBackup.cluster.refresh',
   enterSecrets: 'clusterBackup.cluster.enterSecrets',
+  encryptBackups: 'clusterBackup.cluster.encryptBackups',
   changePassphrase: 'clusterBackup.cluster.changePassphrase',
   recoverCluster: 'clusterBackup.cluster.recover',
   editRetention: 'clusterBackup.retention.edit',

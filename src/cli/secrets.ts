@@ -1,6 +1,11 @@
 import { configErrors } from '../core/config/configErrors';
 import type { ClusterConfig } from '../core/config/parse';
-import { secretVariable, readSecret, secretProblem } from '../core/config/secrets';
+import {
+  newPassphraseProblem,
+  secretVariable,
+  readSecret,
+  secretProblem,
+} from '../core/config/secrets';
 import type { SecretLookup, SecretNeed } from '../core/config/secrets';
 import type { ResolvedCluster } from '../app/config/resolvedCluster';
 import { coreErrors, throwIfCancelled, toErrorInfo } from '../core/errors';
@@ -147,10 +152,15 @@ async function askEncryptionPassphrase(cli: Cli, need: SecretNeed): Promise<stri
       cli.out.warn(`Your input ${problem}. Enter it again.`);
       continue;
     }
-    const newest = await tryOnNewestBackup(cli, need, typed);
+    const newest = await tryOnNewestBackup(cli, need.opens, typed);
     if (newest?.opens === 'present') return typed;
     if (newest !== undefined) {
       cli.out.warn(`This passphrase does not open the newest backup, ${newest.file}.`);
+    }
+    const weakness = newPassphraseProblem(typed);
+    if (weakness !== undefined) {
+      cli.out.warn(`This can't be a new passphrase. ${weakness}`);
+      continue;
     }
     const repeated = await promptHidden(
       cli,
@@ -164,10 +174,27 @@ async function askEncryptionPassphrase(cli: Cli, need: SecretNeed): Promise<stri
   }
 }
 
+/**
+ * Warns if a passphrase from the environment is new and breaks the rule for new ones. It is not refused, because an
+ * unattended backup matters more.
+ */
+export async function warnAboutWeakPassphrase(
+  cli: Cli,
+  { encryption, vault, connected }: ResolvedCluster,
+): Promise<void> {
+  if (encryption.kind !== 'passphrase') return;
+  const { passphrase } = encryption;
+  const problem = newPassphraseProblem(passphrase);
+  if (problem === undefined) return;
+  const newest = await tryOnNewestBackup(cli, { vault, cluster: connected.name }, passphrase);
+  if (newest?.opens === 'present') return;
+  cli.out.warn(`Choose another passphrase for "${connected.name}". ${problem}`);
+}
+
 /** Tries a passphrase on the newest backup that has one. Returns undefined if there is no such backup to try. */
 async function tryOnNewestBackup(
   cli: Cli,
-  { opens }: SecretNeed,
+  opens: SecretNeed['opens'],
   passphrase: string,
 ): Promise<PassphraseTestResult | undefined> {
   if (opens === undefined) return undefined;

@@ -1,15 +1,25 @@
+import { createHash } from 'node:crypto';
+import { Readable } from 'node:stream';
 import { coreErrors, isCancellation, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import type { Backup } from '../../core/model';
+import {
+  assertPassphraseFollowsRule,
+  assertPassphraseOpensNewest,
+} from '../../core/operations/backup/passphraseCheck';
 import { reencryptBackup } from '../../core/operations/backup/reencrypt';
+import type { ReencryptParts } from '../../core/operations/backup/reencrypt';
+import { cleanUpKilledBackup } from '../../core/operations/interruptedRuns';
 import { runWithLock } from '../../core/operations/optionalWrite';
 import type {
   DecryptionSecrets,
   EncryptionRequest,
   Encryptor,
+  KeySource,
   RunContext,
   Vault,
 } from '../../core/ports';
+import { isUnencrypted } from '../../sheets/encryption';
 import { systemById } from '../../systems/registry';
 import { openFolderVault } from '../../vault/folderVault';
 import { canDecryptHead } from '../previousPassphrases';
@@ -41,6 +51,13 @@ export function createPassphraseOperations() {
     encryptionWarnings: async ({ encryption }: { encryption: EncryptionRequest }, _: RunContext) =>
       (await (await loadEncryptor()).warnings?.(encryption)) ?? [],
 
+    /** Encrypts an empty message. @throws `openpgp.badKey`, `openpgp.keyExpired` */
+    async tryPublicKeys({ publicKeys }: { publicKeys: KeySource[] }, _: RunContext) {
+      const request = { kind: 'openpgp', publicKeys } as const;
+      const { stream } = await (await loadEncryptor()).encrypt(Readable.from([]), request);
+      stream.destroy();
+    },
+
     /**
      * Tries passphrases on a cluster's backups, newest first. Only their first bytes are read.
      *
@@ -69,52 +86,108 @@ export function createPassphraseOperations() {
     /**
      * Re-encrypts the backups that the current passphrase does not decrypt, with the cluster's configured encryption.
      */
-    async encryptAgain({ cluster }: { cluster: ResolvedCluster }, context: RunContext) {
-      const { encryption, decryption, connected } = cluster;
-      if (encryption.kind === 'none') {
-        throw coreErrors.unsupported({
-          message: `Encryption is off for "${connected.name}", so its backups can't be re-encrypted.`,
-          next: 'First set "encryption" for this cluster in the configuration.',
-        });
-      }
-      const vault = openFolderVault(vaultOptions(cluster.vault, context.log));
-      const decryptor = await loadEncryptor();
-      const lock = await vault.lock(connected.name, 're-encrypting');
-      const result: ReencryptResult = { done: [], left: [] };
-      return runWithLock(lock, context, async (locked) => {
-        const backups = await vault.list(connected.name);
+    encryptAgain: ({ cluster }: { cluster: ResolvedCluster }, context: RunContext) =>
+      replaceBackups(cluster, context, async (parts, backups) => {
+        const old: Backup[] = [];
         for (const backup of backups.filter(hasPassphrase)) {
-          throwIfCancelled(locked.signal);
-          const { manifest } = backup;
-          if ((await whichPassphraseOpens(vault, backup, decryptor, decryption)) === 'present')
-            continue;
-          try {
-            const duplicate = backups.find((other) => isDuplicate(other, backup));
-            if (
-              duplicate &&
-              (await whichPassphraseOpens(vault, duplicate, decryptor, decryption)) === 'present'
-            ) {
-              // An earlier run was interrupted after it wrote the new file and before it deleted the old one.
-              await vault.remove(manifest.id);
-            } else {
-              const plain = systemById(manifest.system.kind)?.format?.ending ?? '.snap';
-              const ending = `${plain}.gpg`;
-              const parts = { vault, encryptor: decryptor, decryption, encryption, ending };
-              await reencryptBackup(backup, parts, locked);
-            }
-            result.done.push(manifest.file);
-          } catch (error) {
-            if (isCancellation(error)) throw error;
-            const { detail, ...info } = toErrorInfo(error);
-            context.log.warn(`${manifest.file}: ${info.message}`);
-            if (detail !== undefined) context.log.debug(detail);
-            result.left.push({ file: manifest.file, error: info });
-          }
+          throwIfCancelled(context.signal);
+          if (!(await hasCurrentEncryption(parts, backup))) old.push(backup);
         }
-        return result;
-      });
-    },
+        return old;
+      }),
+
+    /**
+     * Encrypts the unencrypted backups of a cluster, with its configured encryption.
+     *
+     * @param params.knownPassphrase the user has just entered the passphrase, so it need not open an earlier backup
+     * @throws `config.otherPassphrase`, `config.weakPassphrase`, `vault.locked`
+     */
+    encryptExisting: (
+      { cluster, knownPassphrase }: { cluster: ResolvedCluster; knownPassphrase?: boolean },
+      context: RunContext,
+    ) =>
+      replaceBackups(cluster, context, async (parts, backups) => {
+        await assertPassphraseFollowsRule(parts);
+        if (!knownPassphrase) await assertPassphraseOpensNewest(parts, 'Nothing was encrypted.');
+        return backups.filter(isUnencrypted);
+      }),
   };
+}
+
+type Parts = Omit<ReencryptParts, 'ending'> & { name: string };
+
+/** Replaces the selected backups one by one, under the cluster's lock. A backup that fails is kept unchanged. */
+async function replaceBackups(
+  { encryption, decryption, connected: { name }, vault: folder }: ResolvedCluster,
+  context: RunContext,
+  select: (parts: Parts, backups: Backup[]) => Promise<Backup[]>,
+): Promise<ReencryptResult> {
+  if (encryption.kind === 'none') {
+    throw coreErrors.unsupported({
+      message: `Encryption is off for "${name}", so its backups can't be encrypted.`,
+      next: `Turn encryption on: cluster-backup passphrase ${name} --turn-on`,
+    });
+  }
+  const vault = openFolderVault(vaultOptions(folder, context.log));
+  const parts = { name, vault, encryptor: await loadEncryptor(), decryption, encryption };
+  return runWithLock(await vault.lock(name, 'encrypting'), context, async (locked) => {
+    await cleanUpKilledBackup(parts, locked);
+    const backups = await vault.list(name);
+    const selected = await select(parts, backups);
+    const result: ReencryptResult = { done: [], left: [] };
+    for (const [at, backup] of selected.entries()) {
+      throwIfCancelled(locked.signal);
+      const { file } = backup.manifest;
+      const phase = `Backup ${at + 1} of ${selected.length}`;
+      try {
+        await replaceBackup(parts, backup, backups, {
+          ...locked,
+          progress: (update) => locked.progress({ ...update, phase }),
+        });
+        result.done.push(file);
+      } catch (error) {
+        if (isCancellation(error)) throw error;
+        const { detail, ...info } = toErrorInfo(error);
+        context.log.warn(`${file}: ${info.message}`);
+        if (detail !== undefined) context.log.debug(detail);
+        result.left.push({ file, error: info });
+      }
+    }
+    return result;
+  });
+}
+
+async function replaceBackup(parts: Parts, backup: Backup, all: Backup[], context: RunContext) {
+  const { id, system } = backup.manifest;
+  for (const other of all.filter((one) => isDuplicate(one, backup))) {
+    if ((await hasCurrentEncryption(parts, other)) && (await isIntact(parts, other, context))) {
+      // An earlier run was interrupted after it wrote the new file and before it deleted the old one.
+      await parts.vault.remove(id);
+      return;
+    }
+  }
+  const ending = `${systemById(system.kind)?.format?.ending ?? '.snap'}.gpg`;
+  await reencryptBackup(backup, { ...parts, ending }, context);
+}
+
+async function hasCurrentEncryption(
+  { vault, encryptor, encryption, decryption }: Parts,
+  backup: Backup,
+): Promise<boolean> {
+  const { state, manifest } = backup;
+  if (state !== 'present' || manifest.encryption.kind !== encryption.kind) return false;
+  if (encryption.kind === 'openpgp') return true;
+  return (await whichPassphraseOpens(vault, backup, encryptor, decryption)) === 'present';
+}
+
+/** Compares the stored file with its checksum, which needs no private key. */
+async function isIntact({ vault }: Parts, backup: Backup, { signal }: RunContext) {
+  const hash = createHash('sha256');
+  for await (const chunk of (await vault.read(backup)) as AsyncIterable<Uint8Array>) {
+    throwIfCancelled(signal);
+    hash.update(chunk);
+  }
+  return hash.digest('hex') === backup.manifest.sha256.stored;
 }
 
 function hasPassphrase({ manifest, state }: Backup): boolean {

@@ -28,6 +28,11 @@ export const configErrors = errorTable('config', {
     category: 'refused',
     next: 'Enter the passphrase that the backups were made with, or change it: see "Changing the passphrase" in docs/encryption.md.',
   },
+  /** A new passphrase is too short, or starts or ends with a space. Nothing was changed. */
+  weakPassphrase: {
+    category: 'refused',
+    next: 'Choose another passphrase, and try again.',
+  },
   /** A secret that the configuration refers to is missing. */
   secretMissing: {
     category: 'refused',

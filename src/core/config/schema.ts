@@ -52,7 +52,26 @@ export const encryptionSchema = z
     ],
     'Write "none", {"passphrase": {"secret": "name"}} or {"publicKeys": ["file.asc"]}',
   )
-  .describe('How backups are encrypted before they are stored.');
+  .meta({
+    description: 'How backups are encrypted before they are stored.',
+    // Without snippets, the editor completes only "none" and an empty object.
+    defaultSnippets: [
+      {
+        label: 'Passphrase',
+        description: 'You enter it once, and VS Code stores it.',
+        body: { passphrase: { secret: '${1:backups}' } },
+      },
+      {
+        label: 'Passphrase from an environment variable',
+        body: { passphrase: { env: '${1:BACKUP_PASSPHRASE}' } },
+      },
+      {
+        label: 'OpenPGP public keys',
+        description: 'Only the owners of the private keys can open the backups.',
+        body: { publicKeys: ['${1:./keys/public.asc}'] },
+      },
+    ],
+  });
 
 export type EncryptionConfig = z.infer<typeof encryptionSchema>;
 

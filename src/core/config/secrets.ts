@@ -131,3 +131,25 @@ export function secretProblem(value: string): string | undefined {
   const code = hidden.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
   return `contains an invisible character (U+${code})`;
 }
+
+const MIN_PASSPHRASE_LENGTH = 8;
+
+/**
+ * The rule for every new passphrase. It never applies to a passphrase that already opens a backup.
+ *
+ * @returns a sentence that says what to change, or undefined if the passphrase can be used
+ */
+export function newPassphraseProblem(value: string): string | undefined {
+  const problem = secretProblem(value);
+  if (problem !== undefined) return `The passphrase ${problem}.`;
+  if (Array.from(value).length < MIN_PASSPHRASE_LENGTH) {
+    return `Use at least ${MIN_PASSPHRASE_LENGTH} characters.`;
+  }
+  // A passphrase that is read from a file loses these spaces, and would no longer open the backups.
+  return value === value.trim() ? undefined : 'Remove the spaces at the start and the end.';
+}
+
+/** Returns the name under which a cluster's own passphrase is stored. A name has up to 64 characters. */
+export function passphraseSecretName(cluster: string): string {
+  return `${cluster}.passphrase`.slice(-64);
+}

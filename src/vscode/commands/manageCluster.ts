@@ -106,6 +106,7 @@ export async function enterSecrets(services: Services, argument?: ClusterArgumen
   for (const need of needs) {
     if ((await services.secrets.ask(need)) === undefined) return;
   }
+  await (await import('./encryption/previousPassphrases')).askPreviousPassphrases(services, entry);
   await services.store.refreshHealth(entry);
 }
 

@@ -69,7 +69,10 @@ const HANDLERS: Record<CommandId, Handler> = {
     (await loadManageCluster()).enterSecrets(s, a),
   ),
   [commands.changePassphrase]: clusterCommand(async (s, a) =>
-    (await import('./changePassphrase')).changePassphrase(s, a),
+    (await import('./encryption/changePassphrase')).changePassphrase(s, a),
+  ),
+  [commands.encryptBackups]: clusterCommand(async (s, a) =>
+    (await import('./encryption/encryptBackups')).encryptBackups(s, a),
   ),
   [commands.recoverCluster]: clusterCommand(async (s, a) =>
     (await import('./openPages')).recoverCluster(s, a),
@@ -200,8 +203,13 @@ function multiSelectionOf(selected: unknown): readonly unknown[] {
   return Array.isArray(selected) && selected.length > 1 ? selected : [];
 }
 
-/** Lets the secret store try passphrases on backups, and checks whether VS Code stores secrets permanently. */
-function prepareSecrets({ client, context, log, secrets }: Services): void {
+/** Lets the secret store try passphrases on backups, and reports secrets that VS Code has lost or may lose. */
+function prepareSecrets(services: Services): void {
+  const { client, context, log, secrets } = services;
+  secrets.onLost = () =>
+    void runCommand(services, commands.enterSecrets, async () =>
+      (await import('./encryption/lostSecrets')).reportLostSecrets(services),
+    );
   secrets.tryPassphrase = async (of, decryption) => {
     const tried = await client.call('tryPassphrases', { ...of, decryption, newest: true });
     return tried[0];

@@ -19,7 +19,13 @@ type RecordedMethod =
   | 'rehearse'
   | 'removeRehearsal';
 type LongMethod =
-  RecordedMethod | 'planRestore' | 'planHostedRehearsal' | 'planHostedRemove' | 'planPrune';
+  | RecordedMethod
+  | 'encryptAgain'
+  | 'encryptExisting'
+  | 'planRestore'
+  | 'planHostedRehearsal'
+  | 'planHostedRemove'
+  | 'planPrune';
 type Params<M extends LongMethod> = Parameters<Operations[M]>[0];
 type Result<M extends LongMethod> = Awaited<ReturnType<Operations[M]>>;
 

@@ -1,5 +1,5 @@
 import type { PassphraseTestResult } from '../../app/operations/passphraseOperations';
-import { secretProblem } from '../../core/config/secrets';
+import { newPassphraseProblem, secretProblem } from '../../core/config/secrets';
 import type { SecretNeed } from '../../core/config/secrets';
 import type { DecryptionSecrets } from '../../core/ports';
 import type { Ui } from '../ui/ui';
@@ -18,7 +18,7 @@ const MISMATCH_NOTE = 'The passphrases did not match. Try again. ';
 
 /**
  * Asks for the passphrase that encrypts backups. It must open the newest backup or be typed twice, because a typo would
- * make backups unreadable.
+ * make backups unreadable. Only a passphrase that opens the newest backup is exempt from the rule for new ones.
  *
  * @param first a passphrase that was already typed
  * @returns undefined if the user cancels
@@ -31,10 +31,19 @@ export async function askPassphrase(
 ): Promise<string | undefined> {
   let note = '';
   for (let typed = first; ; typed = undefined) {
-    typed ??= await askOnce(ui, `${note}Enter the ${need.title}.`);
+    typed ??= await askOnce(ui, `${note}Enter the ${need.title}.`, anyPassphraseProblem);
     if (!typed) return undefined;
     const newest = need.opens && (await tryPassphrase?.(need.opens, { passphrase: typed }));
     if (newest?.opens === 'present') return typed;
+    const problem = newPassphraseProblem(typed);
+    if (problem !== undefined) {
+      const wrong =
+        newest === undefined
+          ? ''
+          : `That passphrase does not open the newest backup, and can't be a new one. `;
+      note = `${wrong}${problem} `;
+      continue;
+    }
     if (newest !== undefined) {
       const answer = await ui.decide({
         message: 'This passphrase does not open the newest backup.',
@@ -42,6 +51,7 @@ export async function askPassphrase(
         buttons: ['Enter Again', USE_AS_NEW],
       });
       if (answer === undefined) return undefined;
+      note = '';
       if (answer !== USE_AS_NEW) continue;
     }
     const confirmed = await askConfirmation(ui, typed);
@@ -53,24 +63,24 @@ export async function askPassphrase(
 /** Asks for a new passphrase, twice. */
 export async function askNewPassphrase(ui: Ui, prompt: string): Promise<string | undefined> {
   for (let note = ''; ; note = MISMATCH_NOTE) {
-    const typed = await askOnce(ui, note + prompt, 8);
+    const typed = await askOnce(ui, note + prompt, newPassphraseProblem);
     if (!typed) return undefined;
     const confirmed = await askConfirmation(ui, typed);
     if (confirmed !== MISMATCH) return confirmed;
   }
 }
 
-async function askOnce(ui: Ui, prompt: string, minLength = 1): Promise<string | undefined> {
-  return ui.input({
-    title: TITLE,
-    prompt,
-    password: true,
-    validateInput: (value) => {
-      const problem = secretProblem(value);
-      if (problem !== undefined) return `The passphrase ${problem}.`;
-      return value.length < minLength ? `Use at least ${minLength} characters.` : undefined;
-    },
-  });
+function askOnce(
+  ui: Ui,
+  prompt: string,
+  validateInput: (value: string) => string | undefined,
+): Promise<string | undefined> {
+  return ui.input({ title: TITLE, prompt, password: true, validateInput });
+}
+
+function anyPassphraseProblem(value: string): string | undefined {
+  const problem = secretProblem(value);
+  return problem && `The passphrase ${problem}.`;
 }
 
 async function askConfirmation(

@@ -13,9 +13,13 @@ export class SecretStore {
   tryPassphrase: TryPassphrase | undefined;
   /** A warning that VS Code may not keep secrets. It is shown once, when the next secret is stored. */
   persistenceWarning: string | undefined;
+  /** Called once, when a secret that was stored turns out to be missing. */
+  onLost: (() => void) | undefined;
 
+  /** @param state records which secrets exist, because VS Code silently deletes those that it can't decrypt */
   constructor(
     private readonly storage: vscode.SecretStorage,
+    private readonly state: vscode.Memento,
     private readonly env: Readonly<Record<string, string | undefined>>,
     private readonly ui: () => Ui,
   ) {}
@@ -28,7 +32,7 @@ export class SecretStore {
             this.env,
             reference.env,
           )
-        : this.storage.get(storageKey(reference.secret, binding)),
+        : this.#get(storageKey(reference.secret, binding)),
     { previous: (need: SecretNeed) => this.#previousPassphrases(need) },
   );
 
@@ -65,12 +69,51 @@ export class SecretStore {
     const before = await this.storage.get(key);
     if (binding === ENCRYPTION_BINDING && before !== undefined && before !== value) {
       const previous = [before, ...(await this.#readPrevious(key))].filter((one) => one !== value);
-      await this.storage.store(PREVIOUS_PREFIX + key, JSON.stringify([...new Set(previous)]));
+      await this.#set(PREVIOUS_PREFIX + key, JSON.stringify([...new Set(previous)]));
     }
-    await this.storage.store(key, value);
+    await this.#set(key, value);
     if (this.persistenceWarning !== undefined) void this.ui().warn(this.persistenceWarning);
     // Warn only once: VS Code drops the fourth notification within a second, which may be the important one.
     this.persistenceWarning = undefined;
+  }
+
+  /** Accepts the stored previous passphrases as complete, so that lost ones are no longer reported. Can add one. */
+  async acceptPrevious({ reference, binding }: SecretNeed, added?: string): Promise<void> {
+    if ('env' in reference) return;
+    const key = storageKey(reference.secret, binding);
+    const all = [...(await this.#readPrevious(key)), ...(added === undefined ? [] : [added])];
+    await this.#set(PREVIOUS_PREFIX + key, JSON.stringify(all));
+  }
+
+  /** Whether a secret, or its previous passphrases, were stored and are now missing. */
+  async isLost({ reference, binding }: SecretNeed): Promise<boolean> {
+    if ('env' in reference) return false;
+    const key = storageKey(reference.secret, binding);
+    for (const one of [key, PREVIOUS_PREFIX + key]) {
+      if (this.#wasStored(one) && (await this.storage.get(one)) === undefined) return true;
+    }
+    return false;
+  }
+
+  async #get(key: string): Promise<string | undefined> {
+    const wasStored = this.#wasStored(key);
+    const value = await this.storage.get(key);
+    // Earlier versions did not record what they stored.
+    if (value !== undefined && !wasStored) await this.state.update(STORED_PREFIX + key, true);
+    if (value === undefined && wasStored) {
+      this.onLost?.();
+      this.onLost = undefined;
+    }
+    return value;
+  }
+
+  async #set(key: string, value: string): Promise<void> {
+    await this.storage.store(key, value);
+    await this.state.update(STORED_PREFIX + key, true);
+  }
+
+  #wasStored(key: string): boolean {
+    return this.state.get(STORED_PREFIX + key) === true;
   }
 
   async #previousPassphrases({ reference, binding }: SecretNeed): Promise<string[]> {
@@ -84,7 +127,7 @@ export class SecretStore {
   }
 
   async #readPrevious(key: string): Promise<string[]> {
-    const text = await this.storage.get(PREVIOUS_PREFIX + key);
+    const text = await this.#get(PREVIOUS_PREFIX + key);
     const previous: unknown = JSON.parse(text ?? '[]');
     return Array.isArray(previous) ? previous.filter((one) => typeof one === 'string') : [];
   }
@@ -96,6 +139,7 @@ export class SecretStore {
 }
 
 const PREVIOUS_PREFIX = 'former:';
+const STORED_PREFIX = 'stored:';
 
 function storageKey(name: string, binding: string): string {
   return `secret:${name}@${createHash('sha256').update(binding).digest('hex').slice(0, 32)}`;

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { mkdir, readdir } from 'node:fs/promises';
+import { join } from 'node:path';
 import { startConsul } from '../../programs/consul/server';
 import { temporaryFolder } from '../../programs/folders';
 import { CliWorkspace } from './support/cliWorkspace';
@@ -22,7 +24,14 @@ describe('A passphrase from the environment', function () {
           CLUSTER_BACKUP_SECRET_KEY: passphrase,
           ...(former === undefined ? {} : { CLUSTER_BACKUP_SECRET_KEY_FORMER: former }),
         });
-      assert.equal((await create('right')).code, 0);
+      const first = await create('right');
+      assert.equal(first.code, 0);
+      assert.match(first.err, /Choose another passphrase for "prod"\. Use at least 8 characters/);
+      const second = await create('right', ['--new-passphrase']);
+      assert.equal(second.code, 0, 'a short passphrase that opens the backups is not new');
+      const weak = await create('x', ['--new-passphrase']);
+      assert.equal(weak.code, 3);
+      assert.match(weak.err, /Use at least 8 characters.*\[config\.weakPassphrase/s);
       const before = await at.vaultFiles();
       const refused = await create('rihgt');
       assert.equal(refused.code, 3);
@@ -34,6 +43,32 @@ describe('A passphrase from the environment', function () {
       assert.equal((await create('changed', [], 'right')).code, 0);
       assert.equal((await create('lost the old one', ['--new-passphrase'])).code, 0);
       assert.equal((await create('lost the old one')).code, 0);
+    } finally {
+      await consul.stop();
+      await folder.remove();
+    }
+  });
+
+  it('encrypts the backups that a cluster already has, and names their unencrypted copies', async () => {
+    const [consul, folder] = await Promise.all([startConsul(), temporaryFolder('existing')]);
+    try {
+      const env = { CLUSTER_BACKUP_SECRET_PROD_PASSPHRASE: 'open sesame' };
+      const at = new CliWorkspace(folder.path, env);
+      const copies = [join(folder.path, 'second disk')];
+      await mkdir(join(folder.path, 'second disk'));
+      await at.configure({ prod: { system: 'consul', address: consul.address, copies } });
+      assert.equal((await at.run(['create', 'prod'])).code, 0);
+      const args = ['passphrase', 'prod', '--encrypt-existing', '--yes'];
+      assert.match((await at.run(args)).err, /Encryption is off.*--turn-on/s);
+      const { code, out, err } = await at.run([...args, '--turn-on']);
+      assert.equal(code, 0, err);
+      assert.equal(out, 'Encrypted: 1 backup.\n');
+      assert.match(err, /The copies at .*second\sdisk\sstay\sunencrypted/s);
+      assert.match((await at.run(['passphrase', 'prod'])).out, /\.snap\.gpg .*current passphrase/);
+      assert.equal((await at.run(['copy', 'prod'])).code, 0);
+      const copied = await readdir(join(folder.path, 'second disk'), { recursive: true });
+      assert.equal(copied.filter((name) => name.endsWith('.snap')).length, 1);
+      assert.equal(copied.filter((name) => name.endsWith('.snap.gpg')).length, 1);
     } finally {
       await consul.stop();
       await folder.remove();

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { mkdtemp, readFile, rm, truncate } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { generateKey } from 'openpgp';
 import { ulid } from 'ulid';
 import { createPassphraseOperations } from '../../../src/app/operations/passphraseOperations';
 import { loadEncryptor } from '../../../src/app/createClusterParts';
@@ -35,10 +36,10 @@ describe('the passphrases of a cluster', function () {
   });
   afterEach(() => rm(folder, { recursive: true }));
 
-  async function store(passphrase: string, created: string): Promise<Backup> {
+  async function store(passphrase: string | undefined, created: string): Promise<Backup> {
     const time = new Date(created);
     const id = ulid(time.getTime());
-    const ending = '.snap.gpg';
+    const ending = passphrase === undefined ? '.snap' : '.snap.gpg';
     const writer = await vault().create({
       id,
       cluster: 'prod',
@@ -47,7 +48,10 @@ describe('the passphrases of a cluster', function () {
       label: 'mine',
     });
     const plain = Readable.from([CONTENT]);
-    const { stream } = await quick.encrypt(plain, { kind: 'passphrase', passphrase });
+    const { stream } =
+      passphrase === undefined
+        ? { stream: plain }
+        : await quick.encrypt(plain, { kind: 'passphrase', passphrase });
     for await (const chunk of stream) await writer.write(chunk as Uint8Array);
     return writer.commit({
       version: 1,
@@ -60,7 +64,7 @@ describe('the passphrases of a cluster', function () {
       created: time.toISOString(),
       finished: time.toISOString(),
       sha256: { content: createHash('sha256').update(CONTENT).digest('hex') },
-      encryption: { kind: 'passphrase' },
+      encryption: { kind: passphrase === undefined ? 'none' : 'passphrase' },
       pin: true,
     });
   }
@@ -155,5 +159,93 @@ describe('the passphrases of a cluster', function () {
       backups.map((backup) => backup.manifest.id),
       [manifest.id],
     );
+  });
+
+  describe('with unencrypted backups', () => {
+    const [JANUARY, FEBRUARY] = ['2026-01-01T00:00:00Z', '2026-02-01T00:00:00Z'];
+    const encrypt = (target = cluster('the first one'), run = context) =>
+      operations.encryptExisting({ cluster: target }, run);
+    const kinds = async () =>
+      (await vault().list('prod')).map(({ manifest }) => manifest.encryption.kind);
+    const hasCode = (code: string) => (error: unknown) => toErrorInfo(error).code === code;
+
+    it('encrypt them, and leave no unencrypted file', async () => {
+      const { manifest } = await store(undefined, JANUARY);
+      assert.deepEqual(await encrypt(), { done: [manifest.file], left: [] });
+      const [backup] = await vault().list('prod');
+      assert.ok(backup);
+      assert.deepEqual(await opened(backup.path, 'the first one'), CONTENT);
+      const { created, label, pin, file } = backup.manifest;
+      assert.deepEqual([created, label, pin], [manifest.created, 'mine', true]);
+      const files = (await readdir(join(folder, 'prod'))).filter((name) => name.includes('.snap'));
+      assert.deepEqual(files.sort(), [file, `${file}.manifest.json`]);
+      assert.match(file, /\.snap\.gpg$/);
+    });
+
+    it('are not needed to encrypt them for a public key', async () => {
+      const { publicKey, privateKey } = await generateKey({ userIDs: [{ name: 'Alice' }] });
+      await operations.tryPublicKeys({ publicKeys: [publicKey] }, context);
+      const noKey = operations.tryPublicKeys({ publicKeys: ['no key'] }, context);
+      await assert.rejects(noKey, hasCode('openpgp.badKey'));
+      await store(undefined, JANUARY);
+      const encryption = { kind: 'openpgp' as const, publicKeys: [publicKey] };
+      await encrypt({ ...cluster(''), encryption, decryption: {} });
+      const [backup] = await vault().list('prod');
+      assert.equal(backup?.manifest.encryption.keyIds?.length, 1);
+      const plain = await quick.decrypt(await vault().read(backup), { privateKeys: [privateKey] });
+      assert.deepEqual(await buffer(plain), CONTENT);
+    });
+
+    it('are refused if they are mistyped, or new and short, but not if they are in use', async () => {
+      await store(undefined, JANUARY);
+      await assert.rejects(encrypt(cluster('short')), hasCode('config.weakPassphrase'));
+      await store('short', FEBRUARY);
+      await assert.rejects(encrypt(cluster('a mistyped one')), hasCode('config.otherPassphrase'));
+      assert.deepEqual(await kinds(), ['passphrase', 'none']);
+      await encrypt(cluster('short'));
+      assert.deepEqual(await kinds(), ['passphrase', 'passphrase']);
+    });
+
+    it('keep the remaining backups when cancelled, and continue later', async () => {
+      await store(undefined, JANUARY);
+      await store(undefined, FEBRUARY);
+      const abort = new AbortController();
+      const cancelled = encrypt(undefined, {
+        ...context,
+        signal: abort.signal,
+        progress: ({ phase }) => phase === 'Backup 2 of 2' && abort.abort(),
+      });
+      await assert.rejects(cancelled, hasCode('core.cancelled'));
+      assert.deepEqual(await kinds(), ['passphrase', 'none']);
+      await encrypt();
+      assert.deepEqual(await kinds(), ['passphrase', 'passphrase']);
+    });
+
+    it('finish after a crash, but do not rely on a damaged encrypted file', async () => {
+      await store(undefined, JANUARY);
+      const intact = await store('the first one', JANUARY);
+      await store(undefined, FEBRUARY);
+      const damaged = await store('the first one', FEBRUARY);
+      await writeFile(damaged.path, (await readFile(damaged.path)).fill(0, 200_000, 200_100));
+      await encrypt();
+      const known = [intact.path, damaged.path];
+      const added = (await vault().list('prod')).filter(({ path }) => !known.includes(path));
+      assert.deepEqual(
+        added.map(({ manifest }) => manifest.created),
+        [damaged.manifest.created],
+      );
+      assert.deepEqual(await opened(added[0]?.path ?? '', 'the first one'), CONTENT);
+    });
+
+    it('keep and name a backup that does not match its checksum', async () => {
+      const { path, manifest } = await store(undefined, JANUARY);
+      await writeFile(path, Buffer.from(CONTENT).fill(0, 100, 200));
+      const { left } = await encrypt();
+      assert.deepEqual(
+        left.map(({ file }) => file),
+        [manifest.file],
+      );
+      assert.deepEqual(await kinds(), ['none']);
+    });
   });
 });

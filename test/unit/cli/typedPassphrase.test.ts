@@ -38,17 +38,29 @@ describe('A passphrase that is typed', () => {
   });
 
   it('is asked for twice where it is the first', async () => {
-    const outcome = await run(['create', 'prod'], world('first\nfrist\nfirst\nfirst', true));
-    assert.deepEqual(used(outcome), { kind: 'passphrase', passphrase: 'first' });
+    const outcome = await run(
+      ['create', 'prod'],
+      world('the first\nthe frist\nthe first\nthe first', true),
+    );
+    assert.deepEqual(used(outcome), { kind: 'passphrase', passphrase: 'the first' });
     assert.match(outcome.err, /did not match/);
   });
 
   it('is corrected where it does not open the newest backup, or is a new one', async () => {
-    const corrected = await run(['create', 'prod'], world('rihgt\n\nright'));
+    const corrected = await run(['create', 'prod'], world('not right\n\nright'));
     assert.deepEqual(used(corrected), { kind: 'passphrase', passphrase: 'right' });
     assert.match(corrected.err, /does not open the newest backup, prod\.snap\.gpg/);
-    const changed = await run(['create', 'prod'], world('new one\nnew one'));
-    assert.deepEqual(used(changed), { kind: 'passphrase', passphrase: 'new one' });
+    const changed = await run(['create', 'prod'], world('a new one\na new one'));
+    assert.deepEqual(used(changed), { kind: 'passphrase', passphrase: 'a new one' });
+  });
+
+  it('follows the rule for new passphrases, also after a mistake', async () => {
+    for (const isFirst of [true, false]) {
+      const typed = 'x\nlong enough\nlong enough';
+      const outcome = await run(['create', 'prod'], world(typed, isFirst));
+      assert.deepEqual(used(outcome), { kind: 'passphrase', passphrase: 'long enough' });
+      assert.match(outcome.err, /Use at least 8 characters/);
+    }
   });
 });
 

@@ -25,7 +25,7 @@ import { containerVaultWarning } from '../../doctor/containerVault';
 import { cancelledAfterBackupsError, copyNewBackups } from '../../copyNewBackups';
 import type { NewBackup } from '../../copyNewBackups';
 import { confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
-import { resolveClusterSecrets } from '../../secrets';
+import { resolveClusterSecrets, warnAboutWeakPassphrase } from '../../secrets';
 import { backedUpTitle, newHostedSheet } from '../../../sheets/result';
 
 interface Options {
@@ -159,6 +159,7 @@ async function backUpCluster(
     options.newPassphrase === true ||
     (encryption.kind === 'passphrase' &&
       [...cli.typedSecrets.values()].includes(encryption.passphrase));
+  if (!knownPassphrase) await warnAboutWeakPassphrase(cli, cluster);
   const operations = await cli.operations();
   const choices: BackupChoices = defined({ mode, scope, on, answers });
   if (dryRun || isPlanned) {

@@ -5,13 +5,19 @@ import type {
 } from '../../../app/operations/passphraseOperations';
 import type { ResolvedCluster } from '../../../app/config/resolvedCluster';
 import { configErrors } from '../../../core/config/configErrors';
-import { previousValuesVariable, secretVariable } from '../../../core/config/secrets';
+import {
+  passphraseSecretName,
+  previousValuesVariable,
+  secretVariable,
+} from '../../../core/config/secrets';
 import type { ClusterConfig } from '../../../core/config/parse';
 import { coreErrors, fromErrorInfo } from '../../../core/errors';
 import type { Cli, WithCli } from '../../cli';
+import { cliErrors } from '../../cliErrors';
 import { requireCluster } from '../../configuration';
 import { confirmByTyping, assertCanConfirm, promptLine } from '../../terminal/prompt';
 import { resolveClusterSecrets } from '../../secrets';
+import { isUnencrypted, unencryptedCopiesText } from '../../../sheets/encryption';
 import { formatTable } from '../../../text/terminal';
 import { ageText, counted } from '../../../text/figures';
 import { editConfig } from '../../../core/config/edit';
@@ -21,6 +27,7 @@ import { writeFileAtomic } from '../../../vault/fs/retryingFs';
 
 interface Options {
   encryptAgain?: boolean;
+  encryptExisting?: boolean;
   turnOn?: boolean;
   yes?: boolean;
 }
@@ -34,18 +41,30 @@ export function passphraseCommand(program: Command, withCli: WithCli): void {
       '--turn-on',
       'encrypt new backups with a passphrase: writes this into the configuration',
     )
+    .option('--encrypt-existing', 'encrypt the unencrypted backups in the vault')
     .option(
       '--encrypt-again',
       're-encrypt backups that need a previous passphrase with the current one',
     )
-    .option('--yes', 'with --encrypt-again: do not ask for confirmation')
+    .option('--yes', 'with --encrypt-existing or --encrypt-again: do not ask for confirmation')
     .action(
-      withCli<Options>(async (cli, [name = ''], { encryptAgain, turnOn, yes }) => {
+      withCli<Options>(async (cli, [name = ''], { encryptAgain, encryptExisting, turnOn, yes }) => {
+        if (encryptAgain && encryptExisting) {
+          throw cliErrors.usage({
+            message: 'Use either --encrypt-existing or --encrypt-again, not both.',
+            next: 'Run the command once for each.',
+          });
+        }
         if (encryptAgain) assertCanConfirm(cli, yes, 'Re-encrypting backups');
+        if (encryptExisting) assertCanConfirm(cli, yes, 'Encrypting backups');
         const config = requireCluster(await cli.configuration(), name);
-        if (turnOn) {
-          await turnOnEncryption(cli, config);
-          cli.out.document({ cluster: name, backups: [], encryptedAgain: [] });
+        if (turnOn || encryptExisting) {
+          const encryption = turnOn ? await turnOnEncryption(cli, config) : config.encryption;
+          const { done, left } = encryptExisting
+            ? await encryptExistingBackups(cli, { ...config, encryption }, yes)
+            : { done: [], left: [] };
+          cli.out.document({ cluster: name, backups: [], encryptedAgain: done });
+          if (left[0] !== undefined) throw fromErrorInfo(left[0].error);
           return;
         }
         const variable = passphraseVariable(config);
@@ -78,6 +97,42 @@ export function passphraseCommand(program: Command, withCli: WithCli): void {
         });
       }),
     );
+}
+
+/** Encrypts the unencrypted backups with the configured passphrase or public keys, after a confirmation. */
+async function encryptExistingBackups(
+  cli: Cli,
+  config: ClusterConfig,
+  yes: boolean | undefined,
+): Promise<ReencryptResult> {
+  const { name, vault } = config;
+  if (config.encryption === 'none') {
+    throw coreErrors.unsupported({
+      message: `Encryption is off for "${name}".`,
+      next: 'Add --turn-on, or set "encryption" for this cluster in the configuration.',
+    });
+  }
+  const folder = await cli.services.openVault(vault, cli.context.log);
+  const backups = (await folder.list(name)).filter(isUnencrypted);
+  if (backups.length === 0) {
+    cli.out.note(`The vault has no unencrypted backups of "${name}".`);
+    return { done: [], left: [] };
+  }
+  const connection = connectionWithoutSecrets(config);
+  const cluster = await resolveClusterSecrets(cli, { ...config, connection });
+  const copies = unencryptedCopiesText(backups);
+  if (copies !== undefined) cli.out.warn(copies);
+  const question = `Encrypt ${counted(backups.length, 'backup')}? Each gets a new ID, and its unencrypted file is deleted. Type yes to confirm: `;
+  await confirmByTyping(cli, yes, question, 'yes');
+  const { passphrase = '' } = cluster.decryption;
+  const knownPassphrase = [...cli.typedSecrets.values()].includes(passphrase);
+  const operations = await cli.operations();
+  const result = await operations.encryptExisting({ cluster, knownPassphrase }, cli.context);
+  cli.out.text(`Encrypted: ${counted(result.done.length, 'backup')}.\n`);
+  for (const { file, error } of result.left) {
+    cli.out.warn(`${file} is still unencrypted: ${error.message}`);
+  }
+  return result;
 }
 
 function passphraseVariable({ name, encryption }: ClusterConfig): string {
@@ -156,16 +211,15 @@ function passphraseTable(tried: readonly PassphraseTestResult[], now: Date): str
 async function turnOnEncryption(
   cli: Cli,
   { name, file, encryption }: ClusterConfig,
-): Promise<void> {
+): Promise<ClusterConfig['encryption']> {
   if (encryption !== 'none') {
     cli.out.note(`Backups of "${name}" are encrypted already.`);
-    return;
+    return encryption;
   }
   const decoded = await readConfigText(file);
   if (decoded === undefined) throw configErrors.unreadable({ message: `${file} can't be read.` });
   const { text, encoding } = decoded;
-  // The same name as in the editor, which limits the names of secrets to 64 characters.
-  const secret = `${name}.passphrase`.slice(-64);
+  const secret = passphraseSecretName(name);
   const reference = { passphrase: { secret } };
   const editedText = editConfig(text, ['clusters', name, 'encryption'], reference);
   try {
@@ -178,4 +232,5 @@ async function turnOnEncryption(
     `New backups of "${name}" are encrypted with the passphrase in ${variable}, or in the file that ${variable}_FILE ` +
       'names. On a terminal, you are asked for it. Keep a copy in a safe place: without it, nobody can open the backups.',
   );
+  return reference;
 }

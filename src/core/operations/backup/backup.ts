@@ -16,7 +16,7 @@ import { maskSharePasswords } from '../../util/redact';
 import { VERSION } from '../../version';
 import type { ClusterParts } from '../clusterParts';
 import { hostedBackupsOf } from '../clusterParts';
-import { assertPassphraseOpensNewest } from './passphraseCheck';
+import { assertPassphraseFollowsRule, assertPassphraseOpensNewest } from './passphraseCheck';
 import { cleanUpKilledBackup, finishInterrupted, withClusterLock } from '../interruptedRuns';
 import { runWithLock, lockIfPossible } from '../optionalWrite';
 import { writePlain, writePreEncrypted } from './writeContent';
@@ -50,7 +50,8 @@ export async function backUp(
   return runWithLock(await lock, context, async (c) => {
     if (inVault) await cleanUpKilledBackup(parts, c);
     await finishInterrupted(parts, c);
-    if (inVault && options.knownPassphrase !== true) await assertPassphraseOpensNewest(parts);
+    if (inVault && options.knownPassphrase === true) await assertPassphraseFollowsRule(parts);
+    else if (inVault) await assertPassphraseOpensNewest(parts);
     return backUpLocked(parts, options, c);
   });
 }

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { newPassphraseProblem } from '../../../core/config/secrets';
 import { defined } from '../../../core/util/defined';
 import type { SetupOption, SetupQuestion, SystemDefinition } from '../../../core/ports';
 import { BACK } from '../../ui/ui';
@@ -169,7 +170,7 @@ export async function askEncryption(
       prompt: `Passphrase for the ${storedNoun}. Keep a copy in a safe place: without it, nobody can open them.`,
       password: true,
       value: previousAnswers.get(field) ?? '',
-      problem: (value) => (value.length < 8 ? 'Use at least 8 characters.' : undefined),
+      problem: newPassphraseProblem,
     },
   );
   if (passphrase === undefined || passphrase === BACK) return passphrase;

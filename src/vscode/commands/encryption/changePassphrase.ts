@@ -1,15 +1,16 @@
-import type { PassphraseTestResult } from '../../app/operations/passphraseOperations';
-import { previousValuesVariable } from '../../core/config/secrets';
-import { secretNeeds } from '../../core/config/secretNeeds';
-import type { SecretNeed } from '../../core/config/secrets';
-import { askNewPassphrase } from '../secrets/askPassphrase';
-import { progressText } from '../ui/progressText';
-import { withProgress } from '../ui/progress';
-import type { Services } from '../services';
-import type { ClusterEntry } from '../store/clusterStore';
-import { chooseCluster } from './choose';
-import type { ClusterArgument } from './choose';
-import { counted } from '../../text/figures';
+import * as vscode from 'vscode';
+import type { PassphraseTestResult } from '../../../app/operations/passphraseOperations';
+import { previousValuesVariable } from '../../../core/config/secrets';
+import type { SecretNeed } from '../../../core/config/secrets';
+import { commands } from '../../../ids';
+import { askNewPassphrase } from '../../secrets/askPassphrase';
+import type { Services } from '../../services';
+import type { ClusterEntry } from '../../store/clusterStore';
+import { chooseCluster } from '../choose';
+import type { ClusterArgument } from '../choose';
+import { runOperation } from '../runOperation';
+import { passphraseNeedOf, tryOnAllBackups } from './previousPassphrases';
+import { counted } from '../../../text/figures';
 
 const REENCRYPT = 'Re-encrypt Backups';
 
@@ -33,7 +34,12 @@ export async function changePassphrase(
   const { name } = entry.config;
   const need = passphraseNeedOf(entry);
   if (need === undefined) {
-    void ui.info(`Backups of "${name}" are not encrypted with a passphrase.`);
+    const actions = entry.config.encryption === 'none' ? ['Encrypt Backups…'] : [];
+    void ui
+      .info(`Backups of "${name}" are not encrypted with a passphrase.`, ...actions)
+      .then(
+        (answer) => answer && vscode.commands.executeCommand(commands.encryptBackups, { entry }),
+      );
     return;
   }
   const { reference } = need;
@@ -59,10 +65,6 @@ export async function changePassphrase(
   }
 }
 
-function passphraseNeedOf({ config, definition }: ClusterEntry): SecretNeed | undefined {
-  return secretNeeds(config, definition).find(({ opens }) => opens !== undefined);
-}
-
 function isSameSecret(one: SecretNeed | undefined, other: SecretNeed): boolean {
   return JSON.stringify(one?.reference) === JSON.stringify(other.reference);
 }
@@ -75,24 +77,16 @@ function clustersSharing(entries: readonly ClusterEntry[], need: SecretNeed): st
 
 /** Offers to re-encrypt the backups that still need a previous passphrase. */
 async function offerReencryption(services: Services, entry: ClusterEntry): Promise<void> {
-  const { client, secrets, store, ui } = services;
-  const { name, vault } = entry.config;
+  const { secrets, store, ui } = services;
+  const { name } = entry.config;
   const cluster = await store.resolve(entry, secrets.stored);
-  const tried = await callWithProgress(
-    `Checking which backups of ${name} the passphrase opens`,
-    (options) =>
-      client.call(
-        'tryPassphrases',
-        { vault, cluster: name, decryption: cluster.decryption },
-        options,
-      ),
-  );
+  const tried = await tryOnAllBackups(services, entry, cluster.decryption);
   const count = (by: PassphraseTestResult['opens']) =>
     tried.filter(({ opens }) => opens === by).length;
   const [old, unopenable] = [count('former'), count('neither')];
   if (unopenable > 0) {
     void ui.warn(
-      `None of the stored passphrases opens ${counted(unopenable, 'backup')} of ${name}. VS Code will ask for the passphrase when you open or restore such a backup.`,
+      `None of the stored passphrases opens ${counted(unopenable, 'backup')} of ${name}. To add a previous passphrase, run "Enter Secrets…" on the cluster.`,
     );
   }
   if (old === 0) return;
@@ -103,28 +97,16 @@ async function offerReencryption(services: Services, entry: ClusterEntry): Promi
     leave: 'Not Now',
   });
   if (answer !== REENCRYPT) return;
-  try {
-    const { done, left } = await callWithProgress(`Re-encrypting backups of ${name}`, (options) =>
-      client.call('encryptAgain', { cluster }, { ...options, own: true }),
+  const title = `Re-encrypting backups of ${name}`;
+  const { done, left } = await runOperation(services, title, 'encryptAgain', { cluster });
+  const failed = left.map(({ file, error }) => `${file}: ${error.message}`).join(' ');
+  if (failed === '') {
+    void ui.info(
+      `Re-encrypted ${counted(done.length, 'backup')} of ${name} with the new passphrase.`,
     );
-    const failed = left.map(({ file, error }) => `${file}: ${error.message}`).join(' ');
-    if (failed === '')
-      void ui.info(
-        `Re-encrypted ${counted(done.length, 'backup')} of ${name} with the new passphrase.`,
-      );
-    else
-      void ui.warn(
-        `${name}: ${counted(done.length, 'backup')} re-encrypted, ${left.length} failed and unchanged. ${failed}`,
-      );
-  } finally {
-    await store.refreshBackups();
+  } else {
+    void ui.warn(
+      `${name}: ${counted(done.length, 'backup')} re-encrypted, ${left.length} failed and unchanged. ${failed}`,
+    );
   }
-}
-
-type CallOptions = NonNullable<Parameters<Services['client']['call']>[2]>;
-
-function callWithProgress<T>(title: string, run: (options: CallOptions) => Promise<T>): Promise<T> {
-  return withProgress(title, ({ signal, report }) =>
-    run({ signal, progress: (update) => report(progressText(update)) }),
-  );
 }
