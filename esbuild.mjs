@@ -152,10 +152,37 @@ const lazyImports = {
         supported: { 'dynamic-import': false },
         define: versionDefine,
       });
-      return { contents: `"use strict";${withPlainExports(withLazyRequires(code))}`, loader: 'js' };
+      const lazy = withLazyRequires(await withLazySchemas(code));
+      return { contents: `"use strict";${withPlainExports(lazy)}`, loader: 'js' };
     });
   },
 };
+
+/** Builds each of a file's schemas (`const name = z.…`) when it is first used. Building all takes as long as starting Node.js. */
+async function withLazySchemas(code) {
+  const zod = 'var z = __toESM(require("zod"));';
+  if (!code.includes(zod)) return code;
+  const define = { z: 'import_zod' };
+  const getters = [];
+  // Only the last line of a statement has no indentation and ends with a semicolon.
+  const rest = code.replace(/^(?=const \w+ = (\w+)\.)[^]*?(?<=^\S.*);$/gm, (statement, base) => {
+    if (!Object.hasOwn(define, base)) return statement;
+    const [, name, value] = /^const (\w+) = ([^]*)$/.exec(statement);
+    if (/^(const|let|var|function|class|async) /m.test(value)) {
+      throw new Error(`The end of the schema ${name} was not found.`);
+    }
+    define[name] = `__schemas.${name}`;
+    getters.push(`get ${name}() { return this._${name} ??= ${value} }`);
+    return '';
+  });
+  const head = `var import_zod = require("zod");\nconst __schemas = { ${getters.join(', ')} };`;
+  return (
+    await transform(
+      rest.replace(zod, () => head),
+      { define },
+    )
+  ).code;
+}
 
 /** Moves each `require` of esbuild's CommonJS output to the places that use its result. */
 function withLazyRequires(code) {
@@ -189,7 +216,7 @@ function withPlainExports(code) {
 async function commandLineBundle() {
   const write = async ({ errors, outputFiles }) => {
     if (errors.length > 0) return;
-    const script = `(function (require, __dirname) {${outputFiles[0].text}\n})`;
+    const script = `(function (require, __filename, __dirname) {${outputFiles[0].text}\n})`;
     await mkdir(join(root, 'dist/chunks'), { recursive: true });
     // The launcher reads it as Latin-1, which is fastest.
     const escaped = (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`;

@@ -27,7 +27,9 @@ export async function readToEnd(
   checker: SnapshotChecker,
   context: RunContext,
 ): Promise<ReadToEndResult> {
-  const plain = await openPlain(stored, await loadEncryptor(), decryption, context, 'Reading');
+  const hasManifest = stored.backup !== undefined;
+  const encryptor = await loadEncryptor();
+  const plain = await openPlain(stored, encryptor, decryption, context, 'Reading', hasManifest);
   let error: ErrorInfo | undefined;
   try {
     for await (const chunk of plain.stream as AsyncIterable<Uint8Array>) {

@@ -45,7 +45,8 @@ export function parseManifest(
     const message = `The manifest ${path} has version ${raw['version']}, but this program can read only version 1.`;
     return vaultProblem(path, vaultErrors.newerManifest({ message }));
   }
-  const parsed = manifestSchema.safeParse(raw);
+  // Compiling a parser takes longer than parsing hundreds of manifests.
+  const parsed = manifestSchema.safeParse(raw, { jitless: true });
   if (!parsed.success) {
     const issue = parsed.error.issues[0];
     return damaged(`is not valid: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`);

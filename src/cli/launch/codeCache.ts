@@ -16,7 +16,7 @@ import { Script } from 'node:vm';
 /** Compiling is a large part of the time of these commands. No other command reads or writes the cache. */
 const QUICK_COMMANDS = ['complete', 'list', 'inspect', 'verify', '--help', '-h', '--version', '-V'];
 
-type Program = (load: NodeJS.Require, folder: string) => void;
+type Program = (load: NodeJS.Require, file: string, folder: string) => void;
 
 /**
  * Runs the command line's script. Quick commands keep V8's compiled code for their next run. If the cache can't be used,
@@ -35,7 +35,7 @@ export function runScript(path: string, hash: string): void {
       if (code === 0) attempt(() => writeCache(cache, key, script));
     });
   }
-  (script.runInThisContext() as Program)(require, dirname(path));
+  (script.runInThisContext() as Program)(require, path, dirname(path));
 }
 
 interface Cache {

@@ -13,7 +13,7 @@ import { duplicateFieldProblems } from './duplicateFields';
 import { findDuplicateFields, lineCounter, nodeAt, parseJsonc } from './textFile';
 import { closestName, schemaProblems } from './schemaProblems';
 import { policyWarnings, policyErrors } from './policy';
-import { clusterSchema, configFileSchema } from './schema';
+import { clusterSchema, configFileSchema, defaultsSchema } from './schema';
 import type { copiesSchema, EncryptionConfig } from './schema';
 import type { SchemaProblem } from './schemaProblems';
 
@@ -97,6 +97,9 @@ export function parseConfig(source: string, file: string, options: ParseOptions)
   return result;
 }
 
+/** Zod would compile a parser for each schema, which takes longer than it saves here. */
+const WITHOUT_COMPILING = { jitless: true };
+
 type Report = (offset: number, message: string, cluster?: string) => void;
 
 interface ParseContext {
@@ -111,9 +114,9 @@ interface ParseContext {
 function parseClusters(reading: ParseContext, clusters: ClusterConfig[]): void {
   const { tree, options, lineOf, report, warn } = reading;
   const { clusters: entries, ...head } = getNodeValue(tree) as Record<string, unknown>;
-  const schema = configFileSchema(options.systems);
-  const headResult = schema.omit({ clusters: true }).safeParse(head);
+  const headResult = defaultsSchema(options.systems).safeParse(head, WITHOUT_COMPILING);
   if (!headResult.success) {
+    const schema = configFileSchema(options.systems);
     for (const { path, message } of schemaProblems(headResult.error, schema, head)) {
       const isCluster = path.length === 1 && hasSystem(head[String(path[0])]);
       const text = isCluster ? 'Move clusters into "clusters": {…}.' : message;
@@ -203,7 +206,7 @@ function parseCluster(
     return undefined;
   }
   const schema = clusterSchema(system);
-  const parsed = schema.safeParse(entry);
+  const parsed = schema.safeParse(entry, WITHOUT_COMPILING);
   if (!parsed.success) {
     for (const problem of schemaProblems(parsed.error, schema, entry)) {
       const offset = offsetAt(tree, ['clusters', name, ...problem.path]);

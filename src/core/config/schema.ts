@@ -149,9 +149,8 @@ function newClusterSchema(system: SystemDefinition) {
   });
 }
 
-/** The whole of `cluster-backup.jsonc`. */
-export function configFileSchema(systems: readonly SystemDefinition[]) {
-  const entries = systems.map(clusterSchema) as unknown as [ReturnType<typeof clusterSchema>];
+/** The settings of `cluster-backup.jsonc` that apply to all clusters. */
+export function defaultsSchema(systems: readonly SystemDefinition[]) {
   return z.strictObject({
     $schema: z.string().optional(),
     vault: vaultFolder.optional(),
@@ -171,6 +170,14 @@ export function configFileSchema(systems: readonly SystemDefinition[]) {
       .describe(
         'Schedules, retention, verification and notifications for all clusters. A cluster can override each field.',
       ),
+  });
+}
+
+/** The whole of `cluster-backup.jsonc`. */
+export function configFileSchema(systems: readonly SystemDefinition[]) {
+  const entries = systems.map(clusterSchema) as unknown as [ReturnType<typeof clusterSchema>];
+  return z.strictObject({
+    ...defaultsSchema(systems).shape,
     clusters: z
       .record(z.string().regex(CLUSTER_NAME_PATTERN), z.discriminatedUnion('system', entries))
       .optional()

@@ -195,7 +195,9 @@ export type ConsulConnection = z.infer<typeof consulConnectionSchema>;
 export const consul: SystemDefinition = {
   id: 'consul',
   title: 'HashiCorp Consul',
-  schema: consulConnectionSchema,
+  get schema() {
+    return consulConnectionSchema;
+  },
   secretFields: ['token', 'httpAuth'],
   secretVariables: ['CONSUL_HTTP_TOKEN', 'CONSUL_HTTP_AUTH'],
   pathFields: ['tokenFile', 'caFile', 'caPath', 'clientCert', 'clientKey'],

@@ -148,7 +148,9 @@ export type DcosConnection = z.infer<typeof dcosConnectionSchema>;
 export const dcos: SystemDefinition = {
   id: 'dcos',
   title: 'DC/OS Enterprise',
-  schema: dcosConnectionSchema,
+  get schema() {
+    return dcosConnectionSchema;
+  },
   secretFields: ['password', 'privateKey', 'token'],
   pathFields: ['caFile', 'privateKeyFile'],
   capabilities: {

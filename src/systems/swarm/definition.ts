@@ -86,7 +86,9 @@ export type SwarmConnection = z.infer<typeof swarmConnectionSchema>;
 export const swarm: SystemDefinition = {
   id: 'swarm',
   title: 'Docker Swarm',
-  schema: swarmConnectionSchema,
+  get schema() {
+    return swarmConnectionSchema;
+  },
   secretFields: [],
   pathFields: [
     ...dockerPathFields,

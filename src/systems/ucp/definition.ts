@@ -197,7 +197,9 @@ export const NO_REHEARSAL_ADVICE =
 export const ucp: SystemDefinition = {
   id: 'ucp',
   title: 'Docker UCP / MKE',
-  schema: ucpConnectionSchema,
+  get schema() {
+    return ucpConnectionSchema;
+  },
   secretFields: ['apiPassword'],
   pathFields: [
     ...dockerPathFields,

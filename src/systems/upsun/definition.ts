@@ -142,7 +142,9 @@ export const upsunConnectionSchema = z.object({
 export const upsun: SystemDefinition = {
   id: 'upsun',
   title: 'Upsun / Platform.sh',
-  schema: upsunConnectionSchema,
+  get schema() {
+    return upsunConnectionSchema;
+  },
   secretFields: ['token'],
   pathFields: ['caFile'],
   capabilities: {
