@@ -14,15 +14,18 @@ export function editConfig(text: string, path: JSONPath, value: unknown): string
   const base = text.trim() === '' ? EMPTY_CONFIG : text;
   const [bare, ...more] = modify(base, path, value, {});
   if (bare !== undefined && more.length === 0) {
-    const after = value === undefined ? removeEntry(base, path) : insertAfterComment(base, bare);
+    // The library would reformat the whole line.
+    if (bare.length > 0 && value !== undefined && typeof value !== 'object')
+      return applyEdits(base, [bare]);
+    const after = value === undefined ? removeEntry(base, path) : insertOnNewLine(base, bare);
     if (after !== undefined) return after;
   }
   const edits = modify(base, path, value, { formattingOptions: layoutOf(base) });
   return applyEdits(base, edits);
 }
 
-/** A comment at the end of the line of the last field or row, possibly after a comma. */
-const TRAILING_COMMENT = /^(,?)([ \t]*(?:\/\/[^\r\n]*|\/\*[^\r\n]*?\*\/))[ \t]*(?=[\r\n])/;
+/** What follows the last field or row on its line: possibly a comma, and possibly a comment. */
+const END_OF_LINE = /^(,?)([ \t]*(?:\/\/[^\r\n]*|\/\*[^\r\n]*?\*\/))?[ \t]*(?=[\r\n])/;
 
 /**
  * Removes one of several fields or rows, with the comment on its line. The library would reformat the neighbours and
@@ -41,7 +44,7 @@ function removeEntry(base: string, path: JSONPath): string | undefined {
   const previous = siblings.at(-2);
   const from = (previous?.offset ?? 0) + (previous?.length ?? 0);
   const between = base.slice(from, node.offset).replace(/^\s*,/, '').trimEnd();
-  const after = rest.replace(TRAILING_COMMENT, '$1');
+  const after = rest.replace(END_OF_LINE, '$1');
   const endsInComment = /\/\/[^\r\n]*$/.test(between) && !/^[ \t]*\r?\n/.test(after);
   return base.slice(0, from) + between + (endsInComment ? layoutOf(base).eol : '') + after;
 }
@@ -49,9 +52,9 @@ function removeEntry(base: string, path: JSONPath): string | undefined {
 /** The comment after a removed entry, and the white space up to the next line's first word. */
 const REST_OF_LINE = /^[ \t]*(?:\/\/[^\r\n]*|\/\*[^\r\n]*?\*\/)?[ \t]*(?:\r?\n[ \t]*)?/;
 
-/** Inserts a field or row below the previous one's comment. The library would insert it before that comment. */
-function insertAfterComment(base: string, { offset, length, content }: Edit): string | undefined {
-  const [whole, comma, comment] = TRAILING_COMMENT.exec(base.slice(offset)) ?? [];
+/** Inserts a field or row below the previous one. The library would reformat that line, and move its comment. */
+function insertOnNewLine(base: string, { offset, length, content }: Edit): string | undefined {
+  const [whole, comma, comment] = END_OF_LINE.exec(base.slice(offset)) ?? [];
   if (whole === undefined || length > 0 || !content.startsWith(',')) return undefined;
   const layout = layoutOf(base);
   const before = `${base.slice(0, offset)},${comment ?? ''}${layout.eol}`;

@@ -119,6 +119,16 @@ describe('A policy in the text of a configuration', () => {
     assert.deepEqual(readPolicy(text, 'test').own, { before: [{ command: ['sync'] }] });
   });
 
+  it('keeps the layout of the line that it changes, and of the line before a new field', () => {
+    const schedules = SCHEDULES.with(1, { interval: '1d', count: 8 });
+    const changed = editPolicy(TEXT, 'prod', { ...OWN, schedules });
+    assert.equal(changed, TEXT.replace('"count": 7', '"count": 8'));
+    const line = '      "encryption": { "passphrase": { "env": "PASS" } }';
+    const text = `{\n  "clusters": {\n    "a": {\n${line}\n    }\n  }\n}\n`;
+    const policy = '      "policy": {\n        "retries": 1\n      }';
+    assert.equal(editPolicy(text, 'a', { retries: 1 }), text.replace(line, `${line},\n${policy}`));
+  });
+
   it('keeps a comma after the last field, and the ends of lines', () => {
     const text =
       '{\r\n\t"clusters": {\r\n\t\t"a": {\r\n\t\t\t"system": "consul", // here\r\n\t\t},\r\n\t},\r\n}\r\n';
