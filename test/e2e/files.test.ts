@@ -12,6 +12,8 @@ import { type Theme, type Workbench, openWorkbench } from '../support/editor/wor
 
 const EXPLORER = 'Files Explorer';
 const UCP_EDITOR = 'UCP or MKE Backup';
+const CONSUL_EDITOR = 'Consul Snapshot';
+const OWN_NAME = 'prod-20260301T021000Z-7k3q9z.snap';
 const PASSPHRASE = 'secret12chars';
 const MANY = 3_000;
 
@@ -59,7 +61,8 @@ describe('A person with files of backups, and no cluster', function () {
     const plain = await ucpArchive();
     workbench = await openWorkbench({
       files: {
-        'mixed.snap': snapshot,
+        [OWN_NAME]: snapshot,
+        'button.test.js.snap': '// Jest Snapshot v1',
         'damaged.snap': snapshot.subarray(0, 4000),
         'other.tar': snapshot,
         'backup.tar': await encryptedByGpg(await manyFiles()),
@@ -76,9 +79,27 @@ describe('A person with files of backups, and no cluster', function () {
 
   const page = () => workbench.customEditorFrame();
 
+  const openWith = async (name: string, editor: string): Promise<void> => {
+    await workbench.openView('Explorer');
+    // The window registers an extension's editors some time after it opens.
+    const question = workbench.page.getByPlaceholder(`Select editor for '${name}'`);
+    await waitFor(
+      `the editor to be offered for ${name}`,
+      async () => {
+        await workbench.contextMenu(EXPLORER, name, 'Open With...', question);
+        const editors = await workbench.quickPickItems();
+        if (editors.some((label) => label.includes(editor))) return true;
+        await workbench.page.keyboard.press('Escape');
+        return undefined;
+      },
+      { timeoutMs: 60_000 },
+    );
+    await workbench.pick(editor);
+  };
+
   describe('of Consul', () => {
     before(async () => {
-      await workbench.openBackupFile('mixed.snap');
+      await workbench.openBackupFile(OWN_NAME);
       await page().getByText('ACLToken').first().waitFor();
     });
 
@@ -99,44 +120,40 @@ describe('A person with files of backups, and no cluster', function () {
       });
     }
 
+    it('sees the contents before the details', async () => {
+      await page().getByRole('row', { name: /^kv\// }).waitFor();
+      const headings = await page().getByRole('heading', { level: 2 }).allInnerTexts();
+      assert.deepEqual(
+        headings.slice(0, 3).map((text) => text.trim()),
+        ['Verified', 'Contents', 'Details'],
+      );
+    });
+
     it('sorts what is in it from the keyboard', async () => {
       await page()
         .getByRole('button', { name: /^Count/ })
         .first()
         .focus();
       await workbench.page.keyboard.press('Enter');
-      const sorted = page().locator('[aria-sort]:not([aria-sort="none"])').first();
+      const sorted = page().locator('[aria-sort]:not([aria-sort="none"])');
       await sorted.filter({ hasText: 'Count' }).waitFor();
     });
 
+    it('sees the snapshot of a test runner as text', async () => {
+      await workbench.openFile('button.test.js.snap');
+      await workbench.page.locator('.view-lines').getByText('Jest Snapshot v1').waitFor();
+    });
+
     it('is told what is wrong with a damaged one, and sees what can still be read', async () => {
-      await workbench.openFile('damaged.snap');
+      await openWith('damaged.snap', CONSUL_EDITOR);
       await page().getByText('snapshot.truncated').first().waitFor();
       await page().getByText('Register').first().waitFor();
     });
   });
 
   describe('of UCP or MKE', () => {
-    const openWith = async (name: string): Promise<void> => {
-      await workbench.openView('Explorer');
-      // The window registers an extension's editors some time after it opens.
-      const question = workbench.page.getByPlaceholder(`Select editor for '${name}'`);
-      await waitFor(
-        `the editor to be offered for ${name}`,
-        async () => {
-          await workbench.contextMenu(EXPLORER, name, 'Open With...', question);
-          const editors = await workbench.quickPickItems();
-          if (editors.some((label) => label.includes(UCP_EDITOR))) return true;
-          await workbench.page.keyboard.press('Escape');
-          return undefined;
-        },
-        { timeoutMs: 60_000 },
-      );
-      await workbench.pick(UCP_EDITOR);
-    };
-
     it('opens one whose name does not tell, and gives its passphrase', async () => {
-      await openWith('backup.tar');
+      await openWith('backup.tar', UCP_EDITOR);
       await page().getByRole('heading', { name: 'This backup is encrypted' }).waitFor();
       await page().getByRole('button', { name: 'Enter Passphrase…' }).click();
       await workbench.answer('not the one at all', { expect: 'Enter the passphrase' });
@@ -215,7 +232,7 @@ describe('A person with files of backups, and no cluster', function () {
     });
 
     it('sees a file of another kind as what it is', async () => {
-      await openWith('other.tar');
+      await openWith('other.tar', UCP_EDITOR);
       await page().getByText('Consul snapshot').first().waitFor();
       await page().getByText('ACLToken').first().waitFor();
     });

@@ -3,6 +3,7 @@ import { aliases, commands } from '../../ids';
 import { toErrorInfo } from '../../core/errors';
 import type { CommandId } from '../../ids';
 import { runCommand } from './runCommand';
+import { pathOnDisk } from '../editors/pathOnDisk';
 import { checkSecretPersistence } from '../secrets/secretStore';
 import type { Services } from '../services';
 import type { ActivityNode } from '../tree/activityTree';
@@ -36,7 +37,7 @@ const fileCommand =
       argument instanceof vscode.Uri
         ? argument
         : await services.ui.openFile({ title: 'Choose a backup file', openLabel: 'Choose' });
-    if (uri !== undefined) await run(services, uri.fsPath);
+    if (uri !== undefined) await run(services, pathOnDisk(uri));
   };
 
 const loadRestore = () => import('./restoreBackup');

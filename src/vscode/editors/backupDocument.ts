@@ -20,6 +20,7 @@ import { findBackupByPath, findClusterByPath } from '../store/findByPath';
 import type { Services } from '../services';
 import { backupName } from '../tree/backupItem';
 import { flashStatusMessage } from '../ui/progress';
+import { pathOnDisk } from './pathOnDisk';
 
 /** The number of rows in the first page, and in each later page. */
 const FIRST_ROWS = 200;
@@ -60,7 +61,7 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
   }
 
   get #source() {
-    return { kind: 'file', path: this.file } as const;
+    return { kind: 'file', path: pathOnDisk(this.uri) } as const;
   }
 
   get file(): string {
@@ -92,7 +93,7 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
     this.#update({ state: { kind: 'reading' }, file: 'same' });
     let secrets = decryption ?? this.#decryption;
     try {
-      this.#stamp = await readFileStamp(this.file);
+      this.#stamp = await readFileStamp(pathOnDisk(this.uri));
       const owner = findClusterByPath(this.services.store, this.file);
       secrets ??= owner && (await configuredDecryption(this.services, owner));
       const { error, ...file } = await this.services.client.call(

@@ -1,6 +1,5 @@
 import { basename } from 'node:path';
 import * as vscode from 'vscode';
-import { findBackupByPath } from '../store/findByPath';
 import { pageHtml, pageOptions } from '../panels/webviewPage';
 import type { Services } from '../services';
 import type { BackupDocument } from './backupDocument';
@@ -41,7 +40,6 @@ function createEditorProvider(
       return document;
     },
     async resolveCustomEditor(document, panel) {
-      if (await redirectPlainText(services, document.uri, panel)) return;
       const { webview } = panel;
       webview.options = pageOptions(extensionUri);
       const { connectPanel } = await import('./backupPanel');
@@ -50,21 +48,4 @@ function createEditorProvider(
       webview.html = pageHtml(webview, extensionUri, 'backup', `Backup ${basename(document.file)}`);
     },
   };
-}
-
-/**
- * Sends unrelated text files to the text editor. A vault's backup that contains text is damaged, so it stays in the
- * backup editor.
- */
-async function redirectPlainText(
-  { store, ui }: Services,
-  uri: vscode.Uri,
-  panel: vscode.WebviewPanel,
-): Promise<boolean> {
-  if (!uri.path.endsWith('.snap') || findBackupByPath(store, uri.fsPath) !== undefined)
-    return false;
-  const { isPlainText, openAsText } = await import('./plainText');
-  if (!(await isPlainText(uri))) return false;
-  void openAsText(uri, panel, ui);
-  return true;
 }

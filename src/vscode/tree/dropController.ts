@@ -1,5 +1,6 @@
 import * as vscode from 'vscode';
 import { runCommand } from '../commands/runCommand';
+import { pathOnDisk } from '../editors/pathOnDisk';
 import type { Services } from '../services';
 import type { ClusterTreeNode } from './nodes';
 
@@ -17,9 +18,12 @@ export function createDropController(
       const [uri] = lines.filter((line) => line !== '' && !line.startsWith('#'));
       const entry = target?.entry;
       if (uri === undefined || entry === undefined) return;
-      const { fsPath } = vscode.Uri.parse(uri);
       await runCommand(services(), 'drop', async () =>
-        (await import('../commands/importFile')).handleDroppedFile(services(), entry, fsPath),
+        (await import('../commands/importFile')).handleDroppedFile(
+          services(),
+          entry,
+          pathOnDisk(vscode.Uri.parse(uri)),
+        ),
       );
     },
   };

@@ -47,7 +47,7 @@ describe('An untrusted workspace', () => {
   });
 
   it('still opens a snapshot file', async () => {
-    const path = join(workspaceFolder(), 'any.snap');
+    const path = join(workspaceFolder(), 'prod-20260301T021000Z-7k3q9z.snap');
     await writeFile(path, fixture('consul-1.8-minimal.snap'));
     await vscode.commands.executeCommand('vscode.open', vscode.Uri.file(path));
     await until('the editor is open', () =>

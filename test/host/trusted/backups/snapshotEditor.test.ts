@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
 import type { FileRequest, RowsQuery } from '../../../../src/app/messages/fileMessages';
+import { commands } from '../../../../src/ids';
 import { BackupDocument } from '../../../../src/vscode/editors/backupDocument';
 import { connectPanel } from '../../../../src/vscode/editors/backupPanel';
 import { pageHtml, pageOptions } from '../../../../src/vscode/panels/webviewPage';
@@ -15,6 +16,7 @@ import { encryptBytes, passphrase } from '../../../unit/openpgp/fixtures';
 import { applicableEntries } from '../../../../src/core/sheet';
 
 const SNAPSHOT = 'consul-1.10-mixed.snap';
+const OWN_NAME = 'prod-20260301T021000Z-7k3q9z.snap';
 const TOP: RowsQuery = {
   folder: 'kv/app/',
   text: '',
@@ -59,11 +61,40 @@ describe('The editor of backups', () => {
   const idOf = (document: BackupDocument) =>
     applicableEntries(shown(document).sheet.facts).find(([name]) => name === 'Snapshot')?.[1];
 
-  it('opens snapshot files by itself', async () => {
-    await vscode.commands.executeCommand('vscode.open', await file(fixture(SNAPSHOT)));
-    const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
-    assert.ok(input instanceof vscode.TabInputCustom, 'another editor opened it');
-    assert.equal(input.viewType, 'clusterBackup.snapshot');
+  it('opens files with the name of a backup by itself', async () => {
+    for (const name of [OWN_NAME, 'a-20260301T021000Z-nightly-7k3q9z.safety.snap', 'b.snap.gpg']) {
+      const uri = await file(fixture(SNAPSHOT), name);
+      await vscode.commands.executeCommand('vscode.open', uri);
+      const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
+      assert.ok(input instanceof vscode.TabInputCustom, `another editor opened ${name}`);
+      assert.equal(input.viewType, 'clusterBackup.snapshot');
+    }
+  });
+
+  it('leaves other versions of a backup to VS Code, and never reads the working file instead', async () => {
+    const working = await file(fixture(SNAPSHOT), OWN_NAME);
+    const older = working.with({ scheme: 'mock-git' });
+    const provider = vscode.workspace.registerTextDocumentContentProvider(older.scheme, {
+      provideTextDocumentContent: () => 'an older version',
+    });
+    try {
+      await vscode.commands.executeCommand('vscode.open', older);
+      const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
+      assert.ok(input instanceof vscode.TabInputText, 'another editor opened it');
+    } finally {
+      provider.dispose();
+    }
+    // A user's own editor association can still send it here.
+    const document = open(older);
+    await document.read();
+    const { state } = document.stateMessage;
+    assert.ok(state.kind === 'failed');
+    assert.match(state.error.message, /not a file on disk/);
+    await assert.rejects(document.loadRows(TOP));
+    const ui = scriptedUi({});
+    services.ui = ui;
+    await vscode.commands.executeCommand(commands.verifyFile, older);
+    assert.match(ui.told.join(), /not a file on disk/);
   });
 
   it('leaves the snapshots of test runners to the text editor', async () => {
