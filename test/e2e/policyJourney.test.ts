@@ -13,6 +13,9 @@ const VIEW = 'Clusters';
 const CONFIG = 'cluster-backup.jsonc';
 const SCHEDULED = /schedule 2s/;
 
+/** The line before the new policy, which a formatter would split. */
+const NEIGHBOUR = '"vault": "./vault", "encryption": "none"';
+
 /** Contains a user's comments, which edits must preserve. */
 const configurationText = (address: string) => `{
   // Kept by the platform team: ask before you change it.
@@ -22,7 +25,7 @@ const configurationText = (address: string) => `{
       "system": "consul", // the old servers
       "address": ${JSON.stringify(address)},
       /* Only in the test room. */
-      "encryption": "none"
+      ${NEIGHBOUR}
     }
   }
 }
@@ -71,7 +74,14 @@ describe('A person with a policy', function () {
     const nothing = page().getByText('No automatic backups yet.');
     await workbench.contextMenu(VIEW, /^prod/, 'Edit Policy…', nothing);
     await page().getByText('none will be made').waitFor();
-    await page().getByRole('button', { name: 'Days, weeks and months' }).focus();
+    assert.equal(await page().getByRole('textbox').count(), 0, 'no fields before the forecast');
+    await page().getByRole('combobox', { name: 'Back up' }).focus();
+    await key('ArrowDown');
+    await key('ArrowDown');
+    await page().getByText('Every day, the newest 7 kept').first().waitFor();
+    await workbench.screenshotsInThemes('policy-question');
+    await key('Tab');
+    await key('Tab');
     await key('Enter');
     await page().getByRole('group', { name: 'Schedule 3' }).waitFor();
     await page().getByRole('group', { name: 'Schedule 1' }).getByLabel('One every').focus();
@@ -82,6 +92,9 @@ describe('A person with a policy', function () {
     await key('Shift+End');
     await workbench.page.keyboard.type('10');
     await page().getByText('Every day, the newest 10 kept').first().waitFor();
+    await page().getByText('More settings').click();
+    await page().getByLabel('Time zone').waitFor();
+    await workbench.screenshotsInThemes('policy-expanded');
     // The draft survives closing the editor by mistake.
     await workbench.runCommand('View: Close Editor');
     const again = page().getByRole('heading', { name: 'Not saved yet' });
@@ -101,11 +114,20 @@ describe('A person with a policy', function () {
     await page().getByRole('button', { name: /^Save/ }).click();
     await page().getByRole('heading', { name: 'Saved', exact: true }).waitFor();
     const after = await configuration();
-    for (const remark of ['// Kept by the platform team', '// the old servers', '/* Only in']) {
+    for (const remark of [
+      '// Kept by the platform team',
+      '// the old servers',
+      '/* Only in',
+      NEIGHBOUR,
+    ]) {
       assert.ok(after.includes(remark), after);
     }
     assert.match(after, /"interval": "1d",\s*"count": 10/);
     await statusIs('Schedules aren’t running', 'warning');
+    // The change is undone in the file.
+    await writeFile(join(workbench.workspace, CONFIG), before);
+    await page().getByText('No automatic backups yet.').waitFor();
+    assert.equal(await page().getByRole('heading', { name: 'Saved', exact: true }).count(), 0);
   });
 
   it('sees what the agent does, which runs beside the window', async () => {

@@ -27,14 +27,15 @@ function BackupPage() {
   const { done = 0, total } = state.kind === 'reading' ? (state.progress ?? {}) : {};
   return (
     <>
-      <SheetView sheet={pageSheet(page)} onAction={onAction} />
+      <SheetView sheet={pageSheet(page)} onAction={onAction}>
+        {state.kind === 'shown' && state.shown.browsable && (
+          <Contents key={state.shown.size} size={state.shown.size} jump={focusRequest} />
+        )}
+      </SheetView>
       {state.kind === 'reading' && (
         <progress aria-label={`Reading ${name}`} {...(total ? { value: done / total } : {})} />
       )}
       {state.kind === 'shown' && <SavedScroll restores={!focusRequest} />}
-      {state.kind === 'shown' && state.shown.browsable && (
-        <Contents key={state.shown.size} size={state.shown.size} jump={focusRequest} />
-      )}
     </>
   );
 }

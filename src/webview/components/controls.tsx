@@ -2,6 +2,7 @@ import type { ComponentChildren, InputHTMLAttributes } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import type { Action } from '../../core/sheet';
 import { ageText, countText } from '../../text/figures';
+import { useSavedState } from './page';
 
 /** Hidden from screen readers: the words next to an icon say the same. */
 export function Icon({ name, class: more = '' }: { name: string; class?: string }) {
@@ -163,6 +164,28 @@ export function Region(props: {
       </div>
       {props.children}
     </section>
+  );
+}
+
+/** A part of a page that opens on request, and stays open while the page exists. */
+export function Expander(props: {
+  id: string;
+  title: string;
+  startsOpen?: boolean;
+  /** Opens it, for example to show an invalid field. */
+  mustShow?: boolean;
+  children: ComponentChildren;
+}) {
+  const { id, title, startsOpen = false, mustShow = false } = props;
+  const [isOpen, setOpen] = useSavedState(`open:${id}`, startsOpen);
+  useEffect(() => {
+    if (mustShow) setOpen(true);
+  }, [mustShow]);
+  return (
+    <details class="expander" open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>{title}</summary>
+      {props.children}
+    </details>
   );
 }
 

@@ -200,23 +200,50 @@ export function withNextSchedule(rows: readonly ScheduleRow[]): ScheduleRow[] {
   return [...rows, common.find(isNew) ?? scheduleRow('d', 1)];
 }
 
+/** The answers to "how often", by the unit of the shortest schedule. */
+export const FREQUENCIES = { h: 'every hour', d: 'every day', w: 'every week' };
+export const DURATIONS = { week: 'a week', month: 'a month', year: 'a year' };
+
+function preset(
+  often: keyof typeof FREQUENCIES,
+  long: keyof typeof DURATIONS,
+  counts: Record<string, number>,
+) {
+  const rows = Object.entries(counts).map(([unit, count]) => scheduleRow(unit, count));
+  return { often, long, rows };
+}
+
+/** The schedules for each answer. The older the backups are, the fewer are kept. */
 export const PRESETS = [
-  {
-    title: 'Hourly and daily',
-    hint: 'Hourly backups are kept for a day, and daily backups for a week.',
-    rows: [scheduleRow('h', 24), scheduleRow('d', 7)],
-  },
-  {
-    title: 'Days, weeks and months',
-    hint: 'A backup every day. Seven daily, four weekly and twelve monthly backups are kept.',
-    rows: [scheduleRow('d', 7), scheduleRow('w', 4), scheduleRow('M', 12)],
-  },
-  {
-    title: 'Daily for a month',
-    hint: 'A backup every day. The newest thirty are kept.',
-    rows: [scheduleRow('d', 30)],
-  },
+  preset('h', 'week', { h: 24, d: 7 }),
+  preset('h', 'month', { h: 24, d: 30 }),
+  preset('h', 'year', { h: 24, d: 7, w: 4, M: 12 }),
+  preset('d', 'week', { d: 7 }),
+  preset('d', 'month', { d: 30 }),
+  preset('d', 'year', { d: 7, w: 4, M: 12 }),
+  // Two, so that there is always a backup that is a week old.
+  preset('w', 'week', { w: 2 }),
+  preset('w', 'month', { w: 5 }),
+  preset('w', 'year', { w: 4, M: 12 }),
 ];
+
+/** Finds the preset that has exactly these schedules, in any order. */
+export function presetOf(rows: readonly ScheduleRow[]) {
+  const text = (some: readonly ScheduleRow[]) =>
+    some
+      .map(({ every, unit, kept }) => `${every}${unit} ${kept}`)
+      .sort()
+      .join();
+  return PRESETS.find((one) => text(one.rows) === text(rows));
+}
+
+/** The schedules that apply: the draft's, or else the file's. */
+export function effectiveRows(
+  { rows }: PolicyDraft,
+  { inherited, storage }: PolicySubject,
+): ScheduleRow[] {
+  return rows ?? toDraft({ own: inherited, storage }).rows ?? [];
+}
 
 /** A preset also turns on verification, unless that is already set. */
 export function withPreset(

@@ -2,12 +2,14 @@ import type { ComponentChild } from 'preact';
 import type { ShownPolicy } from '../../app/messages/policyMessages';
 import { UNIT_NAMES } from '../../core/retention/interval';
 import { retentionPolicyText } from '../../sheets/retention';
-import { Button, IconButton, Select, TextField } from '../components/controls';
-import { announceToScreenReader } from '../components/page';
+import { Button, Expander, IconButton, Select, TextField } from '../components/controls';
 import {
+  DURATIONS,
+  FREQUENCIES,
   POLICY_FIELDS,
   PRESETS,
-  toDraft,
+  effectiveRows,
+  presetOf,
   valueSourceText,
   withPreset,
   withNextSchedule,
@@ -53,52 +55,132 @@ const GROUPS: readonly [title: string, lines: PolicyField[], hint?: string][] = 
 ];
 
 export function PolicyFields(props: Props) {
-  const { shown, subject, draft, locked, onChange, effectAt } = props;
-  const isVault = subject.storage === 'vault';
-  const lead = leadText(subject, draft);
-  const preset = ({ title, hint, rows }: (typeof PRESETS)[number]) => {
-    const fill = () => {
-      onChange(withPreset(draft, rows, subject), 'presets');
-      announceToScreenReader(`The fields are filled: ${hint}`);
-    };
-    return <Button title={title} hint={hint} disabled={!!shown.busy} onClick={fill} />;
-  };
+  const { shown, subject, draft, problems, locked, effectAt } = props;
+  const schedules = (
+    <fieldset>
+      <legend>Schedules</legend>
+      <ScheduleFields {...props} />
+      {effectAt('schedules')}
+    </fieldset>
+  );
+  const groups = GROUPS.map(([title, lines, hint]) => (
+    <fieldset>
+      <legend>{title}</legend>
+      {hint && <p class="muted">{hint}</p>}
+      {lines.map((line) => [<PolicyFieldInput {...props} line={line} />, effectAt(line)])}
+    </fieldset>
+  ));
+  const lockedText = (
+    <p id="locked" hidden>
+      {locked}
+    </p>
+  );
+  if (subject.storage === 'platform') {
+    const lead = leadText(subject);
+    return (
+      <>
+        {lead && <p class="lead">{lead}</p>}
+        {lockedText}
+        {schedules}
+        {groups[0]}
+      </>
+    );
+  }
+  const rows = effectiveRows(draft, subject);
+  const invalid = Object.keys(problems);
+  const setCount = Object.values(draft.lines).filter(Boolean).length;
   return (
     <>
-      {lead && <p class="lead">{lead}</p>}
-      <p id="locked" hidden>
-        {locked}
-      </p>
-      {isVault && !shown.platform?.settings && (
-        <div class="actions" role="group" aria-label="Presets">
-          {PRESETS.map(preset)}
-        </div>
+      {lockedText}
+      {shown.platform?.settings ? (
+        schedules
+      ) : (
+        <>
+          <MainQuestion {...props} />
+          <Expander
+            id="schedules"
+            title="Edit schedules"
+            startsOpen={rows.length > 0 && !presetOf(rows)}
+            mustShow={invalid.some((field) => field.startsWith('schedules'))}
+          >
+            {schedules}
+          </Expander>
+        </>
       )}
-      {effectAt('presets')}
-      <fieldset>
-        <legend>Schedules</legend>
-        <ScheduleFields {...props} />
-        {effectAt('schedules')}
-      </fieldset>
-      {(isVault ? GROUPS : GROUPS.slice(0, 1)).map(([title, lines, hint]) => (
-        <fieldset>
-          <legend>{title}</legend>
-          {hint && <p class="muted">{hint}</p>}
-          {lines.map((line) => [<PolicyFieldInput {...props} line={line} />, effectAt(line)])}
-        </fieldset>
-      ))}
+      <Expander
+        id="settings"
+        title={setCount > 0 ? `More settings (${setCount} set)` : 'More settings'}
+        mustShow={invalid.some((field) => field in POLICY_FIELDS)}
+      >
+        {groups}
+      </Expander>
     </>
   );
 }
 
-function leadText(
-  { isDefault, policy, inherited }: PolicySubject,
-  { rows }: PolicyDraft,
-): string | undefined {
+function leadText({ isDefault, policy }: PolicySubject): string | undefined {
   if (isDefault) return 'Default policy of the platform: unknown, because it is not reported.';
-  if (policy) return `Current policy: ${retentionPolicyText(policy)}`;
-  if (inherited ?? rows) return undefined;
-  return 'No automatic backups yet. Start with a preset, or add a schedule.';
+  return policy && `Current policy: ${retentionPolicyText(policy)}`;
+}
+
+/** Asks how often to back up and how long to keep the backups, and fills in the schedules. */
+function MainQuestion({ shown, subject, draft, onChange, effectAt }: Props) {
+  const rows = effectiveRows(draft, subject);
+  const current = presetOf(rows);
+  const answer = (
+    often: string = current?.often ?? 'd',
+    long: string = current?.long ?? 'year',
+  ) => {
+    const preset = PRESETS.find((one) => one.often === often && one.long === long);
+    // An empty list is written only if it replaces other schedules.
+    const never = { ...draft, rows: subject.inherited?.schedules && [] };
+    onChange(preset ? withPreset(draft, preset.rows, subject) : never, 'question');
+  };
+  const isCustom = rows.length > 0 && !current;
+  const optionsOf = (labels: Record<string, string>) =>
+    Object.entries(labels).map(([value, label]) => ({ value, label }));
+  return (
+    <div class="main-question">
+      <div class="actions">
+        <Select<string>
+          label="Back up"
+          value={current?.often ?? (isCustom ? 'custom' : 'never')}
+          options={optionsOf({
+            never: 'only by hand',
+            ...FREQUENCIES,
+            ...(isCustom && { custom: 'by custom schedules' }),
+          })}
+          disabled={!!shown.busy}
+          onChange={(often) => answer(often)}
+        />
+        <Select<string>
+          label="Keep backups for"
+          value={current?.long ?? ''}
+          options={optionsOf({
+            ...DURATIONS,
+            ...(!current && { '': isCustom ? 'a custom time' : '(choose)' }),
+          })}
+          disabled={!!shown.busy}
+          onChange={(long) => answer(undefined, long)}
+        />
+      </div>
+      <p class="muted" aria-live="polite">
+        {answerText(rows, draft.rows === undefined)}
+      </p>
+      {effectAt('question')}
+    </div>
+  );
+}
+
+function answerText(rows: readonly ScheduleRow[], isInherited: boolean): string {
+  if (rows.length === 0) return 'No automatic backups yet.';
+  const source = isInherited ? 'This is the default of the configuration file.' : '';
+  if (!presetOf(rows)) return source;
+  const schedules = rows.map(({ every, unit, kept }) => ({
+    interval: every + unit,
+    count: Number(kept),
+  }));
+  return `Backups that are kept: ${retentionPolicyText({ schedules }).toLowerCase()} ${source}`;
 }
 
 function PolicyFieldInput(props: Props & { line: PolicyField }) {
@@ -134,7 +216,7 @@ function ScheduleFields({ shown, subject, draft, problems, locked, onChange, eff
   const { storage, inherited } = subject;
   const defaults = inherited?.schedules;
   const usesDefaults = defaults !== undefined && draft.rows === undefined;
-  const rows = draft.rows ?? toDraft({ own: inherited, storage }).rows ?? [];
+  const rows = effectiveRows(draft, subject);
   const canEdit = locked === undefined && !usesDefaults;
   const readOnly = !canEdit || !!shown.busy;
   const button = (id: string, title: string, next: PolicyDraft['rows'], focus: string) => {

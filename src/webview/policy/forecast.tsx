@@ -13,7 +13,7 @@ import {
   forecastSummaryText,
 } from '../../sheets/retention';
 import { bytesText } from '../../text/figures';
-import { Region, Select } from '../components/controls';
+import { Expander, Region, Select } from '../components/controls';
 import { TableView } from '../components/table';
 import type { PolicySubject } from './draft';
 import { chartText, lanesOf, timeRangeOf, tickText, ticksOf } from './timeline';
@@ -151,7 +151,15 @@ function Timeline(props: Props & { span: Span; group: string }) {
           </p>
         ))}
       </div>
-      {table.rows.length > 0 && <TableView table={table} />}
+      {table.rows.length > 0 && (
+        <Expander
+          id="on-date"
+          title="Show the backups on this date"
+          startsOpen={subject.storage === 'platform'}
+        >
+          <TableView table={table} />
+        </Expander>
+      )}
       <details onToggle={(event) => setShowsMonths(event.currentTarget.open)}>
         <summary>Show as a table, month by month</summary>
         {showsMonths &&

@@ -164,13 +164,14 @@ function Form(props: {
   const locked = settings?.editable === true ? undefined : settings?.editable;
   const status = input ? statusText(Object.keys(problems).length) : 'Nothing has been changed.';
   const canReview = !!input && !!edited && !busy;
-  const title = subject.title ? `Policy of ${subject.title}` : 'Policy';
+  const question = shown.platform?.settings ? 'Policy' : 'How often, and for how long?';
+  const title = subject.title ? `Policy of ${subject.title}` : question;
   return (
     <>
       {review?.kind === subject.id ? (
         <Review {...review} title={subject.title} busy={!!busy} />
       ) : (
-        <Region id="policy" title={title} aside={['Read ', <Age time={at} />]}>
+        <Region id="policy" title={title} aside={settings && ['Read ', <Age time={at} />]}>
           <PolicyFields {...{ shown, subject, draft, problems, locked, onChange, effectAt }} />
           <div class={input ? 'draft changed' : 'draft'} hidden={locked !== undefined}>
             {input &&
@@ -235,9 +236,9 @@ function buildPreview(
   const pruned = prunedTable(shown, before, after);
   const view = (
     <>
+      {forecast}
       <SectionView {...forecastSection(shown, before, after)} />
       {pruned.rows.length > 0 && <TableView table={pruned} />}
-      {forecast}
     </>
   );
   return { view, effect: after && policyChangeText(shown, before, after) };

@@ -128,6 +128,7 @@ describe('The page of a cluster’s policy in a browser', function () {
 
   it('says what is wrong beside the field, and lets nothing wrong be reviewed', async () => {
     await show();
+    await screen.page.getByText('More settings (2 set)').click();
     const zone = screen.page.getByLabel('Time zone');
     await zone.fill('Nowhere');
     assert.match(
@@ -180,7 +181,7 @@ describe('The page of a cluster’s policy in a browser', function () {
     assert.ok(Math.abs(Number(await slider().inputValue()) - 182) <= 1);
   });
 
-  it('begins with presets where nothing happens by itself', async () => {
+  it('begins with one question, and fills in the schedules from the answer', async () => {
     const { own: _, inherited: _i, ...bare } = shownPolicy({ backups: [] });
     await show(bare);
     await screen.page.getByText('No automatic backups yet.').waitFor();
@@ -188,16 +189,39 @@ describe('The page of a cluster’s policy in a browser', function () {
       .getByText(/can’t be estimated before the first backup/)
       .first()
       .waitFor();
-    await button('Days, weeks and months').click();
+    assert.equal(await screen.page.getByRole('textbox').count(), 0);
+    const often = screen.page.getByRole('combobox', { name: 'Back up' });
+    const long = screen.page.getByRole('combobox', { name: 'Keep backups for' });
+    await often.selectOption('every day');
+    assert.equal(await long.inputValue(), 'year');
+    await screen.page.getByText('every day × 7, every week × 4, every month × 12.').waitFor();
+    await screen.page.getByText('Edit schedules').click();
     assert.equal(await screen.page.getByRole('group', { name: /^Schedule / }).count(), 3);
-    assert.equal(await screen.page.locator(':focus').innerText(), 'Days, weeks and months');
-    assert.match(await screen.page.getByRole('status').innerText(), /fields are filled/);
+    await long.selectOption('a month');
+    assert.equal(await kept(1).inputValue(), '30');
+    await kept(1).fill('31');
+    assert.equal(await often.inputValue(), 'custom');
     await screen.page.getByText('An agent or this editor must run the schedules.').waitFor();
+  });
+
+  it('turns off the file’s schedules for "only by hand"', async () => {
+    const { own: _, ...rest } = shownPolicy();
+    await show({ ...rest, inherited: { schedules: [{ interval: '1d', count: 7 }] } });
+    await screen.page.getByRole('combobox', { name: 'Back up' }).selectOption('only by hand');
+    await button('Review the Change…').click();
+    assert.deepEqual(await last(), { type: 'review', kind: 'cluster', edited: { schedules: [] } });
+  });
+
+  it('opens the settings if a restored field is not valid', async () => {
+    await show(shownPolicy({ draft: JSON.stringify({ lines: { timeZone: 'Nowhere' } }) }));
+    await screen.page.getByText('Unknown time zone.').waitFor();
   });
 
   it('gives a cluster schedules of its own, and takes the file’s again', async () => {
     const { own: _, ...rest } = shownPolicy();
     await show({ ...rest, inherited: { schedules: [{ interval: '1d', count: 7 }] } });
+    await screen.page.getByText('This is the default of the configuration file.').waitFor();
+    await screen.page.getByText('Edit schedules').click();
     assert.ok(await kept(1).evaluate((field: HTMLInputElement) => field.readOnly));
     await button('Set Schedules for This Cluster').click();
     assert.equal(await focused(), 'follow');
@@ -243,6 +267,7 @@ describe('The page of a cluster’s policy in a browser', function () {
       .getByRole('heading', { name: 'The file was changed while you were editing' })
       .waitFor();
     assert.equal(await kept(1).inputValue(), '10');
+    await screen.page.getByText('More settings').click();
     await screen.page.getByText('From the file: 50').waitFor();
   });
 

@@ -87,6 +87,8 @@ describe('The page of a cluster’s policy with the keyboard alone', function ()
   });
 
   it('changes a field, and asks for the review', async () => {
+    await tabTo(screen.page.getByText('More settings'));
+    await press('Enter');
     await tabTo(screen.page.getByLabel('Made by hand: keep the newest'));
     await press('ControlOrMeta+A');
     await screen.page.keyboard.type('9');

@@ -242,6 +242,17 @@ export class Workbench extends Views {
     await this.changeSettings({ 'workbench.colorTheme': name }, () => themed.isVisible());
   }
 
+  /** Saves screenshots in the light and the dark theme, if screenshots of all steps are wanted. */
+  async screenshotsInThemes(name: string): Promise<void> {
+    if (process.env['CLUSTER_BACKUP_TEST_SCREENSHOTS'] !== 'all') return;
+    for (const theme of ['light', 'dark'] as const) {
+      await this.setTheme(theme);
+      await this.customEditorFrame().locator(`body.vscode-${theme}`).waitFor();
+      await this.screenshot(`${name}-${theme}`);
+      await this.narrowScreenshot(`${name}-${theme}-300`);
+    }
+  }
+
   /** Saves a screenshot of the open page at a width of 300 px, if there is one. */
   async narrowScreenshot(name: string): Promise<void> {
     const frame = this.page.locator('iframe.webview.ready:visible').last();
