@@ -41,7 +41,7 @@ const withNewFact: Plugin = {
 };
 
 interface Editor {
-  inspections: InspectOperations;
+  inspectOperations: InspectOperations;
   backupItem(node: object, now: Date): { description: string; tooltip: { value: string } };
 }
 
@@ -99,7 +99,7 @@ describe('A new fact about a backup, recorded once and worded once', function ()
       decryption: {},
       editorFormat: 'consul',
     } as const;
-    shown = await editor.inspections.inspect(request, coreContext());
+    shown = await editor.inspectOperations.inspect(request, coreContext());
   });
   after(() => folder.remove());
 
