@@ -41,7 +41,7 @@ export interface ProgramHooks {
   writeErr(text: string): void;
 }
 
-const COMMANDS = [
+const allCommands = () => [
   clustersCommand,
   contentsCommand,
   createCommand,
@@ -76,10 +76,20 @@ const COMMANDS = [
   completionCommand,
 ];
 
+/** Returns the commands that a command line needs. Defining all of them would be a tenth of a quick command's time. */
+function commandsFor(firstWord: string | undefined) {
+  if (firstWord === '--version') return [];
+  if (firstWord === 'list') return [listCommand];
+  if (firstWord === 'inspect') return [inspectCommand];
+  return firstWord === 'verify' ? [verifyCommand] : allCommands();
+}
+
 /**
- * Creates the `cluster-backup` program with all commands. It throws `CommanderError` instead of exiting the process.
+ * Creates the `cluster-backup` program. It throws `CommanderError` instead of exiting the process.
+ *
+ * @param argv the only command line that it has to parse; by default, it has all commands
  */
-export function createProgram(hooks: ProgramHooks): Command {
+export function createProgram(hooks: ProgramHooks, argv: readonly string[] = []): Command {
   const program = new Command('cluster-backup')
     .description('Back up clusters. Browse, verify and restore the backups.')
     .version(VERSION)
@@ -110,7 +120,7 @@ export function createProgram(hooks: ProgramHooks): Command {
       const cli = withConfigWarnings(hooks.cli(command.optsWithGlobals()));
       await action(cli, command.processedArgs as string[], command.opts<object>() as never);
     };
-  for (const add of COMMANDS) add(program, withCli);
+  for (const add of commandsFor(argv[0])) add(program, withCli);
   for (const command of program.commands) {
     const lines = EXAMPLES[command.name()]?.map((line) => `  cluster-backup ${line}`);
     if (lines !== undefined) command.addHelpText('after', `\nExamples:\n${lines.join('\n')}`);

@@ -5,6 +5,7 @@ import type { Cli } from './cli';
 import { cliErrors, exitCodeOf, EXIT } from './cliErrors';
 import { Output } from './terminal/output';
 import { createProgram } from './program';
+import type { ProgramHooks } from './program';
 import type { Services } from './services';
 import type { Terminal } from './terminal/terminal';
 
@@ -21,13 +22,14 @@ export async function runCli(
   signal: AbortSignal,
 ): Promise<number> {
   let cli: Cli | undefined;
-  const program = createProgram({
+  const hooks: ProgramHooks = {
     cli: (global) => (cli = createCli(terminal, services, global, signal)),
     writeOut: (text) => void terminal.stdout.write(text),
     writeErr: (text) => {
       if (!outputOptions(argv).json) terminal.stderr.write(text);
     },
-  });
+  };
+  const program = createProgram(hooks, argv);
   try {
     await program.parseAsync(argv, { from: 'user' });
     return cli?.outcome.exit ?? EXIT.done;
