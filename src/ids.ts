@@ -25,6 +25,7 @@ export const commands = {
   verifyFile: 'clusterBackup.file.verify',
   restoreBackup: 'clusterBackup.backup.restore',
   planRestore: 'clusterBackup.backup.planRestore',
+  restoreThis: 'clusterBackup.object.restore',
   restoreFile: 'clusterBackup.file.restore',
   importFile: 'clusterBackup.file.take',
   rehearseRestore: 'clusterBackup.backup.rehearse',
@@ -71,4 +72,6 @@ export const contextKeys = {
   state: 'clusterBackup:state',
   /** What the configured clusters support, as returned by `paletteCapabilitiesOf`. */
   can: 'clusterBackup:can',
+  /** The active tab shows an object of a backup that can be restored. */
+  canRestoreThis: 'clusterBackup:canRestoreThis',
 } as const;

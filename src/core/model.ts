@@ -103,7 +103,7 @@ export interface RestoreChoices {
   only?: ItemSelector[] | undefined;
   /** IDs of changes to skip. */
   except?: string[] | undefined;
-  /** Default: `skip`. */
+  /** Default: the first of the plan's `conflictPolicies`, or `skip`. */
   conflict?: ConflictPolicy | undefined;
   /** Overrides `conflict` for single changes, by ID. */
   conflicts?: Readonly<Record<string, ConflictPolicy>> | undefined;

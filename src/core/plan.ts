@@ -2,6 +2,8 @@ import type {
   DifferenceCounts,
   Backup,
   BackupScope,
+  ConflictPolicy,
+  Differences,
   HostedBackup,
   Inventory,
   ItemSelector,
@@ -112,6 +114,8 @@ export interface PlannedChange {
 /** Results of an adapter's expensive reads, by its own keys, each with its time in milliseconds since 1970. */
 export type CachedReads = Readonly<Record<string, { found: string; at: number }>>;
 
+export type DifferingPaths = Record<keyof Differences, string[]>;
+
 /** The fields of every restore plan. Plain data: it is sent between processes and printed by `--json`. */
 interface PlannedRestore {
   cluster: string;
@@ -145,10 +149,14 @@ export interface RestorePlan extends PlannedRestore {
    * ones. Absent if they could not be compared.
    */
   differences?: DifferenceCounts;
+  /** The first paths of these differences. */
+  differingPaths?: DifferingPaths;
   /** The ISO time of the newest backup, if `differences` uses it instead of the live cluster. */
   comparedWith?: string;
   /** Set for a restore of single objects. `comparison` is then empty. */
   changes?: PlannedChange[];
+  /** The policies that these changes support, the default first. If absent: all, and the default is `skip`. */
+  conflictPolicies?: ConflictPolicy[];
   /** What was chosen when the changes were planned. */
   choices?: RestoreChoices;
   /** Cached reads of the cluster, for planning again soon with other choices. */
@@ -168,6 +176,7 @@ export interface HostedRestorePlan extends PlannedRestore {
   choices: Pick<RestoreChoices, 'accept' | 'answers'>;
   /** A hosted backup is restored as a whole, and needs no other secrets. */
   changes?: undefined;
+  conflictPolicies?: undefined;
   asksForSecret?: undefined;
 }
 

@@ -22,9 +22,12 @@ import { planNotice, planNotices } from './planLines';
 
 const notice = (tone: Tone, title: string, text?: string): Notice => ({ tone, title, text });
 
+/** A terminal can't collapse a long list. */
+const MAX_PRINTED_PATHS = 20;
+
 /** Builds the sheet of a restore plan. */
 export function restoreSheet(plan: AnyPlan): Sheet {
-  const replaced = replacedContentsSheet(plan);
+  const replaced = replacedContentsSheet(plan, { maxPaths: MAX_PRINTED_PATHS });
   return {
     title: `Restore plan: ${plan.cluster}`,
     verdict: restoreVerdict(plan),
@@ -73,9 +76,11 @@ export function restoreNotices(
 ): Notice[] {
   return planNotices(plan.items, (line) => {
     const answers = { ...choices.answers };
-    // On a platform, the proposed answer applies until another one is given.
-    for (const { answer, value, action } of line.questions ?? []) {
-      if (isHostedPlan(plan) && value && !action) answers[answer] ??= value;
+    // A proposed answer applies until another one is given, unless a button or a blocker waits for it.
+    for (const { answer, value, action, options } of line.questions ?? []) {
+      const isDefault =
+        isHostedPlan(plan) || (options !== undefined && line.severity !== 'blocker');
+      if (isDefault && value && !action) answers[answer] ??= value;
     }
     return {
       ...planNotice(line, { ...choices, answers }),
@@ -232,7 +237,7 @@ function countsTable(
 /** Compares the cluster's contents with the backup's, largest change first. */
 export function replacedContentsSheet(
   plan: AnyPlan,
-  isDone = false,
+  { isDone = false, ...pathOptions }: PathOptions & { isDone?: boolean } = {},
 ): Pick<Sheet, 'sections' | 'tables'> {
   if (isHostedPlan(plan) || plan.changes) return {};
   const growth = ({ now = 0, after }: RestoreComparison) => after - now;
@@ -252,27 +257,62 @@ export function replacedContentsSheet(
   const text = `Everything in "${plan.cluster}" ${tense} replaced with the backup, even where the numbers are the same. Anything written since the backup was made ${tense} lost.${uncounted}`;
   return {
     sections: [
-      { id: 'comparison', title: `What ${tense} replaced`, text, facts: differenceFacts(plan) },
+      {
+        id: 'comparison',
+        title: `What ${tense} replaced`,
+        text,
+        facts: comparisonFacts(plan),
+        notices: differenceNotices(plan, pathOptions),
+      },
     ],
     tables: [rows.length > 0 && countsTable('Contents', ['What', before, 'After', 'Change'], rows)],
   };
 }
 
-/** `[['Created', '1 key, 2 policies'], ['Changed', '1 key']]`. */
-function differenceFacts({ differences, comparedWith }: RestorePlan): Fact[] | undefined {
-  if (differences === undefined) return undefined;
-  const [created, deleted, changed] = (['added', 'removed', 'changed'] as const).map((change) =>
-    Object.entries(differences)
-      .flatMap(([kind, { [change]: count }]) => (count ? counted(count, kind, pluralOf(kind)) : []))
-      .join(', '),
-  );
+const EFFECTS = [
+  { change: 'removed', word: 'Deleted', tone: 'warning', icon: 'diff-removed' },
+  { change: 'changed', word: 'Changed', tone: 'info', icon: 'diff-modified' },
+  { change: 'added', word: 'Created', tone: 'info', icon: 'diff-added' },
+] as const;
+
+/** Returns what a restore deletes, changes and creates, each with a text such as `1 key, 2 policies`. */
+function effectsOf({ differences = {} }: RestorePlan) {
+  return EFFECTS.flatMap((effect) => {
+    const counts = Object.entries(differences).flatMap(([kind, { [effect.change]: count }]) =>
+      count ? counted(count, kind, pluralOf(kind)) : [],
+    );
+    const total = Object.values(differences).reduce((sum, one) => sum + one[effect.change], 0);
+    return total === 0 ? [] : { ...effect, total, text: counts.join(', ') };
+  });
+}
+
+interface PathOptions {
+  maxPaths?: number;
+  /** Escapes a path for its target. */
+  pathText?: (path: string) => string;
+}
+
+/** Names the objects that a restore deletes, changes and creates. */
+function differenceNotices(
+  plan: RestorePlan,
+  { maxPaths, pathText = String }: PathOptions,
+): Notice[] {
+  return effectsOf(plan).map(({ change, word, tone, icon, total, text }) => {
+    const lines = (plan.differingPaths?.[change] ?? []).slice(0, maxPaths).map(pathText);
+    if (lines.length < total) {
+      lines.push(`and ${countText(total - lines.length)} more; "cluster-backup diff" lists all`);
+    }
+    return { tone, icon, title: `${word}: ${text}`, groups: [{ lines }] };
+  });
+}
+
+function comparisonFacts(plan: RestorePlan): Fact[] {
+  const { differences, comparedWith } = plan;
   const same = `nothing: ${comparedWith ? 'that backup' : 'the cluster'} already matches`;
   const newest = comparedWith && `the newest backup, made ${ageText(comparedWith)}`;
   return [
     ['Compared with', newest, { detail: "the contents of the cluster can't be read" }],
-    ['Created', created],
-    ['Deleted', deleted],
-    ['Changed', created || deleted || changed ? changed : same],
+    ['Changed', differences !== undefined && effectsOf(plan).length === 0 && same],
   ];
 }
 
@@ -312,7 +352,8 @@ export function restoreConfirmation(plan: AnyPlan) {
 function changedFacts(plan: RestorePlan): Fact[] {
   const fact = ({ name, now, after }: RestoreComparison) =>
     [name, now !== after && `${now ?? 'unknown'} now, ${after} afterwards`] as const;
-  return differenceFacts(plan) ?? plan.comparison.map(fact);
+  if (plan.differences === undefined) return plan.comparison.map(fact);
+  return [...comparisonFacts(plan), ...effectsOf(plan).map(({ word, text }): Fact => [word, text])];
 }
 
 function answerFacts(plan: AnyPlan): Fact[] {

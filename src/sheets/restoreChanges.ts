@@ -1,5 +1,5 @@
 import type { ChangeResult, RestoreChoices } from '../core/model';
-import type { PlannedChange } from '../core/plan';
+import type { AnyPlan, PlannedChange } from '../core/plan';
 import { isActiveChange } from '../core/restoreChoices';
 import { applicableEntries } from '../core/sheet';
 import type { Notice, Question, Section } from '../core/sheet';
@@ -150,6 +150,16 @@ export const CONFLICT_POLICY_OPTIONS = [
   { value: 'replace', label: 'Replace', detail: 'overwrite it with the version from the backup' },
   { value: 'rename', label: 'Rename', detail: 'restore it under a new name' },
 ] as const;
+
+/** Returns the policies that a plan supports, and the one that applies to objects without a policy of their own. */
+export function conflictPolicyChoice({ conflictPolicies }: AnyPlan, choices: RestoreChoices) {
+  return {
+    options: CONFLICT_POLICY_OPTIONS.filter(
+      ({ value }) => conflictPolicies?.includes(value) ?? true,
+    ),
+    value: choices.conflict ?? conflictPolicies?.[0] ?? 'skip',
+  };
+}
 
 /** Whether the user can choose what happens to the existing object. */
 export function canChooseConflictPolicy(change: PlannedChange, choices: RestoreChoices): boolean {

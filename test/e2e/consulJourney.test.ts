@@ -6,12 +6,14 @@ import type { RunningConsul } from '../programs/consul/server';
 import { type Workbench, openWorkbench } from '../support/editor/workbench';
 
 const VIEW = 'Clusters';
+const CHANGED_KEY = 'app/config/item-0';
 
 /** The shortest path through the whole product. `npm test` runs it. */
 describe('A person with a Consul cluster', function () {
   this.timeout(240_000);
   let consul: RunningConsul;
   let workbench: Workbench;
+  const restoreThis = () => workbench.page.getByRole('button', { name: 'Restore This…' });
 
   before(async () => {
     consul = await startConsul();
@@ -19,7 +21,9 @@ describe('A person with a Consul cluster', function () {
       const key = `app/${i % 3 === 0 ? 'config' : 'feature'}/item-${i}`;
       await consul.request('PUT', `/v1/kv/${key}`, { body: 'v'.repeat(200 + i * 20) });
     }
-    const clusters = { prod: { system: 'consul', address: consul.address, encryption: 'none' } };
+    const prod = { system: 'consul', address: consul.address, encryption: 'none' };
+    // The backup's own cluster is not the first one.
+    const clusters = { alpha: prod, prod };
     workbench = await openWorkbench({
       files: { 'cluster-backup.jsonc': JSON.stringify({ clusters }) },
     });
@@ -79,8 +83,81 @@ describe('A person with a Consul cluster', function () {
     await workbench.page.locator('.monaco-diff-editor').waitFor();
   });
 
-  it('restores from the palette, with the plan first and a safety backup', async () => {
+  it('compares the backup with the cluster, and restores one key from the differences', async () => {
+    await consul.request('PUT', `/v1/kv/${CHANGED_KEY}`, { body: 'a mistake' });
     await consul.request('PUT', '/v1/kv/late', { body: 'written after the backup' });
+    await workbench.runCommand('View: Close All Editors');
+    const now = workbench.quickPickItem('prod now');
+    await workbench.contextMenu(VIEW, 'before-upgrade', 'Compare Backups…', now);
+    await workbench.page.keyboard.press('Enter');
+    await workbench.page.getByRole('tab', { name: /before-upgrade ↔ prod now/ }).waitFor();
+    await restoreThis().click();
+    await workbench.quickPickItem(CHANGED_KEY).waitFor();
+    await workbench.screenshot('consul-restore-from-list');
+    await workbench.pick(CHANGED_KEY);
+    const frame = workbench.customEditorFrame();
+    await frame.getByRole('row', { name: /item-0.*Update/s }).waitFor();
+    assert.equal(await restoreThis().count(), 0);
+    await frame.getByRole('button', { name: 'Close' }).click();
+  });
+
+  it('restores a key from its diff, with the option that the plan shows', async () => {
+    await (await workbench.row(VIEW, 'before-upgrade')).click();
+    const frame = workbench.customEditorFrame();
+    const chooseAction = async (action: string) => {
+      await frame.getByRole('searchbox', { name: 'Find in the contents' }).fill(CHANGED_KEY);
+      await frame.getByRole('row', { name: /^kv\/app\/config\/item-0/ }).hover();
+      await frame.getByRole('button', { name: `More for kv/${CHANGED_KEY}` }).click();
+      await workbench.pick(action);
+    };
+    await chooseAction('Restore Only This…');
+    const policy = frame.getByLabel('If an object already exists');
+    assert.equal(await policy.inputValue(), 'replace');
+    await policy.selectOption('skip');
+    await frame.getByRole('row', { name: /item-0.*Conflict/s }).waitFor();
+    await frame.getByRole('button', { name: 'Close' }).click();
+    await chooseAction('Compare with Current Cluster');
+    await workbench.page.getByRole('tab', { name: /item-0: .* ↔ prod now/ }).waitFor();
+    await restoreThis().waitFor();
+    await workbench.screenshot('consul-restore-from-diff');
+    await restoreThis().click();
+    await frame.getByRole('row', { name: /item-0.*Update/s }).waitFor();
+    await frame.getByRole('button', { name: 'Restore…' }).click();
+    await workbench.answerDialog('Restore prod');
+    await frame.getByRole('heading', { name: 'Restored', exact: true }).waitFor();
+    const { body } = await consul.request('GET', `/v1/kv/${CHANGED_KEY}?raw`);
+    assert.equal(String(body), 'v'.repeat(200));
+    assert.equal((await consul.request('GET', '/v1/kv/late')).status, 200);
+  });
+
+  it('plans into the backup’s own cluster from its page, and names the keys to delete', async () => {
+    await workbench.runCommand('View: Close All Editors');
+    await workbench.runCommand('Notifications: Clear All Notifications');
+    await (await workbench.row(VIEW, 'before-upgrade')).click();
+    const frame = workbench.customEditorFrame();
+    await frame.getByRole('button', { name: 'Restore…' }).first().click();
+    await frame.getByRole('heading', { name: 'Restore plan: prod' }).waitFor();
+    await frame.getByRole('heading', { name: 'Deleted: 1 key' }).waitFor();
+    await frame.getByText('kv/late').waitFor();
+    await frame.getByRole('button', { name: 'Choose Another Cluster…' }).click();
+    await workbench.pick('alpha');
+    await frame.getByRole('heading', { name: /backup of another cluster, "prod"/ }).waitFor();
+    assert.equal(await workbench.page.getByRole('tab', { name: /Restore plan/ }).count(), 1);
+  });
+
+  it('continues from a dry run to the confirmation, and declines', async () => {
+    await workbench.runCommand('View: Close All Editors');
+    const frame = workbench.customEditorFrame();
+    const dryRun = frame.getByText('Dry run: nothing was changed.').first();
+    await workbench.contextMenu(VIEW, 'before-upgrade', 'Test Restore > Show Restore Plan', dryRun);
+    await frame.getByRole('button', { name: 'Restore…' }).click();
+    assert.match(await workbench.dialogText(), /Replace everything in cluster "prod"\?/);
+    await workbench.answerDialog('Cancel');
+    await frame.getByRole('button', { name: 'Restore…' }).waitFor();
+  });
+
+  it('restores from the palette, with the plan first and a safety backup', async () => {
+    await workbench.runCommand('View: Close All Editors');
     await workbench.runCommand('Cluster Backup: Restore…');
     await workbench.pick('prod');
     await workbench.pick('before-upgrade');

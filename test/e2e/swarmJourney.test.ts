@@ -125,6 +125,8 @@ describe('A person with a Docker swarm', function () {
     await workbench.row(VIEW, /^next/);
     await (await workbench.row(VIEW, 'before-change')).click();
     await page().getByRole('button', { name: 'Restore…' }).first().click();
+    await page().getByRole('heading', { name: 'Restore plan: prod' }).waitFor();
+    await page().getByRole('button', { name: 'Choose Another Cluster…' }).click();
     await workbench.pick('next');
     await page().getByRole('heading', { name: 'Restore plan: next' }).waitFor();
     await page().getByRole('heading', { name: 'This restore is not possible' }).waitFor();

@@ -27,8 +27,10 @@ export interface ShownPlan extends PlanInputs {
   covers?: string | undefined;
   /** As `Capabilities.answers`. */
   answers?: Readonly<Record<string, string>> | undefined;
-  /** The plan is only shown and can't be started. */
+  /** The user asked only for the plan. The page says so, and still offers the restore. */
   dryRun: boolean;
+  /** The backup could be restored into another cluster. */
+  hasOtherTargets?: boolean;
   /** A new number means an entirely new plan: the page discards its state. */
   series: number;
   /** Incremented with each choice, by both the page and the editor. */
@@ -55,4 +57,6 @@ export type PlanRequest =
   | { type: 'replan' }
   /** Another restore of the same backup: `PlanLine.afterwards`. */
   | { type: 'afterwards'; only: ItemSelector[] }
+  /** The editor asks for another cluster, and shows the plan for that one instead. */
+  | { type: 'otherTarget' }
   | { type: 'close' };

@@ -1,4 +1,5 @@
 import { countDifferences } from '../../core/contents/compare';
+import type { Difference } from '../../core/contents/compare';
 import { readLiveContents } from '../../core/contents/liveContents';
 import { openContentsReader } from '../../core/contents/openReader';
 import {
@@ -12,7 +13,7 @@ import { planRestore } from '../../core/operations/restore/planRestore';
 import type { PlanOptions } from '../../core/operations/restore/planRestore';
 import type { StoredSource } from '../../core/operations/storedSource';
 import { isDamageCode } from '../../core/operations/verify/verifySource';
-import type { RestorePlan } from '../../core/plan';
+import type { DifferingPaths, RestorePlan } from '../../core/plan';
 import { isItemised } from '../../core/ports';
 import type { Contents, ReadPlainRanges, RunContext, EncryptedTempFile } from '../../core/ports';
 import { createPlainBytesReader } from '../decryptedBytes';
@@ -44,10 +45,11 @@ export async function planWithDifferences(
     isFullRestore && !canReadLive ? await findNewestOtherBackup(parts, source) : undefined;
   if (!isFullRestore || !format.reader || (!canReadLive && newest === undefined)) {
     const plan = await planRestore(source, parts, options, context);
-    const { differences, comparedWith } = known ?? {};
+    const { differences, differingPaths, comparedWith } = known ?? {};
     return {
       ...plan,
       ...(differences && { differences }),
+      ...(differingPaths && { differingPaths }),
       ...(comparedWith && { comparedWith }),
     };
   }
@@ -67,9 +69,18 @@ export async function planWithDifferences(
       context.log.info(`The cluster could not be compared: ${toErrorInfo(error).message}`);
     });
     if (live === undefined) return plan;
-    const differences = await countDifferences(live, reader.contents(), context.signal);
+    const differingPaths: DifferingPaths = { added: [], removed: [], changed: [] };
+    const addPath = ({ change, path }: Difference) => {
+      if (differingPaths[change].length < MAX_PATHS) differingPaths[change].push(path);
+    };
+    const differences = await countDifferences(live, reader.contents(), context.signal, addPath);
     const { created } = newest?.backup?.manifest ?? {};
-    return { ...plan, differences, ...(created !== undefined && { comparedWith: created }) };
+    return {
+      ...plan,
+      differences,
+      differingPaths,
+      ...(created !== undefined && { comparedWith: created }),
+    };
   } catch (error) {
     if (!isClusterBackupError(error) || error.code !== 'contents.noScratch') throw error;
     return await planRestore(source, parts, options, context);
@@ -77,6 +88,9 @@ export async function planWithDifferences(
     close();
   }
 }
+
+/** A plan names up to this many added, removed and changed objects each. */
+const MAX_PATHS = 200;
 
 /** Comparing a larger backup would keep the user waiting. */
 const MAX_COMPARED_BYTES = 1e9;

@@ -35,7 +35,7 @@ export function withChoiceOptions(command: Command): Command {
     .addOption(
       new Option(
         '--conflict <policy>',
-        'what to do if an object exists and differs (default: skip)',
+        'what to do if an object exists and differs (default: replace for single files and Consul objects, else skip)',
       ).choices([...CONFLICT_POLICIES]),
     )
     .option(

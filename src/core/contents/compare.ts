@@ -59,15 +59,22 @@ async function* differencesFrom(
   }
 }
 
-/** Compares two trees, and counts the differences by kind. */
+/**
+ * Compares two trees, and counts the differences by kind.
+ *
+ * @param onDifference is called for each difference, in path order
+ */
 export async function countDifferences(
   before: Contents,
   after: Contents,
   signal: AbortSignal,
+  onDifference?: (difference: Difference) => void,
 ): Promise<DifferenceCounts> {
   const counts = new Map<string, Differences>();
-  for await (const one of differencesFrom(undefined, before, after, signal))
+  for await (const one of differencesFrom(undefined, before, after, signal)) {
     addDifference(counts, one);
+    onDifference?.(one);
+  }
   return sortedByKind(counts);
 }
 

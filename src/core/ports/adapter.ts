@@ -1,6 +1,7 @@
 import type { Readable } from 'node:stream';
 import type {
   BackupScope,
+  ConflictPolicy,
   ClusterStatus,
   ContentsGroup,
   Inventory,
@@ -135,6 +136,8 @@ export interface ItemisedPlan {
   items: RestorePlanItem[];
   /** In the order in which they are carried out. */
   changes: PlannedChange[];
+  /** As `RestorePlan.conflictPolicies`. */
+  conflictPolicies?: ConflictPolicy[];
   /** The scope of a safety backup that can undo all chosen changes. */
   safety?: BackupScope;
   /** Reads that a plan with other choices can reuse. */

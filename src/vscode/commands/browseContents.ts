@@ -19,8 +19,11 @@ import {
   openReadOnlyText,
   withReadProgress,
 } from '../editors/definitionContent';
+import { registerDifferenceList } from '../editors/comparisonTabs';
+import type { ComparedDocument } from '../editors/comparisonTabs';
 import { definitionUri } from '../editors/definitionUris';
 import type { DefinitionQuery } from '../editors/definitionUris';
+import { editorErrors } from '../editorErrors';
 import { commands } from '../../ids';
 import { findBackupByPath } from '../store/findByPath';
 import { runCommand } from './runCommand';
@@ -116,12 +119,22 @@ export async function compareBackup(
   if (chosen === undefined) return;
   const { entry, backup } = chosen;
   const { id } = backup.manifest;
-  const now = { icon: 'pulse', label: `${entry.config.name} now`, other: undefined };
+  const now = {
+    icon: 'pulse',
+    label: `${entry.config.name} now`,
+    detail: 'The cluster as it is now',
+    other: undefined,
+  };
   const others = entry.backups.filter((one) => isPresent(one) && one.manifest.id !== id);
   const items = [
     ...(entry.definition.capabilities.inside?.live !== undefined ? [now] : []),
     ...others.map((other) => ({ ...backupPick(other), other })),
   ];
+  if (items.length === 0 && second?.backup === undefined) {
+    throw editorErrors.noItems({
+      message: `Cluster "${entry.config.name}" has no other backup to compare with, and its current contents can't be read.`,
+    });
+  }
   const picked =
     second?.backup === undefined
       ? await services.ui.pick(items, { placeHolder: 'Select what to compare the backup with' })
@@ -174,10 +187,12 @@ async function showDifferences(services: Services, [before, after]: [OpenContent
     return;
   }
   const texts = new Map<string, string>();
-  const loadSide = async ({ path }: Difference, of: OpenContents, exists: boolean) => {
+  const documents: ComparedDocument[] = [];
+  const loadSide = async ({ path, kind }: Difference, of: OpenContents, exists: boolean) => {
     const object = exists ? await readObject(services, of, path) : undefined;
     if (object === undefined) return undefined;
     texts.set(object.uri.toString(), object.text);
+    documents.push({ uri: object.uri, kind });
     return object.uri;
   };
   const changes: [vscode.Uri, vscode.Uri | undefined, vscode.Uri | undefined][] = [];
@@ -189,7 +204,11 @@ async function showDifferences(services: Services, [before, after]: [OpenContent
   }
   cacheComparisonTexts(texts);
   const title = `${before.name} ↔ ${after.name}: ${changesText(totalDifferences(countByKind(differences)))}`;
-  await vscode.commands.executeCommand('vscode.changes', title, changes);
+  await vscode.commands.executeCommand(
+    'vscode.changes',
+    registerDifferenceList(title, documents),
+    changes,
+  );
   if (next !== undefined) {
     void ui.info(
       `The first ${MAX_DIFFERENCES} differences are shown. "cluster-backup diff" lists all of them.`,

@@ -122,6 +122,7 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.planRestore]: clusterCommand(async (s, a) =>
     (await loadRestore()).restoreBackup(s, a, { dryRun: true }),
   ),
+  [commands.restoreThis]: async (s) => (await import('../editors/restoreThis')).restoreThis(s),
   [commands.restoreFile]: fileCommand(async (s, path) =>
     (await loadRestore()).restoreFile(s, path),
   ),

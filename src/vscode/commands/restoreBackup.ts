@@ -5,6 +5,7 @@ import type { RestoreChoices } from '../../core/model';
 import { isHostedPlan } from '../../core/plan';
 import type { AnyPlan } from '../../core/plan';
 import type { DecryptionSecrets } from '../../core/ports';
+import { defined } from '../../core/util/defined';
 import { commands } from '../../ids';
 import { restoreChecksText, restoreConfirmation, restoredNotice } from '../../sheets/restore';
 import { restoresFromVault } from '../../sheets/vault';
@@ -12,7 +13,7 @@ import { spanText } from '../../text/figures';
 import { configuredDecryption, withDecryption } from '../secrets/decryption';
 import { findBackupByPath } from '../store/findByPath';
 import type { ConfirmedPlan, PlanSession } from '../panels/planSession';
-import { showRestorePlan } from '../panels/restorePlanPanel';
+import { closeUnusedPlan, showRestorePlan } from '../panels/restorePlanPanel';
 import { dialogText } from '../ui/renderSheet';
 import { runCommand, showCommandError } from './runCommand';
 import { runOperation } from './runOperation';
@@ -25,6 +26,8 @@ import { askSecretValue } from './askQuestion';
 import { backupPick, chooseCluster, chooseHosted } from './choose';
 import type { BackupArgument } from './choose';
 
+const SELECT_TARGET = 'Select a cluster to restore into';
+
 interface ChosenSource {
   ref: SourceRef;
   /** The file's path, or the backup's name on the platform. */
@@ -33,16 +36,15 @@ interface ChosenSource {
 }
 
 interface RestoreOptions {
-  /** Stops after showing the plan. */
+  /** Returns as soon as the plan is shown. */
   dryRun: boolean;
   /** The initial choices, such as one stack. */
   choices?: RestoreChoices;
+  /** The plan for another cluster, which this plan replaces. */
+  replaces?: PlanSession;
 }
 
-/**
- * *Restore…*: chooses a backup, plans, confirms, makes a safety backup, restores and checks. `dryRun` stops after the
- * plan.
- */
+/** *Restore…*: chooses a backup, plans, confirms, makes a safety backup, restores and checks. */
 export async function restoreBackup(
   services: Services,
   argument: BackupArgument | undefined,
@@ -60,7 +62,7 @@ export async function restoreBackup(
 /**
  * Restores from any file.
  *
- * @param into the cluster; the user picks one if it is omitted
+ * @param into the cluster; by default the backup's own, and the user picks one for a file that belongs to none
  */
 export async function restoreFile(
   services: Services,
@@ -69,13 +71,12 @@ export async function restoreFile(
   into?: ClusterEntry,
 ): Promise<void> {
   const vaultBackup = findBackupByPath(services.store, path);
-  const only = services.store.entries.length === 1 ? vaultBackup?.entry : undefined;
-  const target = into ?? only;
+  const target = into ?? vaultBackup?.entry;
   const entry = await chooseCluster(
     services,
     target && { entry: target },
-    'Select a cluster to restore into',
-    ({ definition }) => restoresFromVault(definition),
+    SELECT_TARGET,
+    targetFilterFor(services, path),
   );
   if (entry === undefined) return;
   const ref: SourceRef =
@@ -87,6 +88,16 @@ export async function restoreFile(
   await restoreFrom(services, entry, { ref, name: path, configured }, { dryRun: false });
 }
 
+/** Offers the clusters of the type that the file's name indicates, or else all that can be restored from a file. */
+function targetFilterFor({ store }: Services, path: string): (entry: ClusterEntry) => boolean {
+  const takesFiles = ({ definition }: ClusterEntry) => restoresFromVault(definition);
+  const matchesName = (entry: ClusterEntry) => {
+    const ending = entry.definition.format?.ending;
+    return takesFiles(entry) && ending !== undefined && path.replace(/\.gpg$/, '').endsWith(ending);
+  };
+  return store.entries.some(matchesName) ? matchesName : takesFiles;
+}
+
 function canRestore({ definition }: ClusterEntry): boolean {
   return restoresFromVault(definition) || definition.capabilities.hosted?.restore === true;
 }
@@ -95,7 +106,7 @@ async function restoreFrom(
   services: Services,
   entry: ClusterEntry,
   source: ChosenSource,
-  { dryRun, choices }: RestoreOptions,
+  { dryRun, choices, replaces }: RestoreOptions,
 ): Promise<void> {
   const { name } = entry.config;
   const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
@@ -107,25 +118,43 @@ async function restoreFrom(
     return runOperation(services, `Plan the restore of ${name}`, 'planRestore', params);
   });
   if (plan === undefined) return;
+  const opened = { ...source, configured: target.decryption };
+  const inBackground = (run: () => Promise<void>) =>
+    void runCommand(services, commands.restoreBackup, run);
+  const isOtherTarget = ({ key, definition }: ClusterEntry) =>
+    key !== entry.key && definition.id === entry.definition.id;
+  const restoreIntoOther = async () => {
+    const other = await chooseCluster(services, undefined, SELECT_TARGET, isOtherTarget);
+    if (other === undefined) return;
+    // Answers and accepted blockers apply to one cluster, so only the selection is kept.
+    const { only, except } = page.shown.choices;
+    const selection = (only ?? except) && { choices: defined({ only, except }) };
+    await restoreFrom(services, other, opened, { dryRun, ...selection, replaces: page });
+  };
+  const hasOtherTargets = !isHostedPlan(plan) && services.store.entries.some(isOtherTarget);
+  if (replaces !== undefined) closeUnusedPlan(replaces);
   const page = showRestorePlan(services, plan, {
     dryRun,
     safetyBackup: wantsSafetyBackup,
     replan: (planOptions, signal) =>
       services.client.call('planRestore', { ...target, ...planOptions }, { signal }),
     askSecretValue: (asked, from) => askSecretValue(services, asked, from),
-    planOther: (only) => {
-      const opened = { ...source, configured: target.decryption };
-      void runCommand(services, commands.restoreBackup, () =>
+    planOther: (only) =>
+      inBackground(() =>
         restoreFrom(services, entry, opened, { dryRun: false, choices: { only } }),
-      );
-    },
+      ),
+    chooseOtherTarget: hasOtherTargets ? () => inBackground(restoreIntoOther) : undefined,
   });
-  for (;;) {
-    const confirmed = await page.waitForConfirmation();
-    if (confirmed === undefined) return;
-    // After a failed, declined or incomplete restore, the user can change the choices and run it again.
-    if ((await confirmAndRestore(services, entry, target, confirmed, page)) === 'over') return;
-  }
+  const restoreWhenConfirmed = async () => {
+    for (;;) {
+      const confirmed = await page.waitForConfirmation();
+      if (confirmed === undefined) return;
+      // After a failed, declined or incomplete restore, the user can change the choices and run it again.
+      if ((await confirmAndRestore(services, entry, target, confirmed, page)) === 'over') return;
+    }
+  };
+  if (dryRun) inBackground(restoreWhenConfirmed);
+  else await restoreWhenConfirmed();
 }
 
 /** Asks for confirmation, restores exactly the plan that was shown, and reports the result. */

@@ -17,8 +17,10 @@ export function registerDefinitionDocuments(services: Services): vscode.Disposab
   return vscode.Disposable.from(
     vscode.workspace.registerTextDocumentContentProvider(DEFINITION_SCHEME, {
       onDidChange: changed.event,
-      provideTextDocumentContent: async (uri) =>
-        (await loadProvider()).provideDefinitionText(services, uri),
+      provideTextDocumentContent: async (uri) => {
+        (await import('./comparisonTabs')).watchTabs(services);
+        return (await loadProvider()).provideDefinitionText(services, uri);
+      },
     }),
     vscode.workspace.onDidCloseTextDocument(({ uri }) => {
       if (uri.scheme === DEFINITION_SCHEME)

@@ -68,20 +68,17 @@ export class PlanSession {
     if (!this.#ended && (kind === 'failed' || kind === 'cancelled')) void this.#plan(this.shown);
   }
 
-  /**
-   * Waits until the user selects *Restore…*. Resolves to undefined if the page is closed or shows another plan, and
-   * immediately for a dry run.
-   */
+  /** Waits until the user selects *Restore…*. Resolves to undefined if the page is closed or shows another plan. */
   waitForConfirmation(): Promise<ConfirmedPlan | undefined> {
-    if (this.shown.dryRun || this.#ended) return Promise.resolve(undefined);
+    if (this.#ended) return Promise.resolve(undefined);
     return new Promise((resolve) => (this.#resolveConfirmation = resolve));
   }
 
   /** Returns the plan to restore, or undefined if the page showed another plan or the restore is not possible. */
   confirm(edit: number): ConfirmedPlan | undefined {
-    const { plan, state, dryRun } = this.shown;
+    const { plan, state } = this.shown;
     const isCurrent = this.#isEditable && state === 'planned' && edit === this.shown.edit;
-    if (!isCurrent || !plan.possible || dryRun) return undefined;
+    if (!isCurrent || !plan.possible) return undefined;
     const confirmed = { plan, payloads: this.#secretValues };
     if (this.#resolveConfirmation) this.setOutcome({ kind: 'asked' });
     this.#resolveConfirmation?.(confirmed);

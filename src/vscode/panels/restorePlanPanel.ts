@@ -22,6 +22,8 @@ export interface PlanPageOptions {
   ) => Promise<string | undefined>;
   /** Plans another restore of the same backup. */
   planOther?: (only: ItemSelector[]) => void;
+  /** Plans the restore into another cluster. Absent if there is none. */
+  chooseOtherTarget?: (() => void) | undefined;
 }
 
 /** One panel for each cluster: a new plan replaces the previous one. */
@@ -48,6 +50,7 @@ export function showRestorePlan(
       covers,
       answers: capabilities?.answers,
       dryRun,
+      hasOtherTargets: options.chooseOtherTarget !== undefined,
       safetyBackup,
       series: ++series,
     },
@@ -76,6 +79,13 @@ function openPanel(extension: vscode.Uri, cluster: string): vscode.WebviewPanel 
   return panel;
 }
 
+/** Closes a plan, unless its restore has started or another plan has replaced it. */
+export function closeUnusedPlan(session: PlanSession): void {
+  const { plan, outcome } = session.shown;
+  const page = pages.get(plan.cluster);
+  if (page?.session === session && outcome === undefined) page.panel.dispose();
+}
+
 export function shownPlanOf(cluster: string): ShownPlan | undefined {
   return pages.get(cluster)?.session.shown;
 }
@@ -95,6 +105,7 @@ export function handlePlanRequest(cluster: string, request: PlanRequest): void {
   else if (type === 'forget') session.setSecretValue(request.id, undefined);
   else if (type === 'replan') session.replan();
   else if (type === 'afterwards') page.planOther?.(request.only);
+  else if (type === 'otherTarget') page.chooseOtherTarget?.();
   else if (type === 'give') {
     const { id, from } = request;
     const { changes, items } = session.shown.plan;

@@ -143,7 +143,9 @@ function CachedRow(props: RowProps) {
 
 function ChangeRow({ state, change, by }: RowProps) {
   const { id, kind, name, target, bytes, code, asks, result, differences = [] } = change;
-  const { isEditable, choices } = state;
+  const { isEditable } = state;
+  const general = objects.conflictPolicyChoice(state.shown.plan, state.choices);
+  const choices = { ...state.choices, conflict: general.value };
   const [expanded, expand] = useSavedState(`differences.${state.shown.series}.${id}`, false);
   const status = objects.changeStatusOf({ ...change, chosen: state.isChosen(change) });
   const { icon, tone, badge } = objects.CHANGE_STATUSES[status];
@@ -151,13 +153,16 @@ function ChangeRow({ state, change, by }: RowProps) {
   const node = id.endsWith(`/${name}`) ? selectorOf(change).name.slice(0, -name.length - 1) : '';
   const detail =
     (by === 'kind' ? objects.stackTitle(change.group) : kind) + (node && ` on ${node}`);
+  const ownPolicy = choices.conflicts?.[id];
+  // Some objects, such as a folder in place of a file, are replaced only on request.
+  const isSkipped = status === 'conflict' && !ownPolicy && !state.choices.conflict;
   const policy = {
     key: `policy:${id}`,
     title: 'If it already exists:',
-    value: choices.conflicts?.[id],
+    value: ownPolicy,
     options: [
-      { value: '', label: 'Default', detail: choices.conflict ?? 'skip' },
-      ...objects.CONFLICT_POLICY_OPTIONS.map(({ value, label }) => ({ value, label })),
+      { value: '', label: 'Default', detail: isSkipped ? 'skip' : general.value },
+      ...general.options.map(({ value, label }) => ({ value, label })),
     ],
   };
   return (

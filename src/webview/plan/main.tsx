@@ -4,12 +4,13 @@ import { isHostedPlan } from '../../core/plan';
 import { errorNotice, applicableEntries } from '../../core/sheet';
 import type { Notice } from '../../core/sheet';
 import {
-  CONFLICT_POLICY_OPTIONS,
   acceptQuestions,
+  conflictPolicyChoice,
   statusCountsText,
   withResults,
 } from '../../sheets/restoreChanges';
 import * as restore from '../../sheets/restore';
+import { pageText } from '../../text/escape';
 import { announceToScreenReader, post, startPage, useMessages } from '../components/page';
 import { SectionView, SheetView } from '../components/sheet';
 import { TableView } from '../components/table';
@@ -78,16 +79,21 @@ function Plan({ state }: { state: PlanState }) {
       primary: hasStopped,
       hint: 'Checks the cluster again and updates the plan with the same choices',
     },
+    isEditable && {
+      id: 'restore',
+      title: 'Restore…',
+      icon: 'history',
+      primary: !disabledReason,
+      disabled: !!disabledReason,
+      hint: disabledReason ?? 'Asks you to confirm before anything is changed',
+    },
     isEditable &&
-      !dryRun && {
-        id: 'restore',
-        title: 'Restore…',
-        icon: 'history',
-        primary: !disabledReason,
-        disabled: !!disabledReason,
-        hint: disabledReason ?? 'Asks you to confirm before anything is changed',
+      shown.hasOtherTargets === true && {
+        id: 'otherTarget',
+        title: 'Choose Another Cluster…',
+        hint: 'Plans the restore of this backup into another cluster',
       },
-    { id: 'close', title: 'Close', primary: dryRun },
+    { id: 'close', title: 'Close' },
   ];
   const notices = restore.restoreNotices(plan, state.choices).map((notice) => ({
     ...notice,
@@ -100,11 +106,15 @@ function Plan({ state }: { state: PlanState }) {
       disabled: !isEditable && !isOver,
     })),
   }));
-  const stepsTense = outcome?.kind === 'running' ? 'is being done' : 'will be done';
+  const plannedTense = dryRun && isEditable ? 'a restore would do' : 'will be done';
+  const stepsTense = outcome?.kind === 'running' ? 'is being done' : plannedTense;
   const steps = plan.possible && !isOver ? restore.restoreSteps(plan) : [];
   const facts = restore.restoreFacts(plan);
   facts.push(['Into cluster', plan.cluster, { detail: shown.system }]);
-  const replaced = restore.replacedContentsSheet(plan, outcome?.kind === 'done');
+  const replaced = restore.replacedContentsSheet(plan, {
+    isDone: outcome?.kind === 'done',
+    pathText: pageText,
+  });
   const sheet = { title: `Restore plan: ${plan.cluster}`, subtitle, verdict, actions };
   return (
     <SheetView sheet={sheet} onAction={state.handleAction} onAnswer={state.handleAnswer}>
@@ -116,11 +126,7 @@ function Plan({ state }: { state: PlanState }) {
       {applicableEntries(replaced.tables).map((table) => (
         <TableView table={table} />
       ))}
-      <SectionView
-        id="steps"
-        title={`What ${dryRun ? 'a restore would do' : stepsTense}`}
-        notices={steps}
-      />
+      <SectionView id="steps" title={`What ${stepsTense}`} notices={steps} />
     </SheetView>
   );
 }
@@ -134,6 +140,7 @@ function Choices({ state: { shown, choices, safetyBackup } }: { state: PlanState
     title: restore.answerFact(plan, answer, shown.answers).join(': '),
     actions: [{ id: 'clear', on: answer[0], title: 'Clear' }],
   }));
+  const policy = conflictPolicyChoice(plan, choices);
   const questions = [
     isHostedPlan(plan) &&
       plan.possible && {
@@ -145,12 +152,12 @@ function Choices({ state: { shown, choices, safetyBackup } }: { state: PlanState
         value: safetyBackup && !plan.noSafetyBackup,
         disabled: !!plan.noSafetyBackup,
       },
-    plan.changes && {
-      key: 'conflict',
-      title: 'If an object already exists and differs',
-      value: choices.conflict ?? 'skip',
-      options: CONFLICT_POLICY_OPTIONS,
-    },
+    plan.changes &&
+      policy.options.length > 0 && {
+        key: 'conflict',
+        title: 'If an object already exists and differs',
+        ...policy,
+      },
     ...(plan.changes ? acceptQuestions(plan.changes, choices) : []),
   ];
   return <SectionView id="choices" title="How to restore" {...{ notices, questions }} />;

@@ -93,6 +93,6 @@ export class PlanState {
     if (id === 'afterwards' && only) this.send({ type: id, only });
     if (id === 'clear') this.handleAnswer(`answer:${on}`, '');
     if (id === 'restore' && !this.disabledReason) this.send({ type: id, edit: this.shown.edit });
-    if (id === 'replan' || id === 'close') this.send({ type: id });
+    if (id === 'replan' || id === 'otherTarget' || id === 'close') this.send({ type: id });
   };
 }

@@ -252,7 +252,12 @@ describe('The command line against a real Consul', function () {
     assert.equal((kvs?.now ?? 0) - (kvs?.after ?? 0), 1);
     assert.deepEqual(dry.plan.differences, { key: { added: 0, removed: 1, changed: 1 } });
     const told = await at.run([...args, '--dry-run']);
-    assert.match(told.out, /^Deleted +1 key\nChanged +1 key$/m);
+    const paths = { added: [], removed: ['kv/added'], changed: ['kv/maintenance'] };
+    assert.deepEqual(dry.plan.differingPaths, paths);
+    assert.match(
+      told.out,
+      /^Deleted: 1 key\n {2}- kv\/added\nChanged: 1 key\n {2}- kv\/maintenance$/m,
+    );
     assert.equal((await at.run(args)).code, 2);
     assert.equal((await consul.request('GET', '/v1/kv/added')).status, 200);
 

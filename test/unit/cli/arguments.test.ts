@@ -36,7 +36,7 @@ describe('Arguments of the command line', () => {
     'a bad choice': ['inspect', 'x', '--format', 'xml'],
     'a bad number': ['inspect', 'x', '--kvdetails', '--kvdepth', 'two'],
     'a key filter without --kvdetails': ['inspect', 'x', '--kvfilter', 'a'],
-    'no target of a restore': ['restore', ID],
+    'no target for the restore of a file': ['restore', '-', '--yes'],
     'an unknown cluster': ['create', 'nope'],
     'a bad label': ['create', 'prod', '--label', ' '],
     'a variable that is not set': [

@@ -1,9 +1,14 @@
 import assert from 'node:assert/strict';
 import { change, itemisedPlan } from '../../support/pages/samplePlans';
 import type { RestorePlan, PlanLine } from '../../../src/core/plan';
-import { applicableEntries } from '../../../src/core/sheet';
+import { applicableEntries, noticeText } from '../../../src/core/sheet';
 import { planNotices } from '../../../src/sheets/planLines';
-import { replacedContentsSheet, restoreVerdict as verdict } from '../../../src/sheets/restore';
+import {
+  replacedContentsSheet,
+  restoreNotices,
+  restoreVerdict as verdict,
+} from '../../../src/sheets/restore';
+import { conflictPolicyChoice } from '../../../src/sheets/restoreChanges';
 
 const item = (severity: PlanLine['severity'], code: string): PlanLine => ({
   severity,
@@ -72,6 +77,45 @@ describe('A restore plan', () => {
       assert.doesNotMatch(told.text ?? '', /no blockers/);
     }
     assert.equal(verdict(itemisedPlan([change('config/a')])).title, 'Ready to restore');
+  });
+
+  it('names what is deleted first, and counts the names that it leaves out', () => {
+    const differences = { key: { added: 1, removed: 300, changed: 0 } };
+    const differingPaths = { added: ['kv/a'], removed: ['kv/b', 'kv/c', 'kv/d'], changed: [] };
+    const { sections } = replacedContentsSheet(
+      { ...plan([]), differences, differingPaths },
+      { maxPaths: 2 },
+    );
+    const notices = applicableEntries(applicableEntries(sections)[0]?.notices);
+    assert.deepEqual(notices.map(noticeText), [
+      'Deleted: 300 keys.\nkv/b\nkv/c\nand 298 more; "cluster-backup diff" lists all',
+      'Created: 1 key.\nkv/a',
+    ]);
+  });
+
+  it('selects a proposed answer only if it applies', () => {
+    const options = ['a', 'b'].map((value) => ({ value, label: value }));
+    const selected = (severity: PlanLine['severity'], more = {}) => {
+      const questions = [{ answer: 'x', title: 'X', value: 'a', options, ...more }];
+      const [notice] = restoreNotices(plan([{ ...item(severity, 'x'), questions }]));
+      return applicableEntries(notice?.questions)[0]?.value;
+    };
+    assert.equal(selected('info'), 'a');
+    assert.equal(selected('blocker'), undefined);
+    assert.equal(selected('info', { action: 'Use This' }), undefined);
+  });
+
+  it('offers the conflict policies of the plan, and selects the one that applies', () => {
+    const shown = (more: Partial<RestorePlan>, choices = {}) => {
+      const { value, options } = conflictPolicyChoice(itemisedPlan([], more), choices);
+      return `${value} of ${options.map((one) => one.value).join()}`;
+    };
+    assert.equal(shown({}), 'skip of skip,replace,rename');
+    assert.equal(shown({ conflictPolicies: ['replace', 'skip'] }), 'replace of skip,replace');
+    assert.equal(
+      shown({ conflictPolicies: ['replace', 'skip'] }, { conflict: 'skip' }),
+      'skip of skip,replace',
+    );
   });
 
   it('says in words what changes, with the largest change first', () => {

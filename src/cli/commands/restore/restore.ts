@@ -35,6 +35,7 @@ import { readSecretValues, withSecretValueOptions } from '../../options/secretVa
 import type { SecretValueOptions } from '../../options/secretValues';
 import { readSecretVariable, resolveClusterSecrets } from '../../secrets';
 import {
+  findClusterOfSource,
   resolveSource,
   resolveSourceDecryption,
   SOURCE_HELP,
@@ -52,7 +53,7 @@ export interface RestoreOptions extends ChoiceOptions {
 }
 
 interface Options extends RestoreOptions, DecryptionOptions, SecretValueOptions {
-  to: string;
+  to?: string;
   checkTokenEnv?: string;
 }
 
@@ -72,7 +73,7 @@ export function restoreCommand(program: Command, withCli: WithCli): void {
     .command('restore')
     .description('restore a backup, completely or in part')
     .argument('<source>', SOURCE_HELP)
-    .requiredOption('--to <cluster>', 'cluster to restore into')
+    .option('--to <cluster>', 'cluster to restore into (default: the cluster of the backup)')
     .option('--dry-run', 'show the plan, then exit')
     .option('--yes', 'do not ask for confirmation')
     .option('--no-safety-backup', 'do not make a safety backup first')
@@ -87,18 +88,19 @@ export function restoreCommand(program: Command, withCli: WithCli): void {
         options.checkTokenEnv === undefined
           ? undefined
           : readSecretVariable(cli, options.checkTokenEnv, '--check-token-env');
+      const to = options.to ?? (await ownClusterName(cli, text));
       const config = requireCluster(
         await cli.configuration().catch((error: unknown) => {
-          throw withConfigExample(error, options.to);
+          throw withConfigExample(error, to);
         }),
-        options.to,
+        to,
       );
       const system = (await cli.services.systems()).find(({ id }) => id === config.system);
       if (system?.capabilities.storage === 'hosted') {
         assertNoVaultOptions(system.title, options);
         await restoreHostedBackup(
           cli,
-          await findHostedInCluster(cli, options.to, text, 'restore'),
+          await findHostedInCluster(cli, to, text, 'restore'),
           options,
         );
         return;
@@ -124,6 +126,17 @@ export function restoreCommand(program: Command, withCli: WithCli): void {
       await confirmAndRestore(cli, target, options);
     }),
   );
+}
+
+/** @throws `cli.usage` unless the source is a backup of a configured cluster */
+async function ownClusterName(cli: Cli, text: string): Promise<string> {
+  const source = await resolveSource(cli, text);
+  const cluster = source.backup && (await findClusterOfSource(cli, source));
+  if (cluster !== undefined) return cluster.name;
+  throw cliErrors.usage({
+    message: `The cluster to restore into is not known: ${source.name} is not a backup of a configured cluster.`,
+    next: 'Add --to with the name of the cluster.',
+  });
 }
 
 /** Adds an example to the error for a missing configuration. A new machine needs only that one line. */
@@ -178,6 +191,7 @@ async function confirmAndRestore(
     out.document({ ...baseDocument, restored: false });
     if (!isAlreadyRestored(plan)) assertRestorePossible(plan);
     assertChosenRestorable(plan);
+    if (plan.possible) out.note('To restore, run the same command without --dry-run.');
     return;
   }
   if (yes) assertRoomForSafetyBackup(plan);

@@ -137,6 +137,7 @@ async function readAndCompare(
     items,
     ...defined({
       changes: systemPlan.changes,
+      conflictPolicies: systemPlan.conflictPolicies,
       choices: options.choices ?? (systemPlan.changes && {}),
     }),
     ...defined({ safetyScope: systemPlan.safety, looks: systemPlan.looks, noSafetyBackup }),

@@ -81,6 +81,7 @@ export class ObjectRestore {
     const policies = changes.filter(({ id, action }) => isPolicy(id) && action === 'create');
     return {
       changes,
+      conflictPolicies: ['replace', 'skip'],
       items: applicableLines(
         info(
           'consul.rest',

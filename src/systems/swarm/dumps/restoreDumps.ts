@@ -97,9 +97,11 @@ export async function planDumps(
   const services = new Set(
     changes.filter(isActiveChange).map(({ name }) => name.split('/')[0] ?? ''),
   );
-  if (folder !== undefined) return { changes, items: [], safety: { parts: ['definitions'] } };
+  // A dump is not compared with existing data, so there are no conflicts.
+  const common = { changes, conflictPolicies: [] };
+  if (folder !== undefined) return { ...common, items: [], safety: { parts: ['definitions'] } };
   return {
-    changes,
+    ...common,
     items: [
       info(
         'swarm.dumpLoad',

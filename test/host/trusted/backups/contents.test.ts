@@ -8,6 +8,8 @@ import {
   openObject,
 } from '../../../../src/vscode/commands/browseContents';
 import { BackupDocument } from '../../../../src/vscode/editors/backupDocument';
+import { restorableObjects } from '../../../../src/vscode/editors/comparisonTabs';
+import { restoreThis } from '../../../../src/vscode/editors/restoreThis';
 import { handlePlanRequest, shownPlanOf } from '../../../../src/vscode/panels/restorePlanPanel';
 import type { Services } from '../../../../src/vscode/services';
 import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
@@ -108,6 +110,20 @@ describe('Looking inside a backup', function () {
     );
     const tab = vscode.window.tabGroups.activeTabGroup.activeTab;
     assert.match(tab?.label ?? '', /before ↔ prod now: 1 added, 1 removed, 1 changed/);
+  });
+
+  it('restores all differing keys of a comparison, but none that the backup lacks', async () => {
+    services.ui = scriptedUi({ picks: ['prod now', 'All 2 keys'] });
+    await compareBackup(services, argument() as never);
+    await until('the list', () => restorableObjects(services).length > 0);
+    const done = restoreThis(services);
+    await until('the plan', () => shownPlanOf('prod')?.state === 'planned');
+    assert.deepEqual(
+      shownPlanOf('prod')?.plan.changes?.map(({ id, action }) => `${id} ${action}`),
+      ['kv/app/config update', 'kv/app/old create'],
+    );
+    handlePlanRequest('prod', { type: 'close' });
+    await done;
   });
 
   it('tells the history of a thing, each version beside the one before', async () => {

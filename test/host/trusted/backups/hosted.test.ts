@@ -447,11 +447,13 @@ describe('Backups on a platform, in the editor', function () {
       await done;
     });
 
-    it('only in words for a dry run', async () => {
-      await begin({}, true).done;
+    it('after a dry run only when the user asks and confirms', async () => {
+      await begin({ confirm: true }, true).done;
       assert.equal(page()?.dryRun, true);
-      handlePlanRequest('shop', { type: 'restore', edit: 0 });
       assert.deepEqual(ran('restore'), []);
+      handlePlanRequest('shop', { type: 'restore', edit: 0 });
+      await until('the restore', () => page()?.outcome?.kind === 'done');
+      assert.equal(ran('restore').length, 1);
     });
 
     it('from the palette, where only those are offered that can be', async () => {

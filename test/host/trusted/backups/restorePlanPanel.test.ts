@@ -51,13 +51,14 @@ const only: PlanPageOptions = { dryRun: false, replan: () => assert.fail('planne
 describe('The panel of a restore plan', () => {
   afterEach(() => vscode.commands.executeCommand('workbench.action.closeAllEditors'));
 
-  it('only tells a dry run', async () => {
+  it('shows a dry run, and continues to the restore on request', async () => {
     const page = showRestorePlan(services, plan('dry'), { ...only, dryRun: true });
-    assert.equal(await page.waitForConfirmation(), undefined);
+    const answer = page.waitForConfirmation();
     await eventually(() => tabs('dry').length === 1);
     assert.match(shownPlanOf('dry')?.answers?.['initSwarm'] ?? '', /new swarm/);
-    handlePlanRequest('dry', { type: 'restore', edit: 0 });
     assert.equal(shownPlanOf('dry')?.outcome, undefined);
+    handlePlanRequest('dry', { type: 'restore', edit: 0 });
+    assert.equal((await answer)?.plan.cluster, 'dry');
   });
 
   it('answers when it is closed', async () => {

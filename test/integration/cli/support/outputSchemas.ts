@@ -59,6 +59,7 @@ const plan = z.strictObject({
       z.strictObject({ added: z.number(), removed: z.number(), changed: z.number() }),
     )
     .optional(),
+  differingPaths: z.record(z.enum(['added', 'removed', 'changed']), z.array(z.string())).optional(),
   comparison: z.array(
     z.strictObject({ name: z.string(), now: z.number().optional(), after: z.number() }),
   ),

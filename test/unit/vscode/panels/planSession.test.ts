@@ -98,10 +98,9 @@ describe('A plan while its choices change', () => {
     assert.equal(session.confirm(1), undefined);
   });
 
-  it('never hands out what is not possible, a dry run, or what could not be planned', async () => {
+  it('never hands out what is not possible, or what could not be planned', async () => {
     const impossible = itemisedPlan([change('service/a', { action: 'leave' })]);
     assert.equal(world({ plan: impossible }).session.confirm(0), undefined);
-    assert.equal(world({ dryRun: true }).session.confirm(0), undefined);
     const { session, call } = world();
     session.choose(LEAVE_OUT, 1);
     (await call(0)).reject(coreErrors.unexpected({ message: 'No answer.' }));
@@ -115,6 +114,13 @@ describe('A plan while its choices change', () => {
     (await call(1)).resolve(planned(LEAVE_OUT));
     await after(1);
     assert.equal(session.confirm(session.shown.edit)?.plan.choices, LEAVE_OUT);
+  });
+
+  it('continues from a dry run to the restore', async () => {
+    const { session } = world({ dryRun: true });
+    const waiting = session.waitForConfirmation();
+    session.confirm(0);
+    assert.equal((await waiting)?.plan, session.shown.plan);
   });
 
   it('keeps payloads to itself, and restores with those that were planned', async () => {

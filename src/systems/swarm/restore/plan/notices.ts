@@ -217,7 +217,8 @@ function* serviceNotices(
 ): Iterable<RestorePlanItem> {
   const dynamic = answeredYes(choices, 'pinPorts') ? [] : services.filter(hasDynamicPort);
   if (dynamic.length > 0) {
-    const question = { answer: 'pinPorts', title: 'Publish the same ports', value: 'yes' };
+    const options = [{ value: 'yes', label: 'Yes' }];
+    const question = { answer: 'pinPorts', title: 'Publish the same ports', options };
     yield info(
       'swarm.dynamicPorts',
       'Some services get different ports',

@@ -72,6 +72,7 @@ export async function planFiles(
   const touched = new Set(replaced.flatMap(({ id }) => volumes.nameOf(volumeIdOf(id)) ?? []));
   return {
     changes,
+    conflictPolicies: ['replace', 'skip'],
     items: [
       info(
         'swarm.rest',

@@ -54,6 +54,18 @@ Ready to restore
     assert.equal(paramsOfCall(outcome, 'restore'), undefined);
   });
 
+  it('leads from a dry run to the restore', async () => {
+    assert.match((await run([...to, '--dry-run'], world())).err, /without --dry-run/);
+  });
+
+  it('restores a backup into its own cluster without --to', async () => {
+    const outcome = await run(['restore', ID, '--yes'], world());
+    assert.equal(outcome.code, 0, outcome.err);
+    const named = await run([...to, '--yes'], world());
+    assert.deepEqual(paramsOfCall(outcome, 'restore'), paramsOfCall(named, 'restore'));
+    assert.match((await run(['restore', '-', '--yes'], world())).err, /Add --to/);
+  });
+
   const blocked = plan({
     possible: false,
     items: [
