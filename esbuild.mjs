@@ -153,7 +153,9 @@ const lazyImports = {
         define: versionDefine,
       });
       const lazy = withLazyRequires(await withLazySchemas(code));
-      return { contents: `"use strict";${withPlainExports(lazy)}`, loader: 'js' };
+      const { code: used } = await transform(withPlainExports(lazy), { treeShaking: true });
+      // Inside a function, all files can get the same short names, which makes the package smaller.
+      return { contents: `"use strict";(() => {${used}})();`, loader: 'js' };
     });
   },
 };
@@ -187,10 +189,14 @@ async function withLazySchemas(code) {
 /** Moves each `require` of esbuild's CommonJS output to the places that use its result. */
 function withLazyRequires(code) {
   const requires = /^var (import_\w+) = ((?:__toESM\()?require\(".*);$/gm;
-  let lazy = code;
-  for (const [line, name, call] of code.matchAll(requires)) {
+  // Our own files have no default export, and their functions do not use `this`.
+  let lazy = code.replace(/__toESM\((require\("\.[^"]*"\))\)/g, '$1');
+  for (const [line, name, call] of [...lazy.matchAll(requires)]) {
     const uses = new RegExp(`\\b${name}\\.`, 'g');
     if (!uses.test(code)) continue;
+    if (call.startsWith('require(".')) {
+      lazy = lazy.replace(new RegExp(`\\(0, (${name}\\.\\w+)\\)`, 'g'), '$1');
+    }
     lazy = lazy.replace(line, `var ${name};`).replace(uses, `(${name} ??= ${call}).`);
   }
   // A namespace is used at once, and needs no copy.
@@ -294,7 +300,10 @@ async function writeCommonJs(result) {
         banner: source.includes('__importMetaUrl') ? importMeta.banner : '',
       });
       // Uses `vscode` directly. Copying its 400 members for each chunk would take a third of the activation time.
-      const code = asCommonJs.replace(/\b\w+\((require\("vscode"\))\)/g, '$1');
+      const code = (await withoutExportHelpers(asCommonJs)).replace(
+        /\b\w+\((require\("vscode"\))\)/g,
+        '$1',
+      );
       await mkdir(dirname(file.path), { recursive: true });
       await writeFile(file.path, start.has(posixPath(file.path)) ? asPart(file.path, code) : code);
     }),
@@ -316,6 +325,17 @@ async function writeCommonJs(result) {
     parts.push(`${name}: (module, exports, require) => {\n${code}\n}`);
     return `module.exports = require('./start.js')(${name});\n`;
   }
+}
+
+/** Replaces the helpers that define a minified chunk's exports with getters. They would add 35 kB to the package. */
+async function withoutExportHelpers(code) {
+  const exports = /var ([\w$]+)=\{\};[\w$]+\(\1,\{([^{}]*)\}\);module\.exports=[\w$]+\(\1\);/;
+  const found = exports.exec(code);
+  if (found === null) return code;
+  const getters = found[2].replace(/([\w$]+):\(\)=>([^,]+)/g, 'get $1(){return $2}');
+  const plain = code.replace(exports, () => `module.exports={__esModule:true,${getters}};`);
+  const options = { minify: true, treeShaking: true, target: 'node20' };
+  return (await transform(plain, options)).code;
 }
 
 const posixPath = (path) => relative(root, path).replaceAll(sep, '/');
