@@ -27,6 +27,8 @@ export interface Cli {
   readonly typedSecrets: Map<string, string>;
   /** The exit code if nothing throws: `EXIT.done`, unless a command changes it. */
   readonly outcome: { exit: number };
+  /** Returns the path of the configuration file, whether or not it exists. */
+  configurationFile(): Promise<string>;
   /** Reads the configuration once, and caches it. */
   configuration(): Promise<Configuration>;
   operations(): Promise<Operations>;
@@ -59,6 +61,7 @@ export function createCli(
     interactive: terminal.isTerminal.stdin && terminal.isTerminal.stderr && !json,
     typedSecrets: new Map(),
     outcome: { exit: EXIT.done },
+    configurationFile: () => configurationFile(services, terminal, global.config),
     configuration: () =>
       (configuration ??= untilCancelled(
         loadConfiguration(services, terminal, global.config, out.log),

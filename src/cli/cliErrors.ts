@@ -8,7 +8,7 @@ export const cliErrors = errorTable('cli', {
   /** There is no configuration file. */
   noConfiguration: {
     category: 'usage',
-    next: 'Create the file, or use another one with --config FILE or CLUSTER_BACKUP_CONFIG.',
+    next: 'Run "cluster-backup init" to create the file, or use another one with --config FILE or CLUSTER_BACKUP_CONFIG.',
   },
   /** The action needs a confirmation, but there is no terminal to ask in. */
   confirmationNeeded: {

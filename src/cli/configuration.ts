@@ -58,7 +58,7 @@ export async function loadConfiguration(
   if (parsed === undefined) {
     throw cliErrors.noConfiguration({
       message: `There is no configuration file ${file}.`,
-      ...(hint !== '' && { next: hint }),
+      ...(hint !== '' && { next: `${hint} Otherwise, run "cluster-backup init".` }),
     });
   }
   const fileProblem = parsed.problems.find((p) => p.cluster === undefined);
@@ -109,7 +109,7 @@ export function invalidConfigError(file: string, problem: ConfigProblem): Cluste
 
 function knownClustersText({ clusters }: Configuration): string {
   return clusters.length === 0
-    ? 'Add a cluster to the file.'
+    ? 'To add a cluster, run "cluster-backup init".'
     : `Known clusters: ${clusters.map((c) => c.name).join(', ')}.`;
 }
 

@@ -17,6 +17,7 @@ import { exportCommand } from './commands/backup/export';
 import { findCommand } from './commands/contents/find';
 import { historyCommand } from './commands/contents/history';
 import { hostedCommand } from './commands/backup/hosted';
+import { initCommand } from './commands/setup/init';
 import { inspectCommand } from './commands/contents/inspect';
 import { labelCommand } from './commands/backup/label';
 import { listCommand } from './commands/backup/list';
@@ -42,6 +43,7 @@ export interface ProgramHooks {
 }
 
 const allCommands = () => [
+  initCommand,
   clustersCommand,
   contentsCommand,
   createCommand,
@@ -130,6 +132,11 @@ export function createProgram(hooks: ProgramHooks, argv: readonly string[] = [])
 
 /** The examples that are shown below each command's help. */
 export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
+  init: [
+    'init',
+    'init prod --encrypt --system consul --set address=https://consul:8501',
+    'init prod --encrypt --system swarm --set host=ssh://ops@manager1',
+  ],
   clusters: ['clusters'],
   create: ['create prod --label before-upgrade', 'create --all --quiet'],
   list: ['list prod --since 7d', 'list --label before- --limit 5', 'list --at s3://bucket/prefix'],

@@ -245,6 +245,14 @@ export function labelProblem(
   return system?.labelProblem?.(label);
 }
 
+/** Returns why a name can't be used for a new cluster, or undefined if it can. */
+export function clusterNameProblem(name: string, taken: readonly string[]): string | undefined {
+  if (!CLUSTER_NAME_PATTERN.test(name)) {
+    return 'Use up to 63 letters, digits, "_" and "-". Start with a letter or digit.';
+  }
+  return taken.includes(name) ? `A cluster named "${name}" already exists.` : undefined;
+}
+
 /** Returns up to 25 characters of a label that are safe in any file name. It is empty if the label has none. */
 export function labelForFileName(label = ''): string {
   return label

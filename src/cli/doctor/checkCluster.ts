@@ -70,7 +70,7 @@ export async function checkCluster(
   return checks;
 }
 
-function checkConnection(
+export function checkConnection(
   clusterName: string,
   { status, error }: StatusResult,
   definition?: SystemDefinition,

@@ -191,6 +191,8 @@ export interface FoundCluster {
   /** Labels of options by the titles of their questions. */
   choices?: Readonly<Record<string, string>>;
   fields: Readonly<Record<string, unknown>>;
+  /** If `fields` rely on the environment: fields that reach the same cluster without it. */
+  explicitFields?: Readonly<Record<string, unknown>>;
 }
 
 /** Shell commands for the user to run. */

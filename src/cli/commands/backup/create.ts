@@ -132,7 +132,7 @@ async function backUpAllClusters(cli: Cli, options: Options): Promise<void> {
 }
 
 /** @returns undefined for a dry run */
-async function backUpCluster(
+export async function backUpCluster(
   cli: Cli,
   name: string,
   options: Options,

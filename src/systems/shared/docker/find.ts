@@ -1,10 +1,11 @@
+import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { tryParse } from '../../../core/util/catchErrors';
 import type { FoundCluster } from '../../../core/ports';
 import { readSmallFile } from '../../../vault/fs/smallFile';
-import { dockerConfigFolder } from './engine/target';
+import { defaultSockets, dockerConfigFolder } from './engine/target';
 import type { Environment } from './engine/target';
 
 const metaSchema = z.object({
@@ -12,14 +13,11 @@ const metaSchema = z.object({
   Endpoints: z.object({ docker: z.object({ Host: z.string().min(1) }) }),
 });
 
-/** Lists the engines of the Docker CLI, from DOCKER_HOST and its contexts, without contacting them. */
-export async function findEngines(env: Environment): Promise<FoundCluster[]> {
-  const host = env['DOCKER_HOST'];
-  const named: FoundCluster[] = [];
-  if (host !== undefined && host !== '') {
-    const choices = { Engine: 'Same as the docker command' };
-    named.push({ label: `Docker at ${host}`, from: 'DOCKER_HOST', choices, fields: {} });
-  }
+/** Lists the engines of the Docker CLI without contacting them: DOCKER_HOST or a default socket, and the contexts. */
+export async function findEngines(
+  env: Environment,
+  sockets: readonly string[] = defaultSockets(env),
+): Promise<FoundCluster[]> {
   const folder = join(dockerConfigFolder(env), 'contexts', 'meta');
   const ids = await readdir(folder).catch(() => []);
   const contexts = await Promise.all(
@@ -33,5 +31,20 @@ export async function findEngines(env: Environment): Promise<FoundCluster[]> {
       return [{ label, from: Endpoints.docker.Host, name: context, choices, fields: { context } }];
     }),
   );
-  return [...named, ...contexts.flat()];
+  return [...findDefaultEngine(env, sockets), ...contexts.flat()];
+}
+
+function findDefaultEngine(env: Environment, sockets: readonly string[]): FoundCluster[] {
+  const named = env['DOCKER_HOST'];
+  if (named) {
+    const choices = { Engine: 'Same as the docker command' };
+    // A TCP address also takes its certificates from the environment.
+    const explicit = /^(unix|ssh|npipe):/.test(named) && { explicitFields: { host: named } };
+    return [{ label: `Docker at ${named}`, from: 'DOCKER_HOST', choices, fields: {}, ...explicit }];
+  }
+  const socket = sockets.find((path) => existsSync(path));
+  if (socket === undefined) return [];
+  const host = `${socket.startsWith('//') ? 'npipe' : 'unix'}://${socket}`;
+  const choices = { Engine: 'An address' };
+  return [{ label: `Docker at ${host}`, from: 'on this machine', choices, fields: { host } }];
 }

@@ -1,7 +1,7 @@
 import * as vscode from 'vscode';
 import { defined } from '../../../core/util/defined';
 import { systems } from '../../../systems/registry';
-import { CLUSTER_NAME_PATTERN } from '../../../core/model';
+import { clusterNameProblem } from '../../../core/model';
 import { isInside } from '../../../core/util/paths';
 import type { FoundCluster, SetupQuestion, SystemDefinition } from '../../../core/ports';
 import { BACK } from '../../ui/ui';
@@ -242,14 +242,6 @@ function firstUnanswered(
     if (followUp !== undefined) return followUp;
   }
   return undefined;
-}
-
-/** Returns why a name can't be used for a new cluster, or undefined if it can. */
-export function clusterNameProblem(name: string, taken: readonly string[]): string | undefined {
-  if (!CLUSTER_NAME_PATTERN.test(name)) {
-    return 'Use up to 63 letters, digits, "_" and "-". Start with a letter or digit.';
-  }
-  return taken.includes(name) ? `A cluster named "${name}" already exists.` : undefined;
 }
 
 function toNewCluster(draft: WizardDraft): NewCluster | undefined {

@@ -55,7 +55,10 @@ describe('What Add Cluster finds by itself', () => {
           ['Docker context prod', { context: 'prod' }],
         ],
       );
-      assert.deepEqual(await findEngines({ DOCKER_CONFIG: join(folder.path, 'none') }), []);
+      assert.deepEqual(await findEngines({ DOCKER_CONFIG: join(folder.path, 'none') }, []), []);
+      const socket = join(meta, 'a', 'meta.json');
+      const [own] = await findEngines({ DOCKER_CONFIG: meta }, [join(meta, 'missing'), socket]);
+      assert.deepEqual(own?.fields, { host: `unix://${socket}` });
     } finally {
       await folder.remove();
     }

@@ -1,0 +1,121 @@
+import { resolve } from 'node:path';
+import type { ClusterConfig } from '../../core/config/parse';
+import { toErrorInfo } from '../../core/errors';
+import type { SystemDefinition } from '../../core/ports';
+import { listText } from '../../text/figures';
+import type { Cli } from '../cli';
+import { cliErrors } from '../cliErrors';
+import { askChoice, askSetupQuestions } from './questions';
+import type { Fields } from './questions';
+
+export interface ChosenCluster {
+  system: SystemDefinition;
+  fields: Fields;
+  /** A proposed name. */
+  name?: string | undefined;
+}
+
+export interface ClusterOptions {
+  system?: string;
+  set?: [field: string, value: string][];
+}
+
+const SET_EXAMPLE = 'Add --system TYPE and --set FIELD=VALUE: see "cluster-backup init --help".';
+
+/**
+ * Returns the cluster that the options describe, or one that is found on this machine and not configured yet.
+ *
+ * @throws `cli.usage`, `core.cancelled`
+ */
+export async function chooseCluster(
+  cli: Cli,
+  configured: readonly ClusterConfig[],
+  options: ClusterOptions,
+): Promise<ChosenCluster> {
+  const all = await cli.services.systems();
+  const systems = all.filter(({ id }) => id === (options.system ?? id));
+  const [first] = systems;
+  if (first === undefined || (options.set !== undefined && options.system === undefined)) {
+    throw cliErrors.usage({
+      message: first ? '--set needs --system.' : `There is no cluster type "${options.system}".`,
+      next: `Use --system with one of: ${all.map(({ id }) => id).join(', ')}.`,
+    });
+  }
+  if (options.set !== undefined)
+    return { system: first, fields: toFields(cli, first, options.set) };
+  const found = await findNewClusters(cli, systems, configured);
+  if (!cli.interactive) {
+    const [only] = found;
+    if (only !== undefined && found.length === 1) return only;
+    throw cliErrors.usage({
+      message: only
+        ? `Several clusters were found: ${listText(found.map(({ label }) => label))}.`
+        : 'No new cluster was found on this machine.',
+      next: only ? `Choose one with --system TYPE, or describe it. ${SET_EXAMPLE}` : SET_EXAMPLE,
+    });
+  }
+  if (found.length === 0) cli.out.note('No new cluster was found on this machine.');
+  else {
+    const chosen = await askChoice(cli, 'Select a cluster', [
+      ...found,
+      { label: 'Another cluster' },
+    ]);
+    if ('system' in chosen) return chosen;
+  }
+  const types = systems.map((system) => ({ label: system.title, system }));
+  const system =
+    types.length === 1 ? first : (await askChoice(cli, 'Select a cluster type', types)).system;
+  return { system, fields: await askSetupQuestions(cli, system.setup ?? [], {}) };
+}
+
+async function findNewClusters(
+  cli: Cli,
+  systems: readonly SystemDefinition[],
+  configured: readonly ClusterConfig[],
+): Promise<(ChosenCluster & { label: string })[]> {
+  const found = await Promise.all(
+    systems.map(async (system) => {
+      const clusters = await system.find?.(cli.terminal.env).catch((error: unknown) => {
+        cli.out.warn(`The search for ${system.title} failed: ${toErrorInfo(error).message}`);
+        return [];
+      });
+      return (clusters ?? []).map(({ label, from, name, fields, explicitFields = fields }) => ({
+        label: `${label} (${from})`,
+        system,
+        name,
+        fields: explicitFields,
+      }));
+    }),
+  );
+  const isConfigured = ({ system, fields }: ChosenCluster) =>
+    Object.keys(fields).length > 0 &&
+    configured.some(
+      (cluster) =>
+        cluster.system === system.id &&
+        Object.entries(fields).every(([field, value]) => cluster.connection[field] === value),
+    );
+  return found.flat().filter((one) => !isConfigured(one));
+}
+
+/** @throws `cli.usage` for a secret, and for a field that the cluster type does not have */
+function toFields(cli: Cli, system: SystemDefinition, pairs: [string, string][]): Fields {
+  const entries = pairs.map(([field, value]): [string, unknown] => {
+    if (system.secretFields.includes(field)) {
+      const variable = /^env:(\w+)$/.exec(value)?.[1];
+      if (variable !== undefined) return [field, { env: variable }];
+      throw cliErrors.usage({
+        message: `"${field}" is a secret, and the configuration never contains a secret.`,
+        next: `Put the secret into an environment variable, and use --set ${field}=env:VARIABLE.`,
+      });
+    }
+    const known = Object.keys(system.schema.shape);
+    if (!known.includes(field)) {
+      throw cliErrors.usage({
+        message: `${system.title} has no field "${field}".`,
+        next: `Use one of: ${known.join(', ')}.`,
+      });
+    }
+    return [field, system.pathFields.includes(field) ? resolve(cli.terminal.cwd, value) : value];
+  });
+  return Object.fromEntries(entries);
+}

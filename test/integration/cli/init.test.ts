@@ -1,0 +1,188 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { parse } from 'jsonc-parser';
+import { startConsul } from '../../programs/consul/server';
+import type { RunningConsul } from '../../programs/consul/server';
+import { ensureDebianPackage } from '../../programs/debian';
+import { startEngine } from '../../programs/docker/engine';
+import type { RunningEngine } from '../../programs/docker/engine';
+import { temporaryFolder } from '../../programs/folders';
+import { noLog } from '../../programs/log';
+import { startProcess } from '../../programs/processes';
+import type { RunningProcess } from '../../programs/processes';
+import { startRelay } from '../../programs/relay';
+import { waitFor } from '../../programs/wait';
+import { shellWord } from '../../../src/text/escape';
+import { isolatedEnvironment } from '../../support/machines/isolation';
+import { CLI } from './support/cliWorkspace';
+
+const TOKEN = 'f0f0f0f0-0000-4000-8000-000000000001';
+const PASSPHRASE = 'a passphrase for tests';
+const ADDRESS = 'http://127.0.0.1:8500';
+
+/** Hides the sockets of this machine, and links the engine of the test to Docker's default path. */
+const BOOT = `mount -t tmpfs tmpfs /var/run
+[ -z "$ENGINE_SOCKET" ] || ln -s "$ENGINE_SOCKET" /var/run/docker.sock
+exec "$@"`;
+
+type Answer = [question: RegExp, typed: string];
+
+describe('init, on a machine without an outside connection', function () {
+  this.timeout(120_000);
+  let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+  let consul: RunningConsul;
+  let engine: RunningEngine;
+  let network: RunningProcess;
+  let relay: Awaited<ReturnType<typeof startRelay>>;
+  let script: string;
+  let home: NodeJS.ProcessEnv;
+  let file: string;
+
+  before(async () => {
+    folder = await temporaryFolder('init');
+    script = await ensureDebianPackage('bsdutils', 'script', noLog);
+    const ip = await ensureDebianPackage('iproute2', 'ip', noLog);
+    const hold = '"$0" link set lo up; echo ready; exec sleep infinity';
+    network = startProcess('unshare', ['--net', 'sh', '-ec', hold, ip]);
+    [consul, engine] = await Promise.all([
+      startConsul({ acl: { masterToken: TOKEN } }),
+      startEngine(),
+    ]);
+    await engine.docker('volume', 'create', 'data');
+    const isReady = () => Promise.resolve(network.output().includes('ready') || undefined);
+    await waitFor('the network', isReady, { timeoutMs: 60_000, everyMs: 10 });
+    const port = Number(new URL(consul.address).port);
+    relay = await startRelay(folder.path, { network: network.pid, port: 8500 }, { port });
+  });
+  after(async () => {
+    await Promise.all([relay.stop(), network.stop(), consul.stop(), engine.stop()]);
+    await folder.remove();
+  });
+  beforeEach(async () => {
+    home = await isolatedEnvironment(await mkdtemp(join(folder.path, 'user-')));
+    file = join(home.XDG_CONFIG_HOME ?? '', 'cluster-backup', 'cluster-backup.jsonc');
+  });
+
+  /** Runs the command line in the network of the test. With `answers`, it has a terminal of 80 columns. */
+  async function run(args: string[], env: Record<string, string> = {}, answers?: Answer[]) {
+    const direct = [process.execPath, CLI, ...args];
+    const line = `stty cols 80; exec ${direct.map(shellWord).join(' ')}`;
+    const command = answers ? [script, '-qec', line, '/dev/null'] : direct;
+    const isolate = ['-t', String(network.pid), '--net', 'unshare', '--mount'];
+    const child = spawn('nsenter', [...isolate, 'sh', '-ec', BOOT, 'boot', ...command], {
+      cwd: home.HOME,
+      env: { PATH: process.env.PATH, TERM: 'xterm', LC_ALL: 'C', ...home, ...env },
+    });
+    let text = '';
+    let from = 0;
+    const read = (chunk: string) => {
+      text += chunk;
+      const [question, typed] = answers?.[0] ?? [];
+      if (!question?.test(text.slice(from))) return;
+      from = text.length;
+      answers?.shift();
+      child.stdin.write(`${typed}\r`);
+    };
+    for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', read);
+    // An unexpected question must not block the test.
+    const watchdog = setTimeout(() => child.stdin.end('\x03\x03'), 60_000);
+    const [code] = (await once(child, 'close')) as [number];
+    clearTimeout(watchdog);
+    assert.deepEqual(answers ?? [], [], text);
+    return { code, text };
+  }
+  const clusters = async () =>
+    (parse(await readFile(file, 'utf8')) as { clusters: Record<string, unknown> }).clusters;
+
+  it('leads from a command without a configuration to the first backup of Docker', async () => {
+    const early = await run(['list']);
+    assert.match(early.text, /\[cli\.noConfiguration\]\nNext: Run "cluster-backup init"/);
+    const { code, text } = await run(['init'], { ENGINE_SOCKET: engine.socket }, [
+      [/1 {2}Consul at http.*\s+2 {2}Docker at unix:[^]*Select a cluster \[1\]: /, '9'],
+      [/Enter a number from 1 to 3[^]*: /, '2'],
+      [/Name for the cluster \[swarm\]: /, 'my docker'],
+      [/Use up to 63 letters[^]*: /, ''],
+      [/passphrase\? \[yes\]: /, 'n'],
+      [/Back up "swarm" now\? \[yes\]: /, ''],
+    ]);
+    assert.equal(code, 0, text);
+    assert.match(text, /Backed up "swarm"/);
+    assert.doesNotMatch(text, /\P{ASCII}/u);
+    assert.deepEqual(await clusters(), {
+      swarm: { system: 'swarm', host: 'unix:///var/run/docker.sock' },
+    });
+    const listed = await run(['list'], {}, []);
+    assert.match(listed.text, /^\w{6} +swarm /m);
+    assert.doesNotMatch(listed.text, /^.{81}/m);
+  });
+
+  it('asks for the token that Consul needs, and writes no secret', async () => {
+    const { code, text } = await run(['init'], {}, [
+      [/Select a cluster \[1\]: /, ''],
+      [/Name for the cluster \[consul\]: /, 'prod'],
+      [/consul\.denied[^]*test again\? \[yes\]: /, ''],
+      [/\[http:\/\/127\.0\.0\.1:8500\]: /, ''],
+      [/1 {2}Enter a token[^]*ACL token \[1\]: /, ''],
+      [/oken[^\n]*"prod"[^\n]*: /, TOKEN],
+      [/passphrase\? \[yes\]: /, ''],
+      [/set CLUSTER_BACKUP_SECRET_PROD_PASSPHRASE[^]*now\? \[yes\]: /, ''],
+      [/Passphrase for [^\n]*: /, PASSPHRASE],
+      [/again: /, PASSPHRASE],
+    ]);
+    assert.equal(code, 0, text);
+    assert.match(text, /Backed up "prod"[^]*\.snap\.gpg/);
+    assert.ok(!text.includes(TOKEN) && !text.includes(PASSPHRASE));
+    assert.deepEqual(await clusters(), {
+      prod: {
+        system: 'consul',
+        address: ADDRESS,
+        token: { secret: 'prod.token' },
+        encryption: { passphrase: { secret: 'prod.passphrase' } },
+      },
+    });
+    assert.match((await run(['list'])).text, /prod .* passphrase +ok/);
+  });
+
+  it('works with options, and keeps the other clusters and the comments', async () => {
+    await mkdir(dirname(file), { recursive: true });
+    await writeFile(file, '// Mine.\n{ "clusters": { "old": { "system": "unknown" } } }');
+    const env = { DOCKER_HOST: engine.host, MY_TOKEN: TOKEN };
+    const init = (...args: string[]) => run(['init', '--no-encrypt', ...args], env);
+    assert.match((await init('old')).text, /"old" already exists/);
+    assert.match((await init('new')).text, /Several clusters were found[^]*--system/);
+    const added = await init('docker', '--system', 'swarm', '--json');
+    assert.ok(added.text.includes(`"file": ${JSON.stringify(file)}`), added.text);
+    assert.match((await init('again', '--system', 'swarm')).text, /No new cluster was found/);
+    const set = ['--system', 'consul', '--set', `address=${ADDRESS}`];
+    const { text } = await init('prod', ...set, '--set', 'token=env:MY_TOKEN');
+    assert.match(text, /Set MY_TOKEN\.[^]*"cluster-backup create prod"/);
+    assert.match(await readFile(file, 'utf8'), /^\/\/ Mine\./);
+    assert.deepEqual(await clusters(), {
+      old: { system: 'unknown' },
+      docker: { system: 'swarm', host: engine.host },
+      prod: { system: 'consul', address: ADDRESS, token: { env: 'MY_TOKEN' } },
+    });
+  });
+
+  it('writes nothing if an answer is missing or the test fails', async () => {
+    const options = ['init', 'prod', '--encrypt', '--system', 'consul'];
+    const failures: [string[], RegExp][] = [
+      [['init'], /Next: .*init NAME --encrypt/],
+      [options, /consul\.denied/],
+      [[...options, '--set', `token=${TOKEN}`], /token=env:VARIABLE/],
+      [[...options, '--set', 'adress=x'], /no field "adress"/],
+    ];
+    for (const [args, expected] of failures) {
+      const { code, text } = await run(args);
+      assert.notEqual(code, 0, text);
+      assert.match(text, expected);
+      assert.ok(!text.includes(TOKEN));
+    }
+    assert.equal((await run(['init'], {}, [[/\[1\]: /, '\x03']])).code, 130);
+    assert.equal(existsSync(file), false);
+  });
+});
