@@ -40,7 +40,7 @@ for (const signal of HANDLED_SIGNALS) {
     if (controller.signal.aborted) forceExit(EXIT.cancelled);
     controller.abort();
     if (terminal.isTerminal.stderr) {
-      terminal.stderr.write('\nCancelling… (press Ctrl+C again to stop immediately)\n');
+      terminal.stderr.write('\nCancelling... (press Ctrl+C again to stop immediately)\n');
     }
   });
 }

@@ -47,7 +47,7 @@ export async function runCli(
 }
 
 function usageError(error: CommanderError, argv: readonly string[]) {
-  const command = argv.find((a) => !a.startsWith('-'));
+  const command = argv.find((a, at) => !a.startsWith('-') && argv[at - 1] !== '--config');
   const noCommand = error.code === 'commander.help';
   const isKnownCommand =
     !noCommand && error.code !== 'commander.unknownCommand' && command !== undefined;

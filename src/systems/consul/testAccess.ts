@@ -17,7 +17,40 @@ const decisionsSchema = z.array(z.object({ Allow: z.boolean() }));
  * @throws `consul.denied`, `consul.tokenUnknown`, `http.*`
  */
 export async function testSnapshotAccess(client: ConsulClient, signal: AbortSignal): Promise<void> {
-  const body = Buffer.from(JSON.stringify(SNAPSHOT_PERMISSION));
+  if ((await firstRefused(client, SNAPSHOT_PERMISSION, signal)) < 0) return;
+  const { where, token, tokenFile } = client.target;
+  const reason =
+    token === undefined && tokenFile === undefined
+      ? 'ACLs are enabled, and no token is set'
+      : 'the token lacks acl = "write"';
+  throw consulErrors.denied({ message: `${where} would refuse a backup: ${reason}.` });
+}
+
+/** The endpoint's limit for one request. */
+const MAX_PERMISSIONS = 64;
+
+/** Returns the first key that Consul says the token may not write. Changes nothing. */
+export async function findUnwritableKey(
+  client: ConsulClient,
+  keys: readonly string[],
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  for (let start = 0; start < keys.length; start += MAX_PERMISSIONS) {
+    const batch = keys.slice(start, start + MAX_PERMISSIONS);
+    const permissions = batch.map((Segment) => ({ Resource: 'key', Segment, Access: 'write' }));
+    const refused = batch[await firstRefused(client, permissions, signal)];
+    if (refused !== undefined) return refused;
+  }
+  return undefined;
+}
+
+/** Returns the position of the first permission that Consul explicitly refuses, or -1. */
+async function firstRefused(
+  client: ConsulClient,
+  permissions: readonly object[],
+  signal: AbortSignal,
+): Promise<number> {
+  const body = Buffer.from(JSON.stringify(permissions));
   const options = { method: 'POST', purpose: 'test its permissions', signal } as const;
   const reply = await unlessDenied(
     client.write('/v1/internal/acl/authorize', body, options),
@@ -26,11 +59,5 @@ export async function testSnapshotAccess(client: ConsulClient, signal: AbortSign
     },
   );
   const decisions = tryParse(() => decisionsSchema.parse(JSON.parse(reply?.text ?? '')));
-  if (decisions?.[0]?.Allow !== false) return;
-  const { where, token, tokenFile } = client.target;
-  const reason =
-    token === undefined && tokenFile === undefined
-      ? 'ACLs are enabled, and no token is set'
-      : 'the token lacks acl = "write"';
-  throw consulErrors.denied({ message: `${where} would refuse a backup: ${reason}.` });
+  return decisions?.findIndex(({ Allow }) => !Allow) ?? -1;
 }

@@ -189,6 +189,13 @@ describe('The agent as a service, printed', function () {
       assert.ok(!unit.out.includes(homedir() + '/.local'));
       assert.match(unit.out, /daemon must be able to read .*clusters\.jsonc/);
       assert.equal(await verified(unit.out), 'ended with 0\n', unit.out);
+      const homeless = await own.run(['agent', 'unit', 'systemd', '--run-as', 'nobody'], {
+        RCLONE_CONFIG: '/etc/rclone.conf',
+      });
+      assert.doesNotMatch(homeless.out, /nonexistent/);
+      assert.match(homeless.out, /^ReadWritePaths=\/var\/lib\/cluster-backup\/state$/m);
+      assert.match(homeless.out, /^Environment="?CLUSTER_BACKUP_HOME=\/var\/lib\/cluster-backup/m);
+      assert.match(homeless.out, /^Environment="?RCLONE_CONFIG=\/etc\/rclone\.conf/m);
       const none = await own.run(['agent', 'unit', 'systemd', '--run-as', 'no-such-user']);
       assert.equal(none.code, 2);
       assert.match(none.err, /no user "no-such-user"/);

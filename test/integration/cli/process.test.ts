@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
 import { ensureDebianPackage } from '../../programs/debian';
@@ -192,7 +193,12 @@ describe('The command line as a process', function () {
 
     const confirm = /Type the cluster's name to confirm: /;
     const args = ['restore', file, '--to', 'prod', '--no-safety-backup'];
-    const refused = await onTerminal(args, [secret, [confirm, 'pord']]);
+    // The name that is typed before the plan appears is no confirmation.
+    const refused = await onTerminal(args, [
+      secret,
+      [/Checking|Reading/, 'prod'],
+      [confirm, 'pord'],
+    ]);
     assert.equal(refused.code, 130, refused.text);
     const restored = await onTerminal(args, [secret, [confirm, 'prod']]);
     assert.equal(restored.code, 0, restored.text);
@@ -200,6 +206,32 @@ describe('The command line as a process', function () {
     // Ctrl-C at a question.
     const cancelled = await onTerminal(args, [[secret[0], '\x03']]);
     assert.equal(cancelled.code, 130, cancelled.text);
+  });
+
+  it('explains a missing folder, a deleted folder, a wrong option and lost compression', async () => {
+    const label = 'before the change: a/b';
+    const made = await at.json(['create', 'prod', '--label', label]);
+    const { manifest, path } = outputSchemas.create.parse(made).backup;
+    assert.equal(manifest.label, label);
+    assert.match(manifest.file, /Z-before-the-change-a-b-\w{6}\.snap$/);
+    for (const target of ['missing/', 'missing/x.snap']) {
+      assert.match(
+        (await at.run(['export', manifest.id, target])).err,
+        /There is no folder .*missing/,
+      );
+    }
+    const wrong = await at.run(['--config', 'x', 'list', '--limit', 'x']);
+    assert.match(wrong.err, /"cluster-backup list --help"/);
+    const script = 'mkdir gone; cd gone; rmdir ../gone; exec "$@"';
+    const deleted = spawnSync('sh', ['-c', script, 'sh', process.execPath, CLI, 'list'], {
+      cwd: at.folder,
+      env: at.environment(),
+    });
+    assert.match(String(deleted.stderr), /^Error: The current folder no longer exists\..*\nNext: /);
+    await writeFile(join(at.folder, 'plain.snap'), gunzipSync(await readFile(path)));
+    assert.match((await at.run(['verify', './plain.snap'])).err, /without its gzip compression/);
+    await writeFile(join(at.vault, 'prod', `._${manifest.file}.manifest.json`), 'from a Mac');
+    assert.equal((await at.run(['list'])).err, '');
   });
 
   it('reads no configuration of the current folder by itself', async () => {

@@ -146,7 +146,7 @@ describe('Single things of a Consul backup', function () {
   });
 
   it('say which permission is missing, and take no hidden key for one that is gone', async () => {
-    const Rules = 'key_prefix "other" { policy = "write" }';
+    const Rules = 'key_prefix "other" { policy = "write" } key "app/b" { policy = "read" }';
     await put('/v1/acl/policy', JSON.stringify({ Name: 'narrow', Rules }));
     const made = await put('/v1/acl/token', JSON.stringify({ Policies: [{ Name: 'narrow' }] }));
     const { SecretID } = JSON.parse(String(made.body)) as { SecretID: string };
@@ -159,6 +159,10 @@ describe('Single things of a Consul backup', function () {
     const request = { content: {} as SnapshotReport, choices, payloads: {}, open };
     const planning = adapter.planChanges(request, coreContext());
     await assert.rejects(planning, { code: 'consul.denied' });
+    await put('/v1/kv/app/b', 'changed');
+    const readOnly = adapter.planChanges({ ...request, choices: only('kv/app/b') }, coreContext());
+    await assert.rejects(readOnly, { code: 'consul.denied', message: /write the key "app\/b"/ });
+    await put('/v1/kv/app/b', 'two');
     await adapter.close();
   });
 
@@ -187,7 +191,7 @@ describe('Single things of a Consul backup', function () {
   it('have any name and any size', async () => {
     const odd = 'odd//ü %2F/x/';
     const txn = (verb: object) => put('/v1/txn', JSON.stringify([{ KV: { Key: odd, ...verb } }]));
-    await txn({ Verb: 'set', Value: Buffer.from('small').toString('base64') });
+    await txn({ Verb: 'set', Value: Buffer.alloc(380_000).toString('base64') });
     await put('/v1/kv/large', 'x'.repeat(450_000));
     backup = await expectStored(
       client.call('backup', {
@@ -206,6 +210,23 @@ describe('Single things of a Consul backup', function () {
     assert.equal((await value('large'))?.length, 450_000);
     const { status, body } = await txn({ Verb: 'get' });
     assert.equal(status, 200, String(body));
+  });
+
+  it('name Consul’s own limit if a value is too large for it', async () => {
+    const small = await startConsul({ config: { limits: { kv_max_value_size: 1000 } } });
+    try {
+      const target = await clusterAt(place, small.address);
+      const common = { source: source(), cluster: target };
+      const choices = only('kv/large');
+      const planned = await client.call('planRestore', { ...common, safetyBackup: false, choices });
+      const outcome = await client.call('restore', { ...common, plan: planned }).catch(toErrorInfo);
+      assert.match(
+        JSON.stringify(outcome),
+        /max size: \d+ bytes.*Raise `limits\.kv_max_value_size`/,
+      );
+    } finally {
+      await small.stop();
+    }
   });
 
   it('are said not to come back alone where they can’t', async () => {

@@ -1,7 +1,9 @@
 import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { readConfigText } from '../../../app/config/configFiles';
+import { userFolders } from '../../../app/environment/userFolders';
 import { configErrors } from '../../../core/config/configErrors';
 import { parseConfig } from '../../../core/config/parse';
 import type { ClusterConfig } from '../../../core/config/parse';
@@ -173,7 +175,11 @@ export interface UserSetup {
   clusters: readonly ClusterConfig[];
   /** The folders of the activity log and the state. */
   folders: string[];
+  /** The value for `CLUSTER_BACKUP_HOME`, if the user has no home folder. */
+  serviceHome: string | undefined;
 }
+
+const SERVICE_HOME = '/var/lib/cluster-backup';
 
 /**
  * Reads the configuration as another user's agent would, and returns that user's folders. A service has no login
@@ -182,19 +188,23 @@ export interface UserSetup {
  * @throws `cli.usage` if the user does not exist, `config.unreadable`
  */
 export async function readUserSetup(cli: Cli, user: string): Promise<UserSetup> {
-  const home = await findHomeFolder(user);
+  const userHome = await findHomeFolder(user);
+  // System accounts often have "/nonexistent" or "/".
+  const serviceHome = userHome === '/' || !existsSync(userHome) ? SERVICE_HOME : undefined;
+  const home = serviceHome ?? userHome;
   const [{ file }, systems] = await Promise.all([cli.configuration(), cli.services.systems()]);
   const text = await requireConfigText(file);
   const data = join(home, '.local/share/cluster-backup');
-  const { vault, activities, state } = cli.terminal.env.CLUSTER_BACKUP_HOME
-    ? await cli.services.folders()
+  const ownHome = cli.terminal.env.CLUSTER_BACKUP_HOME || serviceHome;
+  const { vault, activities, state } = ownHome
+    ? userFolders({ CLUSTER_BACKUP_HOME: ownHome })
     : {
         vault: join(data, 'vault'),
         activities: join(home, '.local/state/cluster-backup/activities'),
         state: join(data, 'state'),
       };
   const { clusters } = parseConfig(text, file, { systems, defaultVault: vault, home });
-  return { clusters, folders: [activities, state] };
+  return { clusters, folders: [activities, state], serviceHome };
 }
 
 /**

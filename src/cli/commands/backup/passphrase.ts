@@ -18,7 +18,7 @@ import { requireCluster } from '../../configuration';
 import { confirmByTyping, assertCanConfirm, promptLine } from '../../terminal/prompt';
 import { resolveClusterSecrets } from '../../secrets';
 import { isUnencrypted, unencryptedCopiesText } from '../../../sheets/encryption';
-import { formatTable } from '../../../text/terminal';
+import type { Table } from '../../../core/sheet';
 import { ageText, counted } from '../../../text/figures';
 import { editConfig } from '../../../core/config/edit';
 import { encodeText } from '../../../core/config/textFile';
@@ -75,7 +75,8 @@ export function passphraseCommand(program: Command, withCli: WithCli): void {
         let tried = await tryPassphrasesOnBackups(cli, cluster);
         if (encryptAgain) tried = await askPreviousPassphrases(cli, cluster, tried);
         const needPrevious = tried.filter(({ opens }) => opens === 'former');
-        if (tried.length > 0) cli.out.text(passphraseTable(tried, cli.services.clock.now()));
+        if (tried.length > 0)
+          cli.out.sheet({ tables: [passphraseTable(tried, cli.services.clock.now())] });
         else cli.out.note(`No backup of "${name}" is encrypted with a passphrase.`);
         let reencrypted: ReencryptResult = { done: [], left: [] };
         if (encryptAgain && needPrevious.length > 0) {
@@ -191,15 +192,12 @@ const OPENS_WITH_LABELS = {
   neither: 'NEITHER',
 } as const;
 
-function passphraseTable(tried: readonly PassphraseTestResult[], now: Date): string {
-  return formatTable(
-    [{ title: 'BACKUP' }, { title: 'MADE' }, { title: 'OPENS WITH' }],
-    tried.map(({ file, created, opens }) => [
-      file,
-      ageText(created, now),
-      OPENS_WITH_LABELS[opens],
-    ]),
-  );
+function passphraseTable(tried: readonly PassphraseTestResult[], now: Date): Table {
+  const columns = ['Backup', 'Made', 'Opens with'].map((title) => ({ title }));
+  const rows = tried.map(({ file, created, opens }) => ({
+    cells: [file, ageText(created, now), OPENS_WITH_LABELS[opens]],
+  }));
+  return { id: 'passphrases', title: '', noun: ['backup', 'backups'], columns, rows };
 }
 
 /**

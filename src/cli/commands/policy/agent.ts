@@ -168,10 +168,11 @@ async function printSystemdUnit(
     cli.services.folders(),
   ]);
   const { file, clusters } = configuration;
-  const home = cli.terminal.env.CLUSTER_BACKUP_HOME;
   const { username } = userInfo();
   const { runAs = username } = options;
   const otherUser = runAs === username ? undefined : await readUserSetup(cli, runAs);
+  const home = cli.terminal.env.CLUSTER_BACKUP_HOME || otherUser?.serviceHome;
+  const rcloneConfig = cli.terminal.env.RCLONE_CONFIG;
   cli.out.raw(
     renderSystemdUnit({
       needs: agentRequirements(otherUser?.clusters ?? clusters, systems),
@@ -179,7 +180,10 @@ async function printSystemdUnit(
       config: file,
       listen: options.listen === false ? undefined : listenAddressText(options.listen),
       folders: otherUser?.folders ?? [folders.activities, folders.state],
-      environment: home ? { CLUSTER_BACKUP_HOME: resolve(home) } : {},
+      environment: {
+        ...(home && { CLUSTER_BACKUP_HOME: resolve(home) }),
+        ...(rcloneConfig && { RCLONE_CONFIG: resolve(rcloneConfig) }),
+      },
       user: options.user === true,
       runAs,
       isOtherUser: otherUser !== undefined,

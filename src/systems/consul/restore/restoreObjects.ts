@@ -2,7 +2,7 @@ import type { Readable } from 'node:stream';
 import * as z from 'zod';
 import { defined } from '../../../core/util/defined';
 import { pathName } from '../../../core/contents/pathName';
-import { coreErrors, throwIfCancelled, toErrorInfo } from '../../../core/errors';
+import { coreErrors, hasCode, throwIfCancelled, toErrorInfo } from '../../../core/errors';
 import type { ChangeResult, ItemSelector, RestoreChoices } from '../../../core/model';
 import type { PlannedChange } from '../../../core/plan';
 import { applicableLines, info, warning } from '../../../core/planLines';
@@ -22,6 +22,7 @@ import type { RecordFields } from '../contents/msgpack';
 import { RecordObject } from '../contents/objects';
 import { consulErrors } from '../errors';
 import type { ConsulClient } from '../api/client';
+import { findUnwritableKey } from '../testAccess';
 import { withoutLegacyFields, IntentionRestore } from './intentions';
 import { SnapshotReader } from '../snapshot/checker';
 import { fieldTable, KVS } from '../snapshot/recordTypes';
@@ -33,8 +34,6 @@ const MAX_SELECTION_BYTES = 64 * 1024 * 1024;
 const KEY = 1;
 const FIELDS = fieldTable({ Key: KEY });
 const KV_FOLDER = 'kv/';
-/** A transaction is limited to 512 kB (`txn_max_req_len`), with values in base64. */
-const MAX_TRANSACTION_VALUE_BYTES = 350_000;
 
 /** The parts of a key that are restored. */
 interface KeyEntry {
@@ -78,6 +77,7 @@ export class ObjectRestore {
       throwIfCancelled(context.signal);
       changes.push(await this.#planOne(id, object, choices, context.signal));
     }
+    await this.#assertKeysWritable(changes, objects, context.signal);
     const policies = changes.filter(({ id, action }) => isPolicy(id) && action === 'create');
     return {
       changes,
@@ -117,6 +117,25 @@ export class ObjectRestore {
       results.push(await this.#write(id, object, context.signal));
     }
     return results;
+  }
+
+  /** @throws `consul.denied`, so that a dry run does not promise what the token may not do */
+  async #assertKeysWritable(
+    changes: readonly PlannedChange[],
+    objects: ReadonlyMap<string, BackupObject>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const keys = changes.flatMap(({ id, action, chosen }) => {
+      const object = objects.get(id);
+      const isWritten = chosen && (action === 'create' || action === 'update');
+      return isWritten && object !== undefined && 'value' in object ? object.key : [];
+    });
+    const key = await findUnwritableKey(this.client, keys, signal);
+    if (key === undefined) return;
+    throw consulErrors.denied({
+      message: `${this.client.target.where} would refuse to write the key "${key}".`,
+      next: 'Use a token whose policy has key = "write" for the selected keys.',
+    });
   }
 
   async #readSelected(
@@ -220,7 +239,9 @@ export class ObjectRestore {
       };
     } catch (error) {
       throwIfCancelled(signal);
-      return { id, result: 'failed', message: toErrorInfo(error).message };
+      const { message, next } = toErrorInfo(error);
+      const advice = hasCode(error, 'consul.tooLarge') ? ` ${next}` : '';
+      return { id, result: 'failed', message: message + advice };
     }
   }
 
@@ -232,19 +253,7 @@ export class ObjectRestore {
     signal: AbortSignal,
   ): Promise<boolean> {
     const { index } = live;
-    if ('value' in object) {
-      const { key, value, flags } = object;
-      if (value.length > MAX_TRANSACTION_VALUE_BYTES) {
-        const query = { cas: String(index), flags: String(flags) };
-        const path = `/v1/kv/${key.split('/').map(encodeURIComponent).join('/')}`;
-        return (await this.#put(path, value, signal, query)) === 'true';
-      }
-      const Value = value.toString('base64');
-      // Flags have 64 bits, too many for a number, so they are inserted as text.
-      const rest = JSON.stringify({ Verb: 'cas', Key: key, Value, Index: index }).slice(1);
-      const set = `{"Flags":${flags},${rest}`;
-      return (await this.#transaction(set, 'key = "write"', signal)) !== undefined;
-    }
+    if ('value' in object) return this.#writeKey(object, index, signal);
     // Later Consul versions compute the hash themselves.
     const { Hash: _, ...json } = object.json;
     if (isIntention(id)) return this.#intentions.write(json, live, signal);
@@ -253,6 +262,33 @@ export class ObjectRestore {
       return (await this.#put('/v1/config', body, signal, { cas: String(index) })) !== 'false';
     }
     return this.#writePolicy(json, index, signal);
+  }
+
+  /**
+   * A transaction takes any name, but values are a third larger in it. So a value that is too large for it is written by
+   * its path, if the name is safe there.
+   */
+  async #writeKey(
+    { key, value, flags }: KeyEntry,
+    index: number,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const Value = value.toString('base64');
+    // Flags have 64 bits, too many for a number, so they are inserted as text.
+    const rest = JSON.stringify({ Verb: 'cas', Key: key, Value, Index: index }).slice(1);
+    const set = `{"Flags":${flags},${rest}`;
+    try {
+      return (await this.#transaction(set, 'key = "write"', signal)) !== undefined;
+    } catch (tooLarge) {
+      if (!hasCode(tooLarge, /^consul\.tooLarge/) || !isSafeInPath(key)) throw tooLarge;
+      const query = { cas: String(index), flags: String(flags) };
+      const path = `/v1/kv/${key.split('/').map(encodeURIComponent).join('/')}`;
+      const reply = await this.#put(path, value, signal, query).catch((error: unknown) => {
+        // Consul 1.21 rejects unusual names in a path. Then only a higher limit helps.
+        throw hasCode(error, 'consul.notConsul') ? tooLarge : error;
+      });
+      return reply === 'true';
+    }
   }
 
   /**
@@ -340,6 +376,11 @@ const policiesSchema = z.array(z.object({ ID: z.string(), Name: z.string() }));
 /** Entry names may contain any character. */
 function configPath({ Kind, Name }: Record<string, unknown>): string {
   return `/v1/config/${[Kind, Name].map((part) => encodeURIComponent(String(part))).join('/')}`;
+}
+
+/** In a URL, empty and dot segments are removed, so another key would be written. */
+function isSafeInPath(key: string): boolean {
+  return !/^\/|\/\/|(^|\/)\.\.?(\/|$)/.test(key);
 }
 
 function isIntention(id: string): boolean {

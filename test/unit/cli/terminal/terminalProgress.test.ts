@@ -3,6 +3,8 @@ import {
   formatProgressLine,
   TerminalProgress,
 } from '../../../../src/cli/terminal/terminalProgress';
+import type { RunContext } from '../../../../src/core/ports';
+import { backup, run } from '../mocks';
 
 describe('Progress on a terminal', () => {
   it('shows phase, bar, share, bytes and rate', () => {
@@ -47,6 +49,16 @@ describe('Progress on a terminal', () => {
     progress.clear();
     progress.clear();
     assert.equal(written.length, 13);
+  });
+
+  it('is ASCII in the C locale', async () => {
+    const backUp = (_: unknown, { progress }: RunContext) => {
+      progress({ phase: 'Reading the café’s 鍵' });
+      return Promise.resolve({ backup: backup() });
+    };
+    const world = { stderrIsTerminal: true, env: { LC_ALL: 'C' }, operations: { backup: backUp } };
+    const { err } = await run(['create', 'prod'], world);
+    assert.ok(err.includes("Reading the cafe's ?..."), err);
   });
 
   it('tells the rate of this phase only', () => {
