@@ -42,6 +42,8 @@ const MAX_DIFFERENCES = 200;
 /** The maximum number of objects in one exported document. */
 const MAX_EXPORTED_OBJECTS = 5_000;
 const SHOW_SECRETS = 'Show Secrets';
+/** Added to the newer side if masking hides the whole difference. */
+const MASKED_CHANGE = '\n(changed; the difference is masked)';
 
 /** The browsable contents of a backup or a cluster. */
 export interface BrowsableContents {
@@ -193,14 +195,17 @@ async function showDifferences(services: Services, [before, after]: [OpenContent
     if (object === undefined) return undefined;
     texts.set(object.uri.toString(), object.text);
     documents.push({ uri: object.uri, kind });
-    return object.uri;
+    return object;
   };
   const changes: [vscode.Uri, vscode.Uri | undefined, vscode.Uri | undefined][] = [];
   for (const one of differences) {
     const left = await loadSide(one, before, one.change !== 'added');
     const right = await loadSide(one, after, one.change !== 'removed');
+    if (right?.isMasked && right.text === left?.text) {
+      texts.set(right.uri.toString(), right.text + MASKED_CHANGE);
+    }
     const label = right ?? left;
-    if (label !== undefined) changes.push([label, left, right]);
+    if (label !== undefined) changes.push([label.uri, left?.uri, right?.uri]);
   }
   cacheComparisonTexts(texts);
   const title = `${before.name} ↔ ${after.name}: ${changesText(totalDifferences(countByKind(differences)))}`;
@@ -253,6 +258,11 @@ async function compareObjectWithLive(
       await readObject(services, now, path),
     ];
     if (before === undefined) return;
+    if (after?.isMasked && after.text === before.text) {
+      const plain = async (of: BrowsableContents) =>
+        (await readObject(services, of, path, true))?.text;
+      if ((await plain(contents)) !== (await plain(now))) after.text += MASKED_CHANGE;
+    }
     const left = await openReadOnlyText(before.title, before.query, before.text);
     const right =
       after === undefined
@@ -312,18 +322,26 @@ async function showHistory(
   });
   if (picked === undefined) return;
   const { version, before } = picked;
-  const loadSide = async (one: ObjectVersion | undefined) => {
+  const isChangeMasked =
+    version.content?.masked === true &&
+    before?.content !== undefined &&
+    Buffer.compare(version.content.bytes, before.content.bytes) === 0;
+  const loadSide = async (one: ObjectVersion | undefined, note = '') => {
     if (one?.content === undefined)
       return openReadOnlyText(`${path} (does not exist)`, { of: 'nothing' }, '');
     const { text, form } = formatValue(Buffer.from(one.content.bytes));
     const file = backups.find(({ manifest }) => manifest.id === one.id)?.path;
     const query = { of: 'thing', path, form, ...defined({ file }) } as const;
-    return openReadOnlyText(`${path} (${shortTimeText(one.created, new Date())})`, query, text);
+    return openReadOnlyText(
+      `${path} (${shortTimeText(one.created, new Date())})`,
+      query,
+      text + note,
+    );
   };
   await vscode.commands.executeCommand(
     'vscode.diff',
     await loadSide(before),
-    await loadSide(version),
+    await loadSide(version, isChangeMasked ? MASKED_CHANGE : ''),
     `${path}: ${versionText(version)}, ${shortTimeText(version.created, new Date())}`,
   );
 }
