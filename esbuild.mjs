@@ -189,14 +189,11 @@ async function withLazySchemas(code) {
 /** Moves each `require` of esbuild's CommonJS output to the places that use its result. */
 function withLazyRequires(code) {
   const requires = /^var (import_\w+) = ((?:__toESM\()?require\(".*);$/gm;
-  // Our own files have no default export, and their functions do not use `this`.
+  // Our own files have no default export.
   let lazy = code.replace(/__toESM\((require\("\.[^"]*"\))\)/g, '$1');
   for (const [line, name, call] of [...lazy.matchAll(requires)]) {
     const uses = new RegExp(`\\b${name}\\.`, 'g');
     if (!uses.test(code)) continue;
-    if (call.startsWith('require(".')) {
-      lazy = lazy.replace(new RegExp(`\\(0, (${name}\\.\\w+)\\)`, 'g'), '$1');
-    }
     lazy = lazy.replace(line, `var ${name};`).replace(uses, `(${name} ??= ${call}).`);
   }
   // A namespace is used at once, and needs no copy.
