@@ -79,7 +79,7 @@ export async function bench(): Promise<BenchRow[]> {
     );
     return [
       {
-        what: `back up a UCP of ${MEGABYTES} MB (a stand-in), encrypted`,
+        what: `back up a UCP of ${MEGABYTES} MB (a mock), encrypted`,
         floor: 'the engine’s own output call | gpg -z 0',
         floorValue: backup.floor.ms,
         ours: backup.ours.ms,

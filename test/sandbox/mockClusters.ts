@@ -25,15 +25,15 @@ export async function startDcosMockCluster(): Promise<MockCluster> {
   const dcos = await startDcosMock({ tryOut: true });
   const { user, password } = dcos.admin;
   return {
-    name: 'dcos-stand-in',
+    name: 'dcos-mock',
     entry: {
       system: 'dcos',
       address: dcos.address,
       user,
-      password: { env: 'DCOS_STAND_IN_PASSWORD' },
+      password: { env: 'DCOS_MOCK_PASSWORD' },
     },
     address: dcos.address,
-    env: { DCOS_STAND_IN_PASSWORD: password },
+    env: { DCOS_MOCK_PASSWORD: password },
     stop: () => dcos.close(),
   };
 }
@@ -53,16 +53,16 @@ export async function startUpsunMockCluster(step = STEP_MS): Promise<MockCluster
     },
   };
   return {
-    name: 'upsun-stand-in',
+    name: 'upsun-mock',
     entry: {
       system: 'upsun',
       project: SHOP,
       apiAddress: upsun.apiAddress,
       authAddress: upsun.authAddress,
-      token: { env: 'UPSUN_STAND_IN_TOKEN' },
+      token: { env: 'UPSUN_MOCK_TOKEN' },
     },
     address: upsun.apiAddress,
-    env: { UPSUN_STAND_IN_TOKEN: upsun.apiToken },
+    env: { UPSUN_MOCK_TOKEN: upsun.apiToken },
     violations: upsun.violations,
     stop: () => upsun.stop(),
   };

@@ -54,9 +54,9 @@ async function startAvailableConsul(): Promise<{
     return { name: 'try-out', ...(await startConsulContainer(log)) };
   } catch (error) {
     if (!(error instanceof MissingPart)) throw error;
-    log(`${error.message}\nA small stand-in takes Consul's place.`);
+    log(`${error.message}\nA small mock takes Consul's place.`);
   }
-  return { name: 'stand-in', ...(await startConsulMock()) };
+  return { name: 'mock', ...(await startConsulMock()) };
 }
 
 async function startConsulCluster(): Promise<TryOutCluster> {

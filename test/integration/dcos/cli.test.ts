@@ -10,7 +10,7 @@ import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { CREATE, DELETE, POLL, RESTORE } from './fixture';
 import { runDoctor, runSuggestedFix } from '../agent/support/doctorChecks';
 
-describe('The command line against the stand-in of DC/OS', function () {
+describe('The command line against the mock of DC/OS', function () {
   this.timeout(400_000);
   let server: DcosMock;
   let settings: DcosSettings;

@@ -19,7 +19,7 @@ interface Listed {
   };
 }
 
-describe('DC/OS stand-in: Marathon’s groups exported, by the command line', function () {
+describe('DC/OS mock: Marathon’s groups exported, by the command line', function () {
   this.timeout(120_000);
   let mockServer: DcosMock;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;

@@ -58,7 +58,7 @@ const operationCases: OperationCase[] = [
   },
 ];
 
-describe('DC/OS: faults of the stand-in', function () {
+describe('DC/OS: faults of the mock', function () {
   this.timeout(120_000);
   let site: DcosFixture;
   let id: string;

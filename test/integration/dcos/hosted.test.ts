@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { expectError } from '../../support/expectError';
 import { CREATE, DELETE, DcosFixture, LIST, POLL, RESTORE } from './fixture';
 
-describe('DC/OS: backups of the stand-in’s service', function () {
+describe('DC/OS: backups of the mock’s service', function () {
   this.timeout(120_000);
   let site: DcosFixture;
 

@@ -5,7 +5,7 @@ import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
 import { expectError } from '../../support/expectError';
 import { DcosFixture, LIST, LOGIN, PASSWORD } from './fixture';
 
-describe('DC/OS: logging in at the stand-in', function () {
+describe('DC/OS: logging in at the mock', function () {
   this.timeout(120_000);
   let site: DcosFixture;
 

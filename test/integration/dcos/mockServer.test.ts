@@ -55,7 +55,7 @@ function ask(
   });
 }
 
-describe('Stand-in of DC/OS', () => {
+describe('Mock of DC/OS', () => {
   let mockServer: DcosMock;
   let headers: Record<string, string>;
 

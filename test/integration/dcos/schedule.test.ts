@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { expectError } from '../../support/expectError';
 import { CREATE, DELETE, DcosFixture } from './fixture';
 
-describe('DC/OS: the stand-in’s service by a schedule', function () {
+describe('DC/OS: the mock’s service by a schedule', function () {
   this.timeout(120_000);
   let site: DcosFixture;
 

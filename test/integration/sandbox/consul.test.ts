@@ -38,7 +38,7 @@ describe('The Consul that tests and the try-out start', function () {
   });
 });
 
-describe('The stand-in for Consul', function () {
+describe('The mock for Consul', function () {
   this.timeout(180_000);
 
   it('makes snapshots that a real Consul restores, and restores those of a real Consul', async () => {

@@ -10,14 +10,14 @@ interface Listed {
   warnings: unknown[];
 }
 
-describe('The stand-ins that the try-out offers', function () {
+describe('The mocks that the try-out offers', function () {
   this.timeout(120_000);
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let clusters: MockCluster[];
   let at: CliWorkspace;
 
   before(async () => {
-    folder = await temporaryFolder('try-out-stand-ins');
+    folder = await temporaryFolder('try-out-mocks');
     clusters = [await startDcosMockCluster(), await startUpsunMockCluster(100)];
     const env = Object.assign({}, ...clusters.map((cluster) => cluster.env)) as MockCluster['env'];
     at = new CliWorkspace(folder.path, env);
@@ -35,7 +35,7 @@ describe('The stand-ins that the try-out offers', function () {
 
   it('are named as what they are, and no secret of theirs is in the configuration', () => {
     for (const { name, entry, env } of clusters) {
-      assert.match(name, /stand-in$/);
+      assert.match(name, /mock$/);
       for (const [variable, secret] of Object.entries(env)) {
         assert.ok(!JSON.stringify(entry).includes(secret));
         assert.ok(JSON.stringify(entry).includes(variable));
@@ -44,13 +44,13 @@ describe('The stand-ins that the try-out offers', function () {
   });
 
   it('show backups of different kinds without anything typed: DC/OS', async () => {
-    const { hosted, warnings } = await listed('dcos-stand-in');
+    const { hosted, warnings } = await listed('dcos-mock');
     assert.deepEqual(warnings, []);
     assert.deepEqual(new Set(hosted.map(({ state }) => state)), new Set(['ready', 'failed']));
   });
 
   it('show backups of different kinds without anything typed: Upsun', async () => {
-    const { hosted, warnings } = await listed('upsun-stand-in');
+    const { hosted, warnings } = await listed('upsun-mock');
     assert.deepEqual(warnings, []);
     assert.deepEqual([...new Set(hosted.map(({ group }) => group))].sort(), [
       'feature/checkout',
@@ -61,26 +61,26 @@ describe('The stand-ins that the try-out offers', function () {
     ]);
     assert.ok(hosted.some(({ restore }) => restore === true));
     assert.ok(hosted.some(({ restore }) => typeof restore === 'string'));
-    const retention = await at.run(['retention', 'show', 'upsun-stand-in']);
+    const retention = await at.run(['retention', 'show', 'upsun-mock']);
     assert.equal(retention.code, 0, retention.err);
     assert.match(retention.out, /production/i);
   });
 
   it('make a backup, and let the oldest go of which the plan told', async () => {
-    const before = (await listed('upsun-stand-in')).hosted.filter(({ group }) => group === 'main');
-    const plan = await at.run(['create', 'upsun-stand-in', '--on', 'main', '--dry-run']);
+    const before = (await listed('upsun-mock')).hosted.filter(({ group }) => group === 'main');
+    const plan = await at.run(['create', 'upsun-mock', '--on', 'main', '--dry-run']);
     assert.equal(plan.code, 0, plan.err);
     // This backup would delete another one, and nobody can confirm that.
-    const unasked = await at.run(['create', 'upsun-stand-in', '--on', 'main']);
+    const unasked = await at.run(['create', 'upsun-mock', '--on', 'main']);
     assert.notEqual(unasked.code, 0);
     assert.match(unasked.err, /cli\.confirmationNeeded/);
     assert.deepEqual(
-      (await listed('upsun-stand-in')).hosted.filter(({ group }) => group === 'main'),
+      (await listed('upsun-mock')).hosted.filter(({ group }) => group === 'main'),
       before,
     );
-    const made = await at.run(['create', 'upsun-stand-in', '--on', 'main', '--yes']);
+    const made = await at.run(['create', 'upsun-mock', '--on', 'main', '--yes']);
     assert.equal(made.code, 0, made.err);
-    const after = (await listed('upsun-stand-in')).hosted.filter(({ group }) => group === 'main');
+    const after = (await listed('upsun-mock')).hosted.filter(({ group }) => group === 'main');
     assert.equal(after.length, before.length);
     const gone = before.filter(({ id }) => !after.some((one) => one.id === id));
     assert.equal(gone.length, 1);

@@ -14,7 +14,7 @@ const BACKUPS = /\/api\/ucp\/backups$/;
 const ONE = /^GET \/api\/ucp\/backup\//;
 const CREATE = /^POST \/api\/ucp\/backup$/;
 
-describe('UCP: backups over the HTTP API of the stand-in server', function () {
+describe('UCP: backups over the HTTP API of the mock server', function () {
   this.timeout(300_000);
   let site: HostedFixture;
   let server: UcpApiServer;

@@ -28,7 +28,7 @@ const OPTIONS: Record<string, string[]> = {
   'no-purge-secret': ['uninstall-ucp', '--no-purge-secret'],
 };
 
-describe('The stand-in of UCP and MKE', function () {
+describe('The mock of UCP and MKE', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let image: string;
@@ -92,7 +92,7 @@ describe('The stand-in of UCP and MKE', function () {
     for (const version of ['2.1.8', '2.2.14', '3.0.4', '3.1.9', '3.2.4', '3.3.0', '3.8.5']) {
       const reference = await importUcp(engine, version);
       const lines = Object.entries(OPTIONS).map(
-        ([name, args]) => `sh /stand-in/ucp.sh ${args.join(' ')} 2>&1 | sed 's/^/${name}: /'`,
+        ([name, args]) => `sh /mock/ucp.sh ${args.join(' ')} 2>&1 | sed 's/^/${name}: /'`,
       );
       const said = await engine.docker(
         ...['run', '--rm', '--entrypoint', '/bin/sh', reference, '-c', lines.join('\n')],

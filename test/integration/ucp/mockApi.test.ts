@@ -24,7 +24,7 @@ interface Answer {
   body: string;
 }
 
-describe('The stand-in of the HTTP API of UCP and MKE', function () {
+describe('The mock of the HTTP API of UCP and MKE', function () {
   this.timeout(300_000);
   let api: UcpApiServer;
   let folder: { path: string; remove: () => Promise<void> };

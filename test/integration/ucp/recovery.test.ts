@@ -12,7 +12,7 @@ import { expectFilePlan } from '../../support/expectResult';
 
 const VERSION = '3.2.6';
 
-describe('The walk back from lost quorum with the stand-in of UCP', function () {
+describe('The walk back from lost quorum with the mock of UCP', function () {
   this.timeout(900_000);
 
   let swarm: RunningSwarm;

@@ -25,7 +25,7 @@ const VERSION = '3.2.6';
 const IMAGE = `docker/ucp:${VERSION}`;
 const UNINSTALL = { answers: { uninstall: VERSION } };
 
-describe('A restore of UCP into the stand-in', function () {
+describe('A restore of UCP into the mock', function () {
   this.timeout(300_000);
 
   let engine: RunningEngine;

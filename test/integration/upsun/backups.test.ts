@@ -6,7 +6,7 @@ import { countingProxy } from './countingProxy';
 import { UpsunFixture } from './fixture';
 import { expectHosted } from '../../support/expectResult';
 
-describe('Upsun: backups of the stand-in, listed, made and deleted', function () {
+describe('Upsun: backups of the mock, listed, made and deleted', function () {
   this.timeout(120_000);
   let site: UpsunFixture;
   beforeEach(async () => (site = await UpsunFixture.start()));

@@ -8,7 +8,7 @@ import { expectHosted } from '../../support/expectResult';
 const CREATE = /^POST \/projects\/.*\/backup$/;
 const LOOK = /^GET \/projects\/\w+\/activities\/\w+$/;
 
-describe('Upsun: what can go wrong with the stand-in', function () {
+describe('Upsun: what can go wrong with the mock', function () {
   this.timeout(120_000);
   let site: UpsunFixture;
   const start = async (options: Parameters<typeof UpsunFixture.start>[0] = {}) => {

@@ -11,7 +11,7 @@ import { expectHosted } from '../../support/expectResult';
 
 const CHILD = join(__dirname, '../../support/crash/hostedCreateChild.js');
 
-describe('Upsun: odd answers, many environments and a crash, with the stand-in', function () {
+describe('Upsun: odd answers, many environments and a crash, with the mock', function () {
   this.timeout(180_000);
   let site: UpsunFixture;
   beforeEach(async () => (site = await UpsunFixture.start()));

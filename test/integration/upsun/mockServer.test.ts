@@ -9,7 +9,7 @@ const MAIN = `/projects/${SHOP}/environments/main`;
 const CHECKOUT = `/projects/${SHOP}/environments/feature%2Fcheckout`;
 const OLD = `/projects/${SHOP}/environments/feature%2Fold-idea`;
 
-describe('The stand-in of Upsun', function () {
+describe('The mock of Upsun', function () {
   this.timeout(180_000);
   let site: MockClient;
   /** Violations of the API description that a test causes on purpose. Any other one is a failure. */

@@ -4,7 +4,7 @@ import { SHOP } from '../../mocks/upsun/sample';
 import { UpsunFixture } from './fixture';
 import { expectHosted } from '../../support/expectResult';
 
-describe('Upsun: a project of the stand-in, found and looked at', function () {
+describe('Upsun: a project of the mock, found and looked at', function () {
   this.timeout(180_000);
   let site: UpsunFixture;
   beforeEach(async () => (site = await UpsunFixture.start()));

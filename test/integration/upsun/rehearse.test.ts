@@ -3,7 +3,7 @@ import { temporaryFolder } from '../../programs/folders';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { UpsunFixture } from './fixture';
 
-describe('Upsun: a restore of the stand-in, rehearsed', function () {
+describe('Upsun: a restore of the mock, rehearsed', function () {
   this.timeout(120_000);
   let site: UpsunFixture;
   beforeEach(async () => (site = await UpsunFixture.start()));

@@ -4,7 +4,7 @@ import type { Backup } from '../../mocks/upsun/model';
 import { expectHostedPlan } from '../../support/expectResult';
 import { UpsunFixture } from './fixture';
 
-describe('Upsun: backups of the stand-in, restored', function () {
+describe('Upsun: backups of the mock, restored', function () {
   this.timeout(120_000);
   let site: UpsunFixture;
   beforeEach(async () => (site = await UpsunFixture.start()));

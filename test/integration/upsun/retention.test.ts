@@ -28,7 +28,7 @@ const bodyOf = (request: string): unknown => JSON.parse(request.slice(request.in
 const codes = ({ items }: RetentionPlan) =>
   items.map(({ severity, code }) => `${severity} ${code}`);
 
-describe('Upsun: how long backups are kept, against the stand-in', function () {
+describe('Upsun: how long backups are kept, against the mock', function () {
   this.timeout(120_000);
   let mockServer: UpsunMock;
   let folder: string;

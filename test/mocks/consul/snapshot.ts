@@ -18,7 +18,7 @@ export interface Service {
   tags: string[];
 }
 
-export const nodeName = 'stand-in';
+export const nodeName = 'mock';
 const nodeId = '5aa5f00d-0000-4000-8000-000000000001';
 const types = { register: 0, kvs: 2, session: 3, index: 16, chunking: 29 };
 

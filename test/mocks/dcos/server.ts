@@ -51,7 +51,7 @@ export async function startDcosMock(options: DcosMockOptions = {}): Promise<Dcos
   ]);
   const faults = new Faults();
   const requests: DcosRequest[] = [];
-  const folder = options.tls === true ? await temporaryFolder('dcos-stand-in') : undefined;
+  const folder = options.tls === true ? await temporaryFolder('dcos-mock') : undefined;
   const tls =
     folder === undefined
       ? undefined

@@ -2,8 +2,8 @@
 # Answers one request of the controller on stdin and stdout.
 set -u
 set -o pipefail
-. /stand-in/common.sh
-. /stand-in/engine.sh
+. /mock/common.sh
+. /mock/engine.sh
 
 answer() {
   printf 'HTTP/1.1 %s\r\nContent-Type: text/plain\r\nContent-Length: %d\r\nConnection: close\r\n\r\n%s' "$1" ${#2} "$2"
@@ -26,5 +26,5 @@ while read -r line && [ -n "${line%?}" ]; do :; done
 case "$method $path" in
   'GET /_ping' | 'HEAD /_ping') ping ;;
   'GET /ca') answer '200 OK' "$(cat /certs/ca.pem)" ;;
-  *) answer '404 Not Found' 'not of this stand-in' ;;
+  *) answer '404 Not Found' 'not of this mock' ;;
 esac

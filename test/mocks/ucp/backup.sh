@@ -21,7 +21,7 @@ another_backup() {
 }
 
 # What the engine says of the product's containers, then the volumes. From 3.2 on only three of these, and a dump of each
-# store; what else the stand-in needs to come back as it was lies in the one of etcd.
+# store; what else the mock needs to come back as it was lies in the one of etcd.
 archive() {
   tree=/tmp/archive
   rm -rf "$tree"
@@ -46,7 +46,7 @@ archive() {
   for name in $(ucp_containers all | grep -vxF -e ucp-phase2 -e ucp-reconcile); do
     api GET "/containers/$name/json" >"$name.json"
   done
-  # The stand-in has fewer containers than were listed.
+  # The mock has fewer containers than were listed.
   at_least 3 2 && for name in auth-store kube-apiserver kube-controller-manager kubelet kube-proxy kube-scheduler \
     swarm-manager client-root-ca cluster-root-ca manager-agent.yzx9my8y6ypycpe34bjh6ijkq.z16o0my5x83ec54yp1y2z8t8y; do
     cp ucp-controller.json "ucp-$name.json"
@@ -59,7 +59,7 @@ archive() {
 begin_phase2() {
   ! api GET /volumes/ucp-kv-backup >/dev/null ||
     fatal 'A ucp-kv-backup volume is already present in this host. Backup operation aborted.'
-  container ucp-phase2 '["ucp-kv-backup:/backup"]' none '["stand-in-idle"]'
+  container ucp-phase2 '["ucp-kv-backup:/backup"]' none '["mock-idle"]'
   start ucp-phase2
 }
 

@@ -1,4 +1,4 @@
-# Version, log lines and ends of the stand-in's commands.
+# Version, log lines and ends of the mock's commands.
 
 major=${UCP_VERSION%%.*}
 minor=${UCP_VERSION#*.}

@@ -62,16 +62,16 @@ ucp_containers() {
 }
 
 ucp_volumes() {
-  api GET /volumes | jq -r '.Volumes[]?.Name | select(startswith("ucp-") and . != "ucp-stand-in")'
+  api GET /volumes | jq -r '.Volumes[]?.Name | select(startswith("ucp-") and . != "ucp-mock")'
 }
 
-# The fault that is switched on by the label of the volume `ucp-stand-in`.
+# The fault that is switched on by the label of the volume `ucp-mock`.
 fault() { fault_label fault; }
 
 fault_seconds() { fault_label seconds; }
 
 fault_label() {
-  volume=$(api GET /volumes/ucp-stand-in 2>/dev/null) || return
+  volume=$(api GET /volumes/ucp-mock 2>/dev/null) || return
   printf %s "$volume" | jq -r ".Labels.$1 // \"\""
 }
 

@@ -39,7 +39,7 @@ const PROGRAMS = [
 const SCRIPTS = join(repositoryRoot, 'test/mocks/ucp');
 /** First patch of 3.1, 3.2 and 3.3 that Mirantis published under its own name (Mirantis/launchpad, mke_config.go). */
 const RENAMED_AT: Readonly<Record<number, number>> = { 1: 15, 2: 8, 3: 2 };
-const FAULT_VOLUME = 'ucp-stand-in';
+const FAULT_VOLUME = 'ucp-mock';
 
 let cachedRootTar: Promise<string> | undefined;
 
@@ -60,9 +60,9 @@ export async function importUcp(engine: RunningEngine, version: string): Promise
   if (known !== undefined) return reference;
   await engine.docker(
     'import',
-    ...['--change', 'ENTRYPOINT ["/bin/sh", "/stand-in/ucp.sh"]'],
+    ...['--change', 'ENTRYPOINT ["/bin/sh", "/mock/ucp.sh"]'],
     ...['--change', `ENV UCP_VERSION=${version} PATH=/bin OPENSSL_CONF=/etc/openssl.cnf`],
-    ...['--message', 'A stand-in of the vendor’s image'],
+    ...['--message', 'A mock of the vendor’s image'],
     ...[await (cachedRootTar ??= ensureRootTar()), reference],
   );
   return reference;
@@ -84,7 +84,7 @@ export async function installUcp(
   const names = [engine.hostname, engine.address, ...(options.sans ?? [])];
   await engine.docker(
     ...['run', '--rm', '--name', 'ucp', ...NO_LOG_OR_NETWORK, ...SOCKET_MOUNT, image],
-    ...['stand-in-install', ...names.flatMap((name) => ['--san', name])],
+    ...['mock-install', ...names.flatMap((name) => ['--san', name])],
     ...(options.bytes === undefined ? [] : ['--bytes', String(options.bytes)]),
     ...(options.files === undefined ? [] : ['--files', String(options.files)]),
   );
@@ -98,7 +98,7 @@ async function linkDockerSocket(engine: RunningEngine): Promise<void> {
     ...['sh', '-ec'],
     `cd -P /var/run
      [ "$(readlink docker.sock)" = "$1" ] && exit
-     mount -t tmpfs -o mode=755 stand-in .
+     mount -t tmpfs -o mode=755 mock .
      ln -s "$1" "$PWD/docker.sock"`,
     ...['sh', engine.socket],
   );
@@ -214,7 +214,7 @@ async function writeRoot(
   await mkdir(join(root, 'usr/bin'), { recursive: true });
   await symlink('/bin/gpg-agent', join(root, 'usr/bin/gpg-agent'));
   for (const library of libraries) await put(library, library);
-  for (const script of scripts) await put(join(SCRIPTS, script), join('stand-in', script));
+  for (const script of scripts) await put(join(SCRIPTS, script), join('mock', script));
   for (const name of ['tmp', 'root', 'var/run']) await mkdir(join(root, name), { recursive: true });
   await chmod(join(root, 'tmp'), 0o1777);
   await mkdir(join(root, 'etc'));

@@ -44,7 +44,7 @@ fill_volumes() {
 }
 
 check_version() {
-  theirs=$(member ucp-kv/stand-in-version)
+  theirs=$(member ucp-kv/mock-version)
   [ -n "${flag_force:-}" ] && return
   if at_least 3 2; then
     case $theirs in
@@ -90,11 +90,11 @@ begin_swarm() {
 
 # On another swarm than the backup's the authority of the cluster is a new one.
 renew_authority() {
-  [ "$(member ucp-kv/stand-in-instance)" = "$cluster_id" ] && return
+  [ "$(member ucp-kv/mock-instance)" = "$cluster_id" ] && return
   log warning 'This is another swarm than that of the backup: the cluster root CA is not restored, download client bundles again'
-  make_authority /tmp/new/ucp-cluster-root-ca 'Stand-in of cluster-root-ca'
+  make_authority /tmp/new/ucp-cluster-root-ca 'Mock of cluster-root-ca'
   mkdir -p /tmp/new/ucp-kv
-  printf '%s\n' "$cluster_id" >/tmp/new/ucp-kv/stand-in-instance
+  printf '%s\n' "$cluster_id" >/tmp/new/ucp-kv/mock-instance
 }
 
 # Further names go into a new certificate of the controller; without them the old one stays.

@@ -17,7 +17,7 @@ check_id 'the uninstallation'
 agent_service() {
   jq -n --arg image "$own_image" '{
     Name: "ucp-uninstall-agent", Mode: {Global: {}},
-    TaskTemplate: {ContainerSpec: {Image: $image, Args: ["stand-in-idle"]}}
+    TaskTemplate: {ContainerSpec: {Image: $image, Args: ["mock-idle"]}}
   }' | api_json POST /services/create >/dev/null
 }
 

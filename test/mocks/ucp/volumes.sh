@@ -19,7 +19,7 @@ create_volumes() {
     place "$name"
     binds="$binds${binds:+, }\"$name:$place/$name\""
   done
-  container ucp-reconcile "[$binds]" none '["stand-in-idle"]'
+  container ucp-reconcile "[$binds]" none '["mock-idle"]'
 }
 
 # fill PATH: unpacks the tar on stdin there.
@@ -43,9 +43,9 @@ start() { api POST "/containers/$1/start" >/dev/null || fatal "unable to start t
 
 # start_ucp: the product runs, the controller last.
 start_ucp() {
-  container ucp-kv '["ucp-kv:/data"]' none '["stand-in-idle"]'
-  container ucp-proxy "[\"$socket:$socket\"]" none '["stand-in-idle"]'
-  container ucp-controller "[\"ucp-controller-server-certs:/certs\", \"$socket:$socket\"]" host '["stand-in-controller"]'
+  container ucp-kv '["ucp-kv:/data"]' none '["mock-idle"]'
+  container ucp-proxy "[\"$socket:$socket\"]" none '["mock-idle"]'
+  container ucp-controller "[\"ucp-controller-server-certs:/certs\", \"$socket:$socket\"]" host '["mock-controller"]'
   api_each POST /containers/ /start ucp-kv ucp-proxy ucp-controller || fatal 'unable to start the containers'
 }
 
@@ -59,7 +59,7 @@ make_authority() {
 # make_certificate FOLDER NAME SANS AUTHORITY: cert.pem, key.pem and ca.pem, signed by the authority in that folder.
 make_certificate() {
   mkdir -p "$1"
-  openssl req -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj "/CN=$2/OU=Stand-in of UCP" \
+  openssl req -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj "/CN=$2/OU=Mock of UCP" \
     -out /tmp/request.pem -keyout "$1/key.pem" 2>/dev/null || fatal "unable to make a key for $2"
   printf 'extendedKeyUsage=serverAuth,clientAuth\nsubjectAltName=%s\n' "$3" >/tmp/extensions
   openssl x509 -req -in /tmp/request.pem -CA "$4/cert.pem" -CAkey "$4/key.pem" -days 825 -extfile /tmp/extensions \

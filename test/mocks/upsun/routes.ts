@@ -248,7 +248,7 @@ interface SettingsPatch {
 
 /** Only the server can sign such links, so clients can't construct them. */
 const signature = (given: string): string =>
-  createHash('sha256').update(`of the stand-in: ${given}`).digest('hex').slice(0, 16);
+  createHash('sha256').update(`of the mock: ${given}`).digest('hex').slice(0, 16);
 
 function refs(query: URLSearchParams, one: (id: string) => object | null) {
   const given = query.get('in') ?? '';

@@ -21,7 +21,7 @@ const TOKEN_LINE = 'POST /oauth2/token';
 /** Starts a mock of Upsun's REST API and of its token service, each on a port of 127.0.0.1. */
 export async function startUpsunMock(options: UpsunMockOptions = {}): Promise<UpsunMock> {
   const { step = 10, tokenSeconds = 900, links = 'region', tls } = options;
-  const apiToken = `stand-in-${randomUUID()}`;
+  const apiToken = `mock-${randomUUID()}`;
   const user = makeUser();
   const { organizations, projects } =
     options.empty === true ? { organizations: [], projects: [] } : sampleAccount(user.id);
@@ -82,7 +82,7 @@ export async function startUpsunMock(options: UpsunMockOptions = {}): Promise<Up
       const problems = recordViolations(line, (one) => one.request(received));
       await answer(received, response, service, problems, faultFor(line));
     } catch (error) {
-      violations.push(`the stand-in itself failed: ${String(error)}`);
+      violations.push(`the mock itself failed: ${String(error)}`);
       response.destroy();
     }
   }
@@ -158,7 +158,7 @@ export async function startUpsunMock(options: UpsunMockOptions = {}): Promise<Up
 
   const stateOf = (id = projects[0]?.project.id ?? '') => platform.project(id);
   const required = <T>(what: string, value: T | undefined): T => {
-    if (value === undefined) throw new Error(`The stand-in has no ${what}`);
+    if (value === undefined) throw new Error(`The mock has no ${what}`);
     return value;
   };
 

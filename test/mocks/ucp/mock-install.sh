@@ -1,4 +1,4 @@
-# stand-in-install: the stand-in's own way to be installed; the product's `install` has other options.
+# mock-install: the mock's own way to be installed; the product's `install` has other options.
 # --files: data files of the store; --bytes: bytes that cannot be compressed, in one more of them.
 
 parse_flags 'debug:bool jsonlog:bool files:text bytes:text san:list' "$@"
@@ -16,7 +16,7 @@ folder_of() {
 names=$(alt_names localhost 127.0.0.1 ${flag_san:-})
 for name in $authorities; do
   folder_of "$name"
-  make_authority "$folder" "Stand-in of ${name#ucp-}"
+  make_authority "$folder" "Mock of ${name#ucp-}"
 done
 for name in $certificate_volumes; do
   authority=ucp-cluster-root-ca
@@ -48,8 +48,8 @@ mkdir -p "$kv/datav3/member/snap" "$kv/datav3/member/wal"
 head -c 65536 /dev/urandom >"$kv/datav3/member/snap/db"
 head -c 65536 /dev/urandom >"$kv/datav3/member/wal/0000000000000000-0000000000000000.wal"
 # The product knows both from its own data.
-printf '%s\n' "$UCP_VERSION" >"$kv/stand-in-version"
-printf '%s\n' "$cluster_id" >"$kv/stand-in-instance"
+printf '%s\n' "$UCP_VERSION" >"$kv/mock-version"
+printf '%s\n' "$cluster_id" >"$kv/mock-instance"
 folder_of ucp-metrics-inventory
 mkdir -p "$folder"
 printf '[]\n' >"$folder/inventory.json"
