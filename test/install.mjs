@@ -1,6 +1,8 @@
 // Plain JavaScript without dependencies: this runs before anything is installed or built.
 import { spawn } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';
@@ -18,6 +20,20 @@ export function npm(...args) {
   if (process.platform !== 'win32') return { program: 'npm', args };
   const beside = join(dirname(process.execPath), 'node_modules', 'npm', 'bin', 'npm-cli.js');
   return { program: process.execPath, args: [beside, ...args] };
+}
+
+/** From now on, this process and its children record the size of each download. See programs/downloads.ts. */
+export function countDownloads() {
+  const folder = mkdtempSync(join(tmpdir(), 'cluster-backup-downloads-'));
+  process.env.CLUSTER_BACKUP_TEST_DOWNLOADS = join(folder, 'bytes.txt');
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+}
+
+/** Returns an environment in which npm records how much it downloads, after `countDownloads`. */
+export function withDownloadCounter(env) {
+  if (env.CLUSTER_BACKUP_TEST_DOWNLOADS === undefined) return env;
+  const counter = new URL('programs/downloadCounter.mjs', import.meta.url);
+  return { ...env, NODE_OPTIONS: `${env.NODE_OPTIONS ?? ''} --import=${counter.href}` };
 }
 
 /** Runs a program in this terminal, and throws if it fails. */
@@ -54,7 +70,7 @@ export async function ensureInstalled() {
   const env = { ...process.env, npm_config_global: 'false' };
   const options = ['--no-audit', '--no-fund', '--ignore-scripts', '--include=dev'];
   const { program, args } = npm('ci', ...options);
-  await runHere(program, args, env);
+  await runHere(program, args, withDownloadCounter(env));
 }
 
 /** Rebuilds the outdated parts of dist/ and out/. */

@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { runApt } from './downloads';
 import type { Log } from './log';
 import { MissingPart } from './missingPart';
-import { findOnPath, plainEnvironment, run } from './processes';
+import { findOnPath } from './processes';
 
 let queue: Promise<unknown> = Promise.resolve();
 
@@ -40,10 +41,9 @@ async function install(packageName: string, program: string, log: Log): Promise<
     throw new MissingPart(program, `Install it: sudo apt-get install ${packageName}`);
   }
   log(`Installing Debian's ${packageName}`);
-  const env = { ...plainEnvironment(), DEBIAN_FRONTEND: 'noninteractive' };
-  const apt = (...args: string[]): Promise<string> =>
-    run('apt-get', ['-q', '-y', '-o', 'DPkg::Lock::Timeout=300', ...args], { env });
-  const installPackage = (): Promise<string> =>
+  const apt = (...args: string[]): Promise<void> =>
+    runApt(['-y', '-o', 'DPkg::Lock::Timeout=300', ...args]);
+  const installPackage = (): Promise<void> =>
     apt('install', '--no-install-recommends', packageName);
   try {
     // A new machine has no package lists yet, and old ones may name files that are gone.

@@ -1,5 +1,6 @@
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { runApt } from './downloads';
 import { plainEnvironment, run } from './processes';
 
 const keyring = '/usr/share/keyrings/debian-archive-keyring.gpg';
@@ -26,11 +27,13 @@ export async function unpackFromSuite(
     ['Dir::Etc::sourceparts', '-'],
     ['Dir::State::Lists', join(folder, 'lists')],
     ['Dir::Cache', join(folder, 'cache')],
+    // Translated descriptions are almost as large as the list of packages.
+    ['Acquire::Languages', 'none'],
     // The folder belongs to the current user, so apt's own user can't write to it.
     ['APT::Sandbox::User', 'root'],
   ].flatMap(([name, value]) => ['-o', `${name ?? ''}=${value ?? ''}`]);
-  await run('apt-get', ['-q', ...aptOptions, 'update'], { env });
-  await run('apt-get', ['-q', ...aptOptions, 'download', ...packages], { env, cwd: folder });
+  await runApt([...aptOptions, 'update']);
+  await runApt([...aptOptions, 'download', ...packages], folder);
   const files = (await readdir(folder)).filter((name) => name.endsWith('.deb'));
   if (files.length !== packages.length) {
     throw new Error(`Wanted ${packages.join(', ')}, got ${files.join(', ')}`);

@@ -4,7 +4,7 @@ export class MissingPart extends Error {
 
   constructor(
     readonly part: string,
-    reason: string,
+    readonly reason: string,
   ) {
     super(`Missing: ${part}. ${reason}`);
   }

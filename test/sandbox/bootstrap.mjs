@@ -2,9 +2,10 @@
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { installEarly } from '../programs/editor/editor.mjs';
-import { build, ensureInstalled, root } from '../install.mjs';
+import { build, countDownloads, ensureInstalled, root } from '../install.mjs';
 
+countDownloads();
 const editor = installEarly();
 await ensureInstalled();
 await build();
-createRequire(import.meta.url)(join(root, 'out', 'test', 'sandbox', 'start.js')).tryOut(editor);
+createRequire(import.meta.url)(join(root, 'out', 'test', 'sandbox', 'start.js')).start(editor);

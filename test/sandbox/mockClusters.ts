@@ -1,20 +1,12 @@
 import { startDcosMock } from '../mocks/dcos/server';
 import { SHOP } from '../mocks/upsun/sample';
 import { startUpsunMock } from '../mocks/upsun/server';
+import type { SampleCluster } from './sampleCluster';
 
 /** A sample cluster backed by a mock, for a platform that can't run locally. */
-export interface MockCluster {
-  /** The name in the tree, which shows that this is a mock. */
-  name: string;
-  /** Its entry in the configuration. */
-  entry: { system: string; address?: string } & Record<string, unknown>;
-  /** The address to display. */
-  address: string;
-  /** The variables that the entry refers to, so that nothing has to be typed. */
-  env: Record<string, string>;
+export interface MockCluster extends SampleCluster {
   /** Requests and responses that violate the platform's API description, if the mock validates them. */
   violations?: readonly string[];
-  stop: () => Promise<void>;
 }
 
 /** The time between the five steps of an Upsun activity, long enough to watch the progress. */

@@ -49,3 +49,10 @@ export async function seed(put: Put): Promise<void> {
     await put('/v1/session/create', JSON.stringify(session));
   }
 }
+
+/** Changes two of the sample keys, and adds one. */
+export async function changeKeys(put: Put): Promise<void> {
+  await put('/v1/kv/config/production/web/replicas', '5');
+  await put('/v1/kv/feature-flags/beta-search', 'true');
+  await put('/v1/kv/feature-flags/gift-cards', 'false');
+}

@@ -1,100 +1,32 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { mkdir, writeFile } from 'node:fs/promises';
+import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsulMock } from '../mocks/consul/server';
 import { onSignal } from '../programs/cleanup';
+import { downloadedBytes } from '../programs/downloads';
 import { bareSettings, serveVSCode } from '../programs/editor/codeServer';
-import { startConsulContainer } from '../programs/consul/container';
-import { startConsul } from '../programs/consul/server';
 import { repositoryRoot, temporaryFolder } from '../programs/folders';
-import { httpRequest } from '../programs/http';
 import { MissingPart } from '../programs/missingPart';
-import { findOnPath, plainEnvironment, run, startProcess } from '../programs/processes';
-import { seed } from './seed';
-import { startDcosMockCluster, startUpsunMockCluster } from './mockClusters';
-import { startTryOutSwarm } from './tryOutSwarm';
-
-interface TryOutCluster {
-  name: string;
-  /** Its entry in the configuration. */
-  entry: { system: string; address?: string; host?: string } & Record<string, unknown>;
-  /** The address to display. */
-  address: string;
-  /** The variables that the entry refers to. */
-  env?: Record<string, string>;
-  stop: () => Promise<void>;
-}
+import { findOnPath, startProcess } from '../programs/processes';
+import { type Sandbox, createFirstBackups, startClusters } from './clusters';
 
 /** Prints a line with the seconds since the start, to show which steps are slow. */
 const log = (text: string) =>
   console.log(`${String(Math.round(performance.now() / 1000)).padStart(4)} s  ${text}`);
 
-/** Returns the configuration file for the sample folder. */
-function configurationText(clusters: readonly TryOutCluster[]): string {
-  const entries = Object.fromEntries(clusters.map(({ name, entry }) => [name, entry]));
-  const text = JSON.stringify({ vault: './backups', clusters: entries }, null, 2);
-  return text.replace('{', '{\n  // Made for this try-out; it goes away with it.');
-}
-
-/** Starts the first available of: the Consul program, Consul in a container, a mock. */
-async function startAvailableConsul(): Promise<{
-  name: string;
-  address: string;
-  stop: () => Promise<void>;
-}> {
-  try {
-    const consul = await startConsul({ log });
-    return { name: 'try-out', address: consul.address, stop: consul.stop };
-  } catch (error) {
-    if (!(error instanceof MissingPart)) throw error;
-    log(error.message);
-  }
-  try {
-    return { name: 'try-out', ...(await startConsulContainer(log)) };
-  } catch (error) {
-    if (!(error instanceof MissingPart)) throw error;
-    log(`${error.message}\nA small mock takes Consul's place.`);
-  }
-  return { name: 'mock', ...(await startConsulMock()) };
-}
-
-async function startConsulCluster(): Promise<TryOutCluster> {
-  const { name, address, stop } = await startAvailableConsul();
-  await seed(async (path, body) => {
-    const reply = await httpRequest(`${address}${path}`, { method: 'PUT', body });
-    if (reply.status !== 200)
-      throw new Error(`PUT ${path}: ${reply.status} ${reply.body.toString()}`);
-  });
-  // *Add Cluster…* then probes only this address.
-  const env = { CONSUL_HTTP_ADDR: address };
-  return { name, entry: { system: 'consul', address }, address, env, stop };
-}
-
-/** Starts a sample swarm, if that needs no installation. */
-async function startSwarmCluster(): Promise<TryOutCluster | undefined> {
-  try {
-    const { host, stop } = await startTryOutSwarm(log);
-    return { name: 'try-out-swarm', entry: { system: 'swarm', host }, address: host, stop };
-  } catch (error) {
-    log(error instanceof MissingPart ? error.message : `No swarm to try out: ${String(error)}`);
-    return undefined;
-  }
-}
-
 /** A running editor. `closed` resolves when the user closes it. */
 interface Editor {
+  /** Tells the user where the editor is. */
+  hint: string;
   stop: () => Promise<void>;
   closed: Promise<void>;
 }
 
-type Variables = Readonly<Record<string, string>>;
-
 /** Writes a small extension that opens the view and the walkthrough at startup, which only an extension can do. */
 async function writeGuide(folder: string): Promise<void> {
-  await mkdir(folder);
+  await mkdir(folder, { recursive: true });
   const manifest = {
-    ...{ name: 'try-out-guide', publisher: 'cluster-backup', version: '0.0.1', license: 'MIT' },
+    ...{ name: 'sandbox-guide', publisher: 'cluster-backup', version: '0.0.1', license: 'MIT' },
     ...{ description: 'Opens the Clusters view.', engines: { vscode: '^1.100.0' } },
     ...{ main: './main.js', activationEvents: ['onStartupFinished'] },
     extensionKind: ['workspace'],
@@ -111,35 +43,15 @@ exports.activate = async () => {
   );
 }
 
-/** Creates a sample backup with the command line. */
-async function createFirstBackup(folder: string, cluster: string, env: Variables): Promise<void> {
-  const cli = join(repositoryRoot, 'dist', 'cli.js');
-  const all = {
-    ...plainEnvironment(),
-    ...env,
-    CLUSTER_BACKUP_CONFIG: join(folder, 'cluster-backup.jsonc'),
-  };
-  await run(process.execPath, [cli, 'create', cluster, '--label', 'first-backup'], { env: all })
-    .then(() => log(`Backed up ${cluster}`))
-    .catch((error: unknown) => log(`${cluster} is not backed up yet: ${String(error)}`));
+/** Installs the built extension by copying it, which is much faster than packaging it. */
+async function copyExtension(folder: string): Promise<void> {
+  for (const name of ['package.json', 'package.nls.json', 'README.md', 'dist', 'media']) {
+    await cp(join(repositoryRoot, name), join(folder, name), { recursive: true });
+  }
 }
 
-async function packageExtension(folder: string, out: string): Promise<string> {
-  const vsce = join(repositoryRoot, 'node_modules', '@vscode', 'vsce', 'vsce');
-  const options = ['--no-dependencies', '--allow-missing-repository', '--skip-license'];
-  await run(process.execPath, [vsce, 'package', ...options, '--out', out], {
-    cwd: folder,
-    env: plainEnvironment(),
-  });
-  return out;
-}
-
-async function openDesktop(
-  code: string,
-  folder: string,
-  work: string,
-  env: Variables,
-): Promise<Editor> {
+async function openDesktop(code: string, work: string, { folder, env }: Sandbox): Promise<Editor> {
+  await writeGuide(join(work, 'guide'));
   const userData = join(work, 'user');
   await writeSettings(join(userData, 'User'));
   const editor = startProcess(
@@ -157,17 +69,13 @@ async function openDesktop(
     ],
     { env: { ...process.env, ...env } },
   );
-  log(`VS Code opens ${folder}`);
-  return { stop: () => editor.stop(), closed: editor.end };
+  return { hint: `VS Code opens ${folder}`, stop: () => editor.stop(), closed: editor.end };
 }
 
-async function openInBrowser(
-  folder: string,
-  work: string,
-  env: Variables,
-  extension: readonly string[],
-): Promise<Editor> {
+async function openInBrowser(work: string, { folder, env }: Sandbox): Promise<Editor> {
   const dataDir = join(work, 'server');
+  await copyExtension(join(dataDir, 'extensions', 'cluster-backup'));
+  await writeGuide(join(dataDir, 'extensions', 'guide'));
   // Machine settings, because user settings are stored in the browser.
   await writeSettings(join(dataDir, 'data', 'Machine'));
   log('Starting VS Code');
@@ -176,12 +84,12 @@ async function openInBrowser(
     disableTrust: true,
     // Keeps other users of this machine out.
     connectionToken: randomBytes(16).toString('hex'),
-    extension,
+    keepEnvironment: true,
     env: { ...env },
     log,
   });
-  log(`\nOpen VS Code at\n  ${served.folderUrl(folder)}\n`);
-  return { stop: served.stop, closed: new Promise(() => undefined) };
+  const hint = `Open VS Code at\n\n  ${served.folderUrl(folder)}\n`;
+  return { hint, stop: served.stop, closed: new Promise(() => undefined) };
 }
 
 async function writeSettings(folder: string): Promise<void> {
@@ -260,57 +168,26 @@ async function startSandbox(
   stops: (() => Promise<void>)[],
   installed: Promise<unknown>,
 ): Promise<Editor> {
-  const work = await temporaryFolder('try-out');
+  const work = await temporaryFolder('sandbox');
   stops.push(work.remove);
-  const code = findOnPath('code');
-  const guide = join(work.path, 'guide');
-  await writeGuide(guide);
-  // In a normal session the server loads only packaged extensions.
-  const packing =
-    code === undefined
-      ? Promise.all([
-          packageExtension(repositoryRoot, join(work.path, 'cluster-backup.vsix')),
-          packageExtension(guide, join(work.path, 'guide.vsix')),
-        ])
-      : Promise.resolve([]);
-  packing.catch(() => undefined);
-  log('Starting clusters to try things on, and packaging the extension');
-  const started = [
-    startConsulCluster,
-    startSwarmCluster,
-    startDcosMockCluster,
-    () => startUpsunMockCluster(),
-  ].map(async (start): Promise<TryOutCluster | undefined> => {
-    const cluster = await start();
-    if (cluster !== undefined) {
-      stops.push(cluster.stop);
-      log(`The cluster ${cluster.name} is at ${cluster.address}`);
-    }
-    return cluster;
-  });
-  // Wait for all, so that a failure does not leave another cluster starting.
-  await Promise.allSettled(started);
-  const clusters = (await Promise.all(started)).filter((one) => one !== undefined);
-  const folder = join(work.path, 'cluster-backup-try-out');
-  await mkdir(folder);
-  await writeFile(join(folder, 'cluster-backup.jsonc'), configurationText(clusters));
-  const env = Object.assign({}, ...clusters.map((cluster) => cluster.env)) as Variables;
-  const extensions = await packing;
-  // Only now, because packaging rebuilds the command line.
-  const [first] = clusters;
-  if (first !== undefined) await createFirstBackup(folder, first.name, env);
-  if (code === undefined) log('Waiting for VS Code to be installed');
+  log('Starting the sample clusters');
+  const sandbox = await startClusters(work.path, log, (stop) => stops.push(stop));
+  await createFirstBackups(sandbox, log);
   await installed;
+  const code = findOnPath('code');
   const editor =
     code === undefined
-      ? await openInBrowser(folder, work.path, env, extensions)
-      : await openDesktop(code, folder, work.path, env);
+      ? await openInBrowser(work.path, sandbox)
+      : await openDesktop(code, work.path, sandbox);
   stops.push(editor.stop);
+  log(`Downloaded ${downloadedBytes().toLocaleString('en-US')} bytes with npm and apt`);
+  for (const line of sandbox.missing) log(line);
+  log(editor.hint);
   return editor;
 }
 
 /** @param installed settles when the early installation of the VS Code server has finished */
-export function tryOut(installed: Promise<unknown>): void {
+export function start(installed: Promise<unknown>): void {
   main(installed).then(
     () => process.exit(0),
     (error: unknown) => {

@@ -441,7 +441,7 @@ describe('Mock of DC/OS', () => {
     const told = await list();
     assert.deepEqual(
       told.map(({ status }) => status),
-      ['STATUS_READY', 'STATUS_READY', 'STATUS_ERROR'],
+      ['STATUS_READY', 'STATUS_ERROR', 'STATUS_READY'],
     );
     assert.ok(told.some(({ restores }) => restores !== undefined));
   });

@@ -4,7 +4,7 @@ import { httpRequest } from '../../programs/http';
 import { startConsulMock } from '../../mocks/consul/server';
 import { sampleKeys, seed } from '../../sandbox/seed';
 
-describe('The Consul that tests and the try-out start', function () {
+describe('The Consul that tests and the sandbox start', function () {
   this.timeout(180_000);
 
   it('denies whoever has no token when ACLs are on, and shuts out who has no certificate', async () => {

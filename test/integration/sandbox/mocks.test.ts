@@ -10,14 +10,14 @@ interface Listed {
   warnings: unknown[];
 }
 
-describe('The mocks that the try-out offers', function () {
+describe('The mocks that the sandbox offers', function () {
   this.timeout(120_000);
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let clusters: MockCluster[];
   let at: CliWorkspace;
 
   before(async () => {
-    folder = await temporaryFolder('try-out-mocks');
+    folder = await temporaryFolder('sandbox-mocks');
     clusters = [await startDcosMockCluster(), await startUpsunMockCluster(100)];
     const env = Object.assign({}, ...clusters.map((cluster) => cluster.env)) as MockCluster['env'];
     at = new CliWorkspace(folder.path, env);

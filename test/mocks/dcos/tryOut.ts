@@ -12,7 +12,7 @@ export const TRY_OUT: Partial<DcosSettings> = {
   away: { requests: 0, milliseconds: 2 * SECONDS, service: true },
 };
 
-/** Adds an intact backup, a restored one and a failed one. */
+/** Adds an intact backup, a failed one and a restored one. The newest is intact, so the cluster shows no problem. */
 export function fillForTryOut(service: BackupService): void {
   const before = (days: number) => ({
     timestamp: nanosecondTimestamp(new Date(Date.now() - days * DAY), 197_172),
@@ -22,7 +22,10 @@ export function fillForTryOut(service: BackupService): void {
     'weekly',
     {
       ...before(9),
-      restores: { component_status: { marathon: { status: 'STATUS_READY' } } },
+      status: 'STATUS_ERROR',
+      component_status: {
+        marathon: { status: 'STATUS_ERROR', error: 'no space left on device' },
+      },
     },
     0,
   );
@@ -30,10 +33,7 @@ export function fillForTryOut(service: BackupService): void {
     'weekly',
     {
       ...before(2),
-      status: 'STATUS_ERROR',
-      component_status: {
-        marathon: { status: 'STATUS_ERROR', error: 'no space left on device' },
-      },
+      restores: { component_status: { marathon: { status: 'STATUS_READY' } } },
     },
     0,
   );

@@ -24,8 +24,8 @@ export async function startConsulContainer(
     throw new MissingPart('docker', `No Docker engine answers: ${String(error)}`);
   });
   const port = await freePort();
-  const name = `cluster-backup-try-out-${port}`;
-  log(`Starting Consul from the image ${image}`);
+  const name = `cluster-backup-sandbox-${port}`;
+  log(`Starting Consul from the image ${image}, which Docker downloads if it is missing`);
   const publish = `127.0.0.1:${port}:8500`;
   const agent = ['agent', '-dev', '-client=0.0.0.0'];
   const container = startProcess(docker, [

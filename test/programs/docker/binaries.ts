@@ -33,7 +33,8 @@ export async function ensureEnginePrograms(
   log: Log,
 ): Promise<EnginePrograms> {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) {
-    throw new MissingPart('dockerd', 'A private Docker engine needs Linux and root.');
+    const why = process.platform === 'linux' ? 'you are not root' : 'this is not Linux';
+    throw new MissingPart('dockerd', `A private Docker engine needs Linux and root, but ${why}.`);
   }
   const path = process.env['PATH'] ?? '';
   const programs =

@@ -42,6 +42,8 @@ export interface ServeOptions {
   extension?: string | readonly string[];
   /** Omits the built-in extensions, and does not read variables from a login shell. */
   bare?: boolean;
+  /** Does not read variables from a login shell, which may replace PATH. */
+  keepEnvironment?: boolean;
   env?: NodeJS.ProcessEnv;
   log?: Log;
 }
@@ -155,9 +157,8 @@ export async function serveVSCode(options: ServeOptions): Promise<ServedVSCode> 
       options.dataDir,
       ...(options.smokeTestDriver ? ['--enable-smoke-test-driver'] : []),
       ...(options.disableTrust ? ['--disable-workspace-trust'] : []),
-      ...(options.bare
-        ? ['--builtin-extensions-dir', noExtensions, '--force-disable-user-env']
-        : []),
+      ...(options.bare ? ['--builtin-extensions-dir', noExtensions] : []),
+      ...(options.bare || options.keepEnvironment ? ['--force-disable-user-env'] : []),
       // Windows that open in the meantime wait for the installation.
       ...[options.extension ?? []].flat().flatMap((one) => ['--install-extension', one]),
       ...(options.extension === undefined ? [] : ['--start-server']),

@@ -1,11 +1,11 @@
 // Plain JavaScript without dependencies, because `npm start` runs it while the npm packages are still being installed.
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
-import { mkdir, rename, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';
-import { npm, root } from '../../install.mjs';
+import { npm, root, withDownloadCounter } from '../../install.mjs';
 
 const here = fileURLToPath(import.meta.url);
 const parts = JSON.parse(readFileSync(join(dirname(here), 'editor.json'), 'utf8'));
@@ -18,7 +18,11 @@ const inherited =
 
 async function npmIn(cwd, env, ...args) {
   const { program, args: all } = npm(...args, '--no-audit', '--no-fund');
-  const child = spawn(program, all, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] });
+  const child = spawn(program, all, {
+    cwd,
+    env: withDownloadCounter(env),
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
   let said = '';
   for (const stream of [child.stdout, child.stderr]) {
     stream.setEncoding('utf8').on('data', (text) => (said = (said + text).slice(-4000)));
@@ -51,6 +55,7 @@ async function installInto(folder) {
     npm_config_nodedir: ownNodeFits ? dirname(dirname(program)) : own,
   };
   const editor = join(folder, 'node_modules', 'code-server', 'lib', 'vscode');
+  await removeUnusedDependencies(join(editor, 'package.json'));
   await npmIn(editor, inner, 'install', '--omit=dev', '--ignore-scripts');
   // The other native modules are prebuilt or unused.
   await npmIn(editor, inner, 'rebuild', ...parts.compiled);
@@ -58,6 +63,13 @@ async function installInto(folder) {
     if (existsSync(join(editor, 'node_modules', name, 'build', 'Release'))) continue;
     throw new Error(`${name} was not compiled.`);
   }
+}
+
+/** Leaves out the large packages that only the editor's chat agents load. */
+async function removeUnusedDependencies(file) {
+  const manifest = JSON.parse(await readFile(file, 'utf8'));
+  for (const name of parts.unused) delete manifest.dependencies[name];
+  await writeFile(file, JSON.stringify(manifest, null, 2));
 }
 
 function isOnPath(program) {

@@ -1,0 +1,58 @@
+import { delimiter, dirname } from 'node:path';
+import { startConsulMock } from '../mocks/consul/server';
+import { startConsulContainer } from '../programs/consul/container';
+import { startConsul } from '../programs/consul/server';
+import { httpRequest } from '../programs/http';
+import type { Log } from '../programs/log';
+import { MissingPart } from '../programs/missingPart';
+import { findOnPath } from '../programs/processes';
+import type { SampleCluster } from './sampleCluster';
+import { type Put, changeKeys, seed } from './seed';
+
+type Server = Pick<SampleCluster, 'name' | 'address' | 'env' | 'limit' | 'stop'>;
+
+/** Starts a Consul with sample keys, services and sessions. */
+export async function startConsulCluster(log: Log): Promise<SampleCluster> {
+  const server = await startAvailableConsul(log);
+  const { address } = server;
+  const put: Put = async (path, body) => {
+    const { status, body: reply } = await httpRequest(`${address}${path}`, { method: 'PUT', body });
+    if (status !== 200) throw new Error(`PUT ${path}: ${status} ${reply.toString()}`);
+  };
+  try {
+    await seed(put);
+  } catch (error) {
+    await server.stop();
+    throw error;
+  }
+  return {
+    ...server,
+    entry: { system: 'consul', address },
+    // *Add Cluster…* then probes only this address.
+    env: { ...server.env, CONSUL_HTTP_ADDR: address },
+    firstBackup: true,
+    change: () => changeKeys(put),
+  };
+}
+
+/** Starts the first available of: the Consul program, Consul in a container, a mock. */
+async function startAvailableConsul(log: Log): Promise<Server> {
+  try {
+    const { address, program, stop } = await startConsul({ log });
+    // A rehearsal looks for the program on PATH.
+    const PATH = [dirname(program), process.env['PATH']].join(delimiter);
+    return { name: 'consul', address, env: findOnPath('consul') ? {} : { PATH }, stop };
+  } catch (error) {
+    if (!(error instanceof MissingPart)) throw error;
+    log(error.message);
+  }
+  try {
+    return { name: 'consul', env: {}, ...(await startConsulContainer(log)) };
+  } catch (error) {
+    if (!(error instanceof MissingPart)) throw error;
+    log(error.message);
+  }
+  const limit =
+    'Consul is a mock, and its backups can’t be rehearsed. Install Consul so that it is on PATH.';
+  return { name: 'consul-mock', env: {}, limit, ...(await startConsulMock()) };
+}

@@ -1,0 +1,142 @@
+import { randomBytes, randomInt } from 'node:crypto';
+import { once } from 'node:events';
+import { writeFile } from 'node:fs/promises';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { installUcp } from '../mocks/ucp/image';
+import { type RunningEngine, startEngine } from '../programs/docker/engine';
+import type { Log } from '../programs/log';
+import { startRelay } from '../programs/relay';
+import type { SampleCluster } from './sampleCluster';
+
+const IMAGE = 'sandbox/busybox:1';
+const UCP_VERSION = '3.8.1';
+const CONTROLLER_PORT = 443;
+
+const stack = `version: "3.8"
+services:
+  web:
+    image: ${IMAGE}
+    command: ["sh", "-c", "while true; do date > /data/last-seen; sleep 5; done"]
+    environment:
+      STAGE: production
+    networks: [front]
+    configs: [settings]
+    secrets: [api-key]
+    volumes: ["data:/data"]
+    deploy:
+      replicas: 2
+      labels: { team: shop }
+  nightly:
+    image: ${IMAGE}
+    command: ["sleep", "86400"]
+    volumes: ["reports:/reports"]
+    deploy:
+      placement: { constraints: ["node.labels.disk == ssd"] }
+networks:
+  front: {}
+volumes:
+  data: {}
+  reports: {}
+configs:
+  settings: { file: ./settings.ini }
+secrets:
+  api-key: { file: ./api-key }
+`;
+
+/**
+ * Starts a private single-node swarm with a small stack.
+ *
+ * @throws MissingPart if Docker can't run here
+ */
+export async function startSwarmCluster(log: Log): Promise<SampleCluster> {
+  const engine = await startEngine({ hostname: 'node1', log });
+  try {
+    await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
+    await engine.docker('node', 'update', '--label-add', 'disk=ssd', engine.hostname);
+    await engine.importBusybox(IMAGE);
+    await fillVolume(engine);
+    const file = (name: string) => join(engine.folder, name);
+    await writeFile(file('stack.yaml'), stack);
+    await writeFile(file('settings.ini'), 'log-level = info\nregion = eu-west\n');
+    await writeFile(file('api-key'), 'not a real key\n');
+    await engine.docker(
+      ...['stack', 'deploy', '--resolve-image', 'never', '-c', file('stack.yaml'), 'shop'],
+    );
+  } catch (error) {
+    await engine.stop();
+    throw error;
+  }
+  return {
+    name: 'swarm',
+    entry: { system: 'swarm', host: engine.host },
+    address: engine.host,
+    env: {},
+    firstBackup: true,
+    change: async () => {
+      await engine.docker('service', 'scale', '--detach', 'shop_web=3');
+    },
+    stop: engine.stop,
+  };
+}
+
+/**
+ * Starts the UCP mock on an engine of its own.
+ *
+ * @throws MissingPart if Docker can't run here
+ */
+export async function startUcpMockCluster(log: Log): Promise<SampleCluster> {
+  const engine = await startEngine({ hostname: 'manager1', log });
+  try {
+    // A restore checks the controller at the manager's swarm address. The editor can't reach the engine's network, so
+    // the manager gets a loopback address that is relayed. It is random, because several sandboxes may run.
+    const address = `127.199.${randomInt(256)}.${randomInt(1, 255)}`;
+    const controller = { address, port: CONTROLLER_PORT };
+    await requireFreePort(controller);
+    await engine.docker('swarm', 'init', '--advertise-addr', address, '--listen-addr', address);
+    await installUcp(engine, UCP_VERSION, { sans: ['ucp.example.com'] });
+    const inside = { ...controller, network: engine.node.pid };
+    const relay = await startRelay(engine.folder, controller, inside, log);
+    return {
+      name: 'ucp-mock',
+      entry: {
+        system: 'ucp',
+        host: engine.host,
+        encryption: { passphrase: { env: 'UCP_MOCK_PASSPHRASE' } },
+      },
+      address: engine.host,
+      env: { UCP_MOCK_PASSPHRASE: randomBytes(16).toString('hex') },
+      firstBackup: true,
+      stop: () => relay.stop().finally(engine.stop),
+    };
+  } catch (error) {
+    await engine.stop();
+    throw error;
+  }
+}
+
+/** Throws if another program listens there, so that it is not mistaken for the controller. */
+async function requireFreePort({
+  address,
+  port,
+}: {
+  address: string;
+  port: number;
+}): Promise<void> {
+  const server = createServer().listen(port, address);
+  await once(server, 'listening');
+  await once(server.close(), 'close');
+}
+
+/** Creates a volume outside the stack, with files of several owners and modes. */
+async function fillVolume(engine: RunningEngine): Promise<void> {
+  const script = [
+    'mkdir -p /v/invoices/2026 /v/logs',
+    'for i in $(seq 1 200); do echo "invoice $i" > /v/invoices/2026/$i.txt; done',
+    'dd if=/dev/urandom of=/v/logs/archive.bin bs=1M count=8 2>/dev/null',
+    'chown -R 1000:1000 /v/invoices; chmod 600 /v/logs/archive.bin; ln -s logs/archive.bin /v/latest',
+  ].join('; ');
+  await engine.docker(
+    ...['run', '--rm', '--network', 'none', '-v', 'archive:/v', IMAGE, 'sh', '-c', script],
+  );
+}

@@ -1,0 +1,18 @@
+/** A running cluster of the sandbox. */
+export interface SampleCluster {
+  /** The name in the tree. The name of a mock ends with `-mock`. */
+  name: string;
+  /** Its entry in the configuration. */
+  entry: { system: string; address?: string } & Record<string, unknown>;
+  /** The address to display. */
+  address: string;
+  /** The variables that the editor needs for it, so that nothing has to be typed. */
+  env: Record<string, string>;
+  /** Whether it is backed up at the start. Mocks of platforms already have backups. */
+  firstBackup?: boolean;
+  /** Changes the cluster after that backup, so that a comparison has something to show. */
+  change?: () => Promise<void>;
+  /** Says what does not work with it on this machine, and why. */
+  limit?: string;
+  stop: () => Promise<void>;
+}
