@@ -102,48 +102,81 @@ function canRestore({ definition }: ClusterEntry): boolean {
   return restoresFromVault(definition) || definition.capabilities.hosted?.restore === true;
 }
 
+function runInBackground(services: Services, run: () => Promise<void>): void {
+  void runCommand(services, commands.restoreBackup, run);
+}
+
+/** Returns a function that plans the restore into a cluster that the user picks, if there is another of this type. */
+function otherTargetChooser(services: Services, entry: ClusterEntry, source: ChosenSource) {
+  const isOther = ({ key, definition }: ClusterEntry) =>
+    key !== entry.key && definition.id === entry.definition.id;
+  if (source.ref.kind === 'hosted' || !services.store.entries.some(isOther)) return undefined;
+  return ({ choices: { only, except } = {}, ...options }: RestoreOptions) =>
+    runInBackground(services, async () => {
+      const other = await chooseCluster(services, undefined, SELECT_TARGET, isOther);
+      // Answers and accepted blockers apply to one cluster, so only the selection is kept.
+      const selection = (only ?? except) && { choices: defined({ only, except }) };
+      if (other !== undefined)
+        await restoreFrom(services, other, source, { ...options, ...selection });
+    });
+}
+
+/** Makes the first plan. Returns undefined if the backup is encrypted and the user cancels. */
+async function firstPlan(
+  services: Services,
+  entry: ClusterEntry,
+  source: ChosenSource,
+  options: RestoreOptions,
+) {
+  const { name } = entry.config;
+  try {
+    const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
+    return await withDecryption(services, source.name, source.configured, async (decryption) => {
+      const target = { source: source.ref, cluster, decryption };
+      const params = { ...target, choices: options.choices, safetyBackup: isSafetyBackupEnabled() };
+      const title = `Plan the restore of ${name}`;
+      return { target, plan: await runOperation(services, title, 'planRestore', params) };
+    });
+  } catch (error) {
+    // If the backup's cluster is lost, there is no page on which to choose another one.
+    const chooseOther = otherTargetChooser(services, entry, source);
+    if (chooseOther !== undefined) {
+      void services.ui
+        .info(
+          `If "${name}" is not available, you can restore into another cluster.`,
+          'Choose Another Cluster…',
+        )
+        .then((answer) => (answer === undefined ? undefined : chooseOther(options)));
+    }
+    throw error;
+  }
+}
+
 async function restoreFrom(
   services: Services,
   entry: ClusterEntry,
   source: ChosenSource,
-  { dryRun, choices, replaces }: RestoreOptions,
+  options: RestoreOptions,
 ): Promise<void> {
-  const { name } = entry.config;
-  const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
-  const target = { source: source.ref, cluster, decryption: source.configured };
-  const wantsSafetyBackup = isSafetyBackupEnabled();
-  const plan = await withDecryption(services, source.name, source.configured, (decryption) => {
-    target.decryption = decryption;
-    const params = { ...target, choices, safetyBackup: wantsSafetyBackup };
-    return runOperation(services, `Plan the restore of ${name}`, 'planRestore', params);
-  });
-  if (plan === undefined) return;
+  const planned = await firstPlan(services, entry, source, options);
+  if (planned === undefined) return;
+  const { target, plan } = planned;
+  const { dryRun, replaces } = options;
   const opened = { ...source, configured: target.decryption };
-  const inBackground = (run: () => Promise<void>) =>
-    void runCommand(services, commands.restoreBackup, run);
-  const isOtherTarget = ({ key, definition }: ClusterEntry) =>
-    key !== entry.key && definition.id === entry.definition.id;
-  const restoreIntoOther = async () => {
-    const other = await chooseCluster(services, undefined, SELECT_TARGET, isOtherTarget);
-    if (other === undefined) return;
-    // Answers and accepted blockers apply to one cluster, so only the selection is kept.
-    const { only, except } = page.shown.choices;
-    const selection = (only ?? except) && { choices: defined({ only, except }) };
-    await restoreFrom(services, other, opened, { dryRun, ...selection, replaces: page });
-  };
-  const hasOtherTargets = !isHostedPlan(plan) && services.store.entries.some(isOtherTarget);
+  const chooseOther = otherTargetChooser(services, entry, opened);
   if (replaces !== undefined) closeUnusedPlan(replaces);
-  const page = showRestorePlan(services, plan, {
+  const page: PlanSession = showRestorePlan(services, plan, {
     dryRun,
-    safetyBackup: wantsSafetyBackup,
+    safetyBackup: isSafetyBackupEnabled(),
     replan: (planOptions, signal) =>
       services.client.call('planRestore', { ...target, ...planOptions }, { signal }),
     askSecretValue: (asked, from) => askSecretValue(services, asked, from),
     planOther: (only) =>
-      inBackground(() =>
+      runInBackground(services, () =>
         restoreFrom(services, entry, opened, { dryRun: false, choices: { only } }),
       ),
-    chooseOtherTarget: hasOtherTargets ? () => inBackground(restoreIntoOther) : undefined,
+    chooseOtherTarget:
+      chooseOther && (() => chooseOther({ dryRun, choices: page.shown.choices, replaces: page })),
   });
   const restoreWhenConfirmed = async () => {
     for (;;) {
@@ -153,7 +186,7 @@ async function restoreFrom(
       if ((await confirmAndRestore(services, entry, target, confirmed, page)) === 'over') return;
     }
   };
-  if (dryRun) inBackground(restoreWhenConfirmed);
+  if (dryRun) runInBackground(services, restoreWhenConfirmed);
   else await restoreWhenConfirmed();
 }
 

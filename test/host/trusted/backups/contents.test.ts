@@ -7,6 +7,8 @@ import {
   compareBackup,
   openObject,
 } from '../../../../src/vscode/commands/browseContents';
+import { restoreFile } from '../../../../src/vscode/commands/restoreBackup';
+import { freePort } from '../../../programs/ports';
 import { BackupDocument } from '../../../../src/vscode/editors/backupDocument';
 import { restorableObjects } from '../../../../src/vscode/editors/comparisonTabs';
 import { restoreThis } from '../../../../src/vscode/editors/restoreThis';
@@ -192,5 +194,17 @@ describe('Looking inside a backup', function () {
     await until('the other plan', planned('kv/app/old'));
     await first;
     handlePlanRequest('prod', { type: 'close' });
+  });
+
+  it('offers another cluster if the backup’s own does not respond', async () => {
+    const spare = { system: 'consul', address: consul.address, vault: './vault' };
+    const prod = { ...spare, address: `http://127.0.0.1:${await freePort()}` };
+    const path = argument().backup?.path ?? '';
+    await configure(services, { clusters: { prod, spare } });
+    await until('the backups', () => entry().backups.length > 0);
+    services.ui = scriptedUi({ presses: ['Choose Another Cluster…'], picks: ['spare'] });
+    await assert.rejects(restoreFile(services, path));
+    await until('the plan', () => shownPlanOf('spare')?.state === 'planned');
+    handlePlanRequest('spare', { type: 'close' });
   });
 });
