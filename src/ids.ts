@@ -74,4 +74,6 @@ export const contextKeys = {
   can: 'clusterBackup:can',
   /** The active tab shows an object of a backup that can be restored. */
   canRestoreThis: 'clusterBackup:canRestoreThis',
+  /** The step of the walkthrough that was just finished. */
+  done: 'clusterBackup:done',
 } as const;

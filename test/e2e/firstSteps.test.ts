@@ -8,19 +8,34 @@ import { startFaultProxy } from '../support/faultProxy';
 import { type Workbench, openWorkbench } from '../support/editor/workbench';
 
 const VIEW = 'Clusters';
+const MASTER_TOKEN = '11111111-2222-3333-4444-555555555555';
 
 describe('A person who begins, with a Consul cluster', function () {
   this.timeout(240_000);
   let consul: RunningConsul;
+  let guarded: RunningConsul;
   let workbench: Workbench;
 
+  const configure = (text: string) =>
+    writeFile(join(workbench.workspace, 'cluster-backup.jsonc'), text);
+  const prodWith = (fields: object) =>
+    JSON.stringify({
+      clusters: { prod: { system: 'consul', address: consul.address, ...fields } },
+    });
+  const finishedStep = (id: string) =>
+    workbench.page.locator(`.getting-started-step[data-step-id$="#${id}"] .codicon.complete`);
+
   before(async () => {
-    [consul, workbench] = await Promise.all([startConsul(), openWorkbench()]);
+    [consul, guarded, workbench] = await Promise.all([
+      startConsul(),
+      startConsul({ acl: { masterToken: MASTER_TOKEN } }),
+      openWorkbench(),
+    ]);
   });
 
   after(async () => {
     await workbench.close();
-    await consul.stop();
+    await Promise.all([consul.stop(), guarded.stop()]);
   });
 
   it('finds a welcome that says what to do', async () => {
@@ -39,6 +54,8 @@ describe('A person who begins, with a Consul cluster', function () {
     await workbench.answer('unix:///nobody/consul.sock', { expect: 'Address' });
     await workbench.pick('Change Address');
     await workbench.answer(consul.address, { expect: 'Address' });
+    await workbench.quickPickItem('No token').waitFor();
+    assert.match((await workbench.quickPickItems())[0] ?? '', /No token/);
     await workbench.pick('No token');
     await workbench.pick('None');
     await workbench.answer('prod', { expect: 'name for the cluster' });
@@ -58,6 +75,17 @@ describe('A person who begins, with a Consul cluster', function () {
     await workbench.hideNotifications();
   });
 
+  it('starts a backup from the empty row, and the walkthrough waits for its result', async () => {
+    await workbench.runCommand('Welcome: Open Walkthrough...');
+    await workbench.pick('Get Started with Cluster Backup');
+    await workbench.page.locator('.getting-started-step').first().waitFor();
+    await (await workbench.row(VIEW, /^No backup yet/)).click();
+    await workbench.quickPickItem('Back Up Now').waitFor();
+    await workbench.page.keyboard.press('Escape');
+    await workbench.quickPickItem('Back Up Now').waitFor({ state: 'hidden' });
+    assert.equal(await finishedStep('backUp').count(), 0);
+  });
+
   it('compares two backups by the menu, and deletes them with the Delete key', async () => {
     const backUp = workbench.quickPickItem('Back Up Now');
     for (const _ of [1, 2]) {
@@ -66,6 +94,7 @@ describe('A person who begins, with a Consul cluster', function () {
       await workbench.notification('Backed up prod');
       await workbench.hideNotifications();
     }
+    await finishedStep('backUp').waitFor();
     const time = /^\d{4}-/;
     const [newer = '', older = ''] = (await workbench.rows(VIEW))
       .filter((row) => time.test(row))
@@ -145,5 +174,80 @@ describe('A person who begins, with a Consul cluster', function () {
     } finally {
       await proxy.close();
     }
+  });
+
+  it('gets from a red row to the configuration, and from a failed backup to a good one', async () => {
+    await workbench.hideNotifications();
+    await configure(prodWith({ address: 'unix:///nobody/consul.sock' }));
+    await (await workbench.row(VIEW, /^Not reachable.*nobody/)).click();
+    await workbench.answerNotification('nobody', 'Open Configuration');
+    await workbench.page.locator('.tab.active', { hasText: 'cluster-backup.jsonc' }).waitFor();
+    await workbench.inlineAction(
+      VIEW,
+      /^prod/,
+      'Back Up Now…',
+      workbench.quickPickItem('Back Up Now'),
+    );
+    await workbench.pick('Back Up Now');
+    await workbench.notification('Show Log');
+    await configure(prodWith({}));
+    await workbench.row(VIEW, /^prod.*healthy/);
+    await workbench.answerNotification('nobody', 'Try Again');
+    await workbench.pick('Back Up Now');
+    await workbench.notification('Backed up prod');
+    await workbench.hideNotifications();
+  });
+
+  it('keeps the cluster and its backups while the configuration has a mistake', async () => {
+    for (const [text, problem] of [
+      [prodWith({}).slice(0, -1), /line 1/],
+      [prodWith({ adress: 1 }), /adress/],
+    ] as const) {
+      await configure(text);
+      await workbench.row(VIEW, problem);
+      const rows = await workbench.rows(VIEW);
+      assert.match(rows[0] ?? '', problem);
+      await workbench.row(VIEW, 'Using the last valid configuration');
+      await workbench.row(VIEW, /^prod.*healthy/);
+      await workbench.row(VIEW, /^\d{4}-/);
+    }
+  });
+
+  it('presses Enter on "Needs a secret", and is asked for it', async () => {
+    await configure(prodWith({ token: { secret: 'prod.token' } }));
+    await workbench.row(VIEW, /^Needs a secret/);
+    assert.ok(!(await workbench.hasRow(VIEW, 'last valid')));
+    await (await workbench.row(VIEW, /^Needs a secret/)).click();
+    await workbench.question('prod.token').waitFor();
+    await workbench.page.keyboard.press('Escape');
+    await workbench.pressUntil('Enter', workbench.question('prod.token'));
+    await workbench.answer('any token', { expect: 'prod.token' });
+    await workbench.row(VIEW, /^prod.*healthy/);
+    await workbench.hideNotifications();
+  });
+
+  it('is asked for a token where ACLs are enabled, and one that can only read does not pass', async () => {
+    const put = (path: string, body: object) =>
+      guarded.request('PUT', path, { body: JSON.stringify(body) });
+    await put('/v1/acl/policy', { Name: 'reader', Rules: 'acl = "read" operator = "read"' });
+    const reader = '99999999-2222-3333-4444-555555555555';
+    await put('/v1/acl/token', { SecretID: reader, Policies: [{ Name: 'reader' }] });
+    await workbench.runCommand('Cluster Backup: Add Cluster…');
+    await workbench.pick('HashiCorp Consul');
+    await workbench.answer(guarded.address, { expect: 'Address' });
+    await workbench.quickPickItem('No token').waitFor();
+    assert.match((await workbench.quickPickItems())[0] ?? '', /Enter a token/);
+    await workbench.pick('Enter a token');
+    const finishWith = async (token: string) => {
+      await workbench.answer(token, { expect: 'The token is stored' });
+      await workbench.pick('None');
+      await workbench.answer('guarded', { expect: 'name for the cluster' });
+      await workbench.pick('workspace');
+    };
+    await finishWith(reader);
+    assert.match(await workbench.dialogText(), /would refuse a backup.*acl = "write"/);
+    await workbench.answerDialog('Change Settings');
+    await finishWith(MASTER_TOKEN);
+    await workbench.notification('Added guarded');
   });
 });

@@ -18,6 +18,8 @@ import { spanText } from '../../text/figures';
 import { planLineText } from './backup/backupPlanText';
 import { copiedText, copyTargets } from '../copyLocations';
 import { configuredDecryption, withDecryption } from '../secrets/decryption';
+import { commands } from '../../ids';
+import { TRY_AGAIN, runCommand, withCurrentEntry } from './runCommand';
 import { runOperation } from './runOperation';
 import type { Services } from '../services';
 import { backupSourceOf } from '../../app/clusterEntry';
@@ -149,9 +151,8 @@ export async function copyBackupsNow(
     targets: copyTargets(entry),
     onReport: ({ to, error }) => {
       if (error === undefined || error.code === 'vault.locked') return;
-      void services.ui.error(
-        `Backups of ${name} could not be copied to ${locationText(to)}. ${error.message} ${error.next}`,
-      );
+      const text = `Backups of ${name} could not be copied to ${locationText(to)}. ${error.message} ${error.next}`;
+      void offerToCopyAgain(services, entry, text);
     },
   });
   if (reports === undefined) {
@@ -162,6 +163,13 @@ export async function copyBackupsNow(
   const done = reports.filter(({ error }) => error === undefined).map(({ to }) => to);
   if (done.length === 0 || isQuiet) return;
   void services.ui.info(copiedText(entry, done));
+}
+
+async function offerToCopyAgain(services: Services, entry: ClusterEntry, text: string) {
+  if ((await services.ui.error(text, TRY_AGAIN)) === undefined) return;
+  const retry = () =>
+    copyBackupsNow(services, withCurrentEntry(services, { entry }) as ClusterArgument);
+  await runCommand(services, commands.copyBackups, retry, { retry });
 }
 
 /** Copies a manual backup in the background, and shows only failures. */

@@ -2,8 +2,8 @@ import * as vscode from 'vscode';
 import { aliases, commands } from '../../ids';
 import { toErrorInfo } from '../../core/errors';
 import type { CommandId } from '../../ids';
-import { runCommand } from './runCommand';
 import { pathOnDisk } from '../editors/pathOnDisk';
+import { runCommand, withCurrentEntry } from './runCommand';
 import { checkSecretPersistence } from '../secrets/secretStore';
 import type { Services } from '../services';
 import type { ActivityNode } from '../tree/activityTree';
@@ -85,7 +85,9 @@ const HANDLERS: Record<CommandId, Handler> = {
     (await import('./pruneCluster')).pruneCluster(s, a),
   ),
   [commands.showState]: clusterCommand(async (s, a) =>
-    (await import('./openPages')).revealProblem(s, a),
+    a !== undefined && ('error' in a || 'backup' in a)
+      ? (await import('../tree/explainProblem')).explainProblem(s, a)
+      : (await import('./openPages')).revealProblem(s, a),
   ),
   [commands.editPolicy]: clusterCommand(async (s, a) =>
     (await import('./openPages')).editPolicy(s, a),
@@ -191,6 +193,13 @@ export function registerCommands(services: Services): vscode.Disposable {
     vscode.commands.registerCommand(id, (argument: unknown, selected: unknown) =>
       runCommand(services, id, () => handler(services, argument, multiSelectionOf(selected)), {
         untrusted: ALLOWED_UNTRUSTED.has(id as CommandId),
+        // By then, the keyboard focus may be on another row.
+        ...(argument !== FOCUSED && {
+          retry: () => {
+            const current = (row: unknown) => withCurrentEntry(services, row);
+            return handler(services, current(argument), multiSelectionOf(selected).map(current));
+          },
+        }),
       }),
     ),
   );

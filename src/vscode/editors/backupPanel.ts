@@ -47,7 +47,7 @@ export function connectPanel(
   const choose = async (path: string, isFolder: boolean) =>
     (await loadBrowse()).showObjectActions(services, document, { path, isFolder });
   const run = (command: string, work: () => Promise<unknown>) =>
-    runCommand(services, command, work);
+    runCommand(services, command, work, { retry: work });
   const handlers: Record<Exclude<FileRequest['type'], 'rows'>, (on: string) => unknown> = {
     ready: () => {
       isPageReady = true;

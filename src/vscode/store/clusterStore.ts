@@ -12,7 +12,7 @@ import type { OperationsClient } from '../../app/workers/operationsClient';
 import type { SecretStore } from '../secrets/secretStore';
 import { createClusterEntry, isSameCluster } from '../../app/clusterEntry';
 import type { ClusterEntry } from '../../app/clusterEntry';
-import { configFiles, readClusters, watchConfigFiles } from './workspaceConfig';
+import { NO_CONFIG, configFiles, readClusters, watchConfigFiles } from './workspaceConfig';
 import type { FileProblem } from './workspaceConfig';
 import { Observable } from './observable';
 import type { FolderWatch } from '../../vault/watch';
@@ -39,7 +39,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
   readonly onDidCheck = this.#checked.event;
   readonly folders: UserFolders;
   #entries: ClusterEntry[] = [];
-  #problems: FileProblem[] = [];
+  #config = NO_CONFIG;
   #state: StoreState = 'loading';
   #checksHealth = false;
   /** The open vaults and their watchers, by folder. */
@@ -83,7 +83,12 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
   }
 
   get problems(): readonly FileProblem[] {
-    return this.#problems;
+    return this.#config.problems;
+  }
+
+  /** Whether some entries are as they were before a mistake was made in the configuration. */
+  get usesLastValid(): boolean {
+    return this.#config.usesLastValid;
   }
 
   /** Returns the configuration files of the workspace folders, then the user's. */
@@ -117,7 +122,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
   async #load(): Promise<void> {
     if (!vscode.workspace.isTrusted) {
       this.#entries = [];
-      this.#problems = [];
+      this.#config = NO_CONFIG;
       this.#setState('untrusted');
       return;
     }
@@ -126,16 +131,12 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     this.#watchers ??= vscode.Disposable.from(
       ...watchConfigFiles(this.folders.configFile, () => void this.reload()),
     );
-    const { clusters, problems } = await readClusters(
-      this.configFiles(),
-      this.folders.vault,
-      parts,
-    );
+    this.#config = await readClusters(this.configFiles(), this.folders.vault, parts, this.#config);
+    const { clusters, problems } = this.#config;
     const entries = clusters
       .map((config) => createClusterEntry(config, parts.systems, this.#entries))
       .filter((entry) => entry !== undefined);
     this.#entries = entries;
-    this.#problems = problems;
     this.#closeVaults(entries);
     this.#setState(entries.length + problems.length === 0 ? 'empty' : 'ready');
     await this.refreshBackups();

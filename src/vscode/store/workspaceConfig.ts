@@ -1,7 +1,7 @@
 import * as vscode from 'vscode';
 import { join } from 'node:path';
 import { CONFIG_FILE } from '../../app/environment/userFolders';
-import type { ClusterConfig, ConfigProblem } from '../../core/config/parse';
+import type { ClusterConfig, ConfigProblem, ParsedConfig } from '../../core/config/parse';
 import { toErrorInfo } from '../../core/errors';
 import { pathKey } from '../../core/util/paths';
 
@@ -47,26 +47,50 @@ export function watchConfigFiles(userFile: string, onChange: () => void): vscode
   });
 }
 
+/** The contents of the configuration files. */
+export interface WorkspaceConfig {
+  clusters: ClusterConfig[];
+  problems: FileProblem[];
+  /** Some clusters are as they were before a mistake was made in their file or entry. */
+  usesLastValid: boolean;
+}
+
+export const NO_CONFIG: WorkspaceConfig = { clusters: [], problems: [], usesLastValid: false };
+
 /**
- * Reads the clusters and problems of these files. An unreadable file is reported as a problem.
+ * Reads the clusters and problems of these files. An unreadable file is reported as a problem. A cluster that a problem
+ * affects keeps its previous configuration, as it does in the agent.
  *
  * @param defaultVault the absolute path for clusters that name no vault
+ * @param before the result of the previous call
  */
 export async function readClusters(
   files: readonly string[],
   defaultVault: string,
   { readConfigFile, systems }: ConfigReaders,
-): Promise<{ clusters: ClusterConfig[]; problems: FileProblem[] }> {
-  const clusters: ClusterConfig[] = [];
-  const problems: FileProblem[] = [];
+  before: WorkspaceConfig,
+): Promise<WorkspaceConfig> {
+  const result: WorkspaceConfig = { clusters: [], problems: [], usesLastValid: false };
   for (const file of files) {
-    try {
-      const parsed = await readConfigFile(file, systems, defaultVault);
-      problems.push(...(parsed?.problems ?? []).map((p) => ({ ...p, file })));
-      clusters.push(...(parsed?.clusters ?? []));
-    } catch (error) {
-      problems.push({ file, offset: 0, line: 1, message: toErrorInfo(error).message });
+    const parsed = await readConfigFile(file, systems, defaultVault).catch(
+      (error: unknown): Pick<ParsedConfig, 'clusters' | 'problems'> => ({
+        clusters: [],
+        problems: [{ offset: 0, line: 1, message: toErrorInfo(error).message }],
+      }),
+    );
+    const { clusters = [], problems = [] } = parsed ?? {};
+    const merged = [...clusters];
+    for (const [at, previous] of before.clusters.filter((one) => one.file === file).entries()) {
+      const { name } = previous;
+      if (!problems.some(({ cluster = name }) => cluster === name)) continue;
+      // An entry with an invalid policy is usable. It is replaced only if that saves a valid policy.
+      const usable = merged.findIndex((one) => one.name === name);
+      if (usable < 0) merged.splice(at, 0, previous);
+      else if (previous.policy !== undefined) merged[usable] = previous;
+      result.usesLastValid ||= merged.includes(previous);
     }
+    result.clusters.push(...merged);
+    result.problems.push(...problems.map((problem) => ({ ...problem, file })));
   }
-  return { clusters, problems };
+  return result;
 }

@@ -31,7 +31,11 @@ export function backupRow(backup: Backup, now: Date, context?: BackupContext) {
   const { title, verdict } = sheet;
   const problem = ['bad', 'warning'].includes(verdict.tone) && verdict.title.toLowerCase();
   const time = timeText(backup.manifest.created);
-  const label = problem ? `${verdict.title}: ${title}` : title;
+  // Safety backups all have the same name, so a narrow view must show their time of day.
+  const { origin, label: ownLabel } = backup.manifest;
+  const isUnnamed = origin.kind === 'safety' && ownLabel === undefined;
+  const name = isUnnamed ? `${title}, ${time.slice('YYYY-MM-DD '.length)}` : title;
+  const label = problem ? `${verdict.title}: ${name}` : name;
   const facts = rowFacts(sheet, now);
   return { sheet, problem, label, facts, time: title === time ? undefined : time };
 }
@@ -99,6 +103,7 @@ export function backupItem(
     unpinned: restores && !pin,
     overdue,
   });
-  if (present) item.command = { command: commands.openBackup, title: 'Open', arguments: [node] };
+  const command = present ? commands.openBackup : commands.showState;
+  item.command = { command, title: 'Open', arguments: [node] };
   return item;
 }

@@ -1,10 +1,6 @@
 import * as vscode from 'vscode';
-import { locationText } from '../../core/copies/copyAddress';
 import { defined } from '../../core/util/defined';
 import { applicableEntries } from '../../core/sheet';
-import { commands } from '../../ids';
-import { clusterWarnings } from '../../sheets/cluster';
-import { SCHEDULES_NOT_RUNNING } from '../../sheets/clusterState';
 import {
   backupCountText,
   isBackupCountUnknown,
@@ -23,8 +19,9 @@ import { backupItem } from './backupItem';
 import { clusterItem } from './clusterItem';
 import { groupNode } from './contentsNodes';
 import { hostedGroupNode } from './hostedNodes';
-import { PAGE_SIZE, contextValue, errorNode, noteNode, paginate } from './nodes';
+import { PAGE_SIZE, contextValue, noteNode, paginate } from './nodes';
 import type { BackupNode, ClusterNode, ClusterTreeNode as Node, SheetNode } from './nodes';
+import { BACK_UP, clusterProblemNodes, configProblemNodes } from './problemNodes';
 
 const { None, Collapsed, Expanded } = vscode.TreeItemCollapsibleState;
 
@@ -85,7 +82,10 @@ export class ClusterTree extends Observable<Node | undefined> {
 
   getChildren(node?: Node): Node[] {
     if (node === undefined) return this.#roots();
-    if (node.kind === 'cluster') return [...this.#notes(node.entry), ...this.#contents(node.entry)];
+    if (node.kind === 'cluster') {
+      const { entry } = node;
+      return [...clusterProblemNodes(entry, this.policyStatus.of(entry)), ...this.#contents(entry)];
+    }
     return node.kind !== 'backup' && node.children ? node.children() : [];
   }
 
@@ -120,43 +120,12 @@ export class ClusterTree extends Observable<Node | undefined> {
   }
 
   #roots(): Node[] {
-    const { entries, problems } = this.store;
+    const { entries } = this.store;
     this.#clusters.clear();
     this.#headings.clear();
     void this.changes?.cancelExcept(entries);
     for (const entry of entries) this.#clusters.set(entry.key, { kind: 'cluster', entry });
-    const rows = problems.map((problem): Node => {
-      const { message: title, file, line } = problem;
-      const vaultLabels = [`line ${line}`];
-      const sheet = {
-        title,
-        tone: 'warning',
-        subtitle: `${file}, line ${line}`,
-        words: vaultLabels,
-      } as const;
-      return { kind: 'problem', problem, command: commands.openConfig, sheet: () => sheet };
-    });
-    return [...rows, ...this.#clusters.values()];
-  }
-
-  /** Returns the warnings and errors that are shown above a cluster's objects and backups. */
-  #notes(entry: ClusterEntry): Node[] {
-    const { health, vaultError, copiesAt } = entry;
-    const warning = (text: string) => noteNode(entry.key, 'warning', text);
-    const isIdle = this.policyStatus
-      .of(entry)
-      .lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING);
-    const error = health.state === 'unreachable' ? health.error : undefined;
-    const title = error?.code === 'config.secretMissing' ? 'Needs a secret' : 'Not reachable';
-    return applicableEntries([
-      isIdle && { ...warning('Schedules off: click to run'), command: commands.startSchedules },
-      error && errorNode(entry, title, error),
-      vaultError &&
-        errorNode(entry, vaultErrorLabel(vaultError).replace('vault', 'Vault'), vaultError),
-      copiesAt !== undefined && warning(`Using the copies at ${locationText(copiesAt)}`),
-      ...entry.vaultProblems.map((problem) => errorNode(entry, 'Manifest not readable', problem)),
-      ...clusterWarnings(entry).map(warning),
-    ]);
+    return [...configProblemNodes(this.store), ...this.#clusters.values()];
   }
 
   /** The backups get a heading only if there are other headings. */
@@ -168,7 +137,7 @@ export class ClusterTree extends Observable<Node | undefined> {
       const nodes = entry.backups.map((backup): BackupNode => ({ kind: 'backup', entry, backup }));
       return paginate(entry.key, nodes, words?.plural);
     };
-    if (!contents && !hosted) return backups();
+    if (!contents && !hosted) return hasEmptyVault(entry) ? [emptyNode(entry)] : backups();
     const headings = applicableEntries([
       ...(contents?.groups ?? []).map((group) => groupNode(entry, group, this.contents)),
       hosted && hostedGroupNode(entry, this.hosted),
@@ -195,9 +164,20 @@ function vaultNode(entry: ClusterEntry, title: string, backups: () => Node[]): S
         words: vaultLabels,
       };
     },
-    children: () =>
-      entry.backups.length > 0 ? backups() : [noteNode(entry.key, 'empty', emptyText(entry))],
+    children: () => (entry.backups.length > 0 ? backups() : [emptyNode(entry)]),
   };
+}
+
+function hasEmptyVault(entry: ClusterEntry): boolean {
+  return entry.listed === true && entry.backups.length === 0 && !isBackupCountUnknown(entry);
+}
+
+/** The row in place of the backups. A click makes the first one. */
+function emptyNode(entry: ClusterEntry): SheetNode {
+  const row = noteNode(entry.key, 'empty', emptyText(entry));
+  if (!hasEmptyVault(entry) || !restoresFromVault(entry.definition)) return row;
+  const { command, hint } = BACK_UP;
+  return { ...row, entry, command, sheet: (now) => ({ ...row.sheet(now), words: [hint] }) };
 }
 
 function emptyText(entry: ClusterEntry): string {

@@ -2,6 +2,7 @@ import type { ConfigProblem } from '../../core/config/parse';
 import { defined } from '../../core/util/defined';
 import type { ErrorInfo } from '../../core/errors';
 import type { Backup, ContentsItem, HostedBackup } from '../../core/model';
+import { commands } from '../../ids';
 import type { CommandId } from '../../ids';
 import type { RowSheet } from '../../sheets/row';
 import { localTimeText } from '../../text/localTime';
@@ -37,6 +38,9 @@ export interface SheetNode extends Partial<ProblemNode> {
   entry?: ClusterEntry;
   item?: ContentsItem;
   hosted?: HostedBackup;
+  /** The backup that the row's command applies to. */
+  backup?: Backup;
+  error?: ErrorInfo;
   sheet: (now: Date) => RowSheet;
   /** The context value that menus match. Defaults to the kind. */
   menu?: string;
@@ -59,18 +63,21 @@ export function noteNode(parent: string, kind: NoteKind, title: string): SheetNo
   return { kind, id: `${kind}:${parent}:${title}`, sheet: () => ({ title, tone, icon }) };
 }
 
-/** A failure. Its menu offers to try again. */
+/** A failure. A click offers what to do about it. */
 export function errorNode(
   entry: ClusterEntry,
   title: string,
-  { message, next, code }: ErrorInfo,
+  error: ErrorInfo,
   parent = entry.key,
 ): SheetNode {
+  const { message, next, code } = error;
   const verdict = { tone: 'bad', title: message, next: `${next} [${code}]` } as const;
   return {
     kind: 'error',
     id: `error:${parent}:${code}:${message}`,
     entry,
+    error,
+    command: commands.showState,
     menu: contextValue('error', { locked: code === 'config.secretMissing' }),
     sheet: () => ({ title, verdict, words: [message], screenReaderHint: next }),
   };

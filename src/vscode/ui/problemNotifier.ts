@@ -3,6 +3,7 @@ import { basename } from 'node:path';
 import { commands } from '../../ids';
 import { policyKey } from '../../core/policy/effectivePolicy';
 import { hasFailed } from '../../sheets/clusterState';
+import { TRY_AGAIN, runCommand, withCurrentEntry } from '../commands/runCommand';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { Observable } from '../store/observable';
@@ -21,8 +22,10 @@ interface ProblemNotification {
   key: string;
   severity: 'warning' | 'bad';
   text: string;
-  action: [title: string, command: string, argument?: object];
+  actions: Action[];
 }
+
+type Action = [title: string, command: string, argument?: object];
 
 /**
  * Notifies the user of failed scheduled runs, and of damaged or missed backups. Each problem is shown once, in the
@@ -33,7 +36,7 @@ export class ProblemNotifier extends Observable {
   readonly #firstSeen = new Map<string, number>();
 
   constructor(
-    private readonly services: Pick<Services, 'store' | 'policyStatus' | 'runs' | 'ui'>,
+    private readonly services: Pick<Services, 'store' | 'policyStatus' | 'runs' | 'ui' | 'log'>,
     /** Shared by all windows. */
     private readonly memory: vscode.Memento,
     private readonly options = {
@@ -92,24 +95,28 @@ export class ProblemNotifier extends Observable {
         failed:
           activity && hasFailed(activity) && `${cluster}:${runs.lastSuccessful(name)?.id ?? ''}`,
       }[code];
-      const action: ProblemNotification['action'] =
+      const actions: Action[] =
         code === 'failed'
-          ? ['Show Log', commands.showActivityLog, { kind: 'activity', activity }]
-          : ['Show Cluster', commands.showState, { entry }];
+          ? [
+              [TRY_AGAIN, commands.createBackup, { entry }],
+              ['Show Log', commands.showActivityLog, { kind: 'activity', activity }],
+            ]
+          : [['Show Cluster', commands.showState, { entry }]];
       return key
-        ? { key: `${code}:${key}`, severity, text: `${name}: ${text} ${next}`, action }
+        ? { key: `${code}:${key}`, severity, text: `${name}: ${text} ${next}`, actions }
         : [];
     });
   }
 
-  async #show({
-    severity,
-    text,
-    action: [action, ...command],
-  }: Omit<ProblemNotification, 'key'>): Promise<void> {
+  async #show({ severity, text, actions }: Omit<ProblemNotification, 'key'>): Promise<void> {
     const { ui } = this.services;
-    const answer = severity === 'bad' ? await ui.error(text, action) : await ui.warn(text, action);
-    if (answer === action) await vscode.commands.executeCommand(...command);
+    const titles = actions.map(([title]) => title);
+    const answer = await ui[severity === 'bad' ? 'error' : 'warn'](text, ...titles);
+    const [, command, argument] = actions.find(([title]) => title === answer) ?? [];
+    if (command === undefined) return;
+    await runCommand(this.services, command, async () =>
+      vscode.commands.executeCommand(command, withCurrentEntry(this.services, argument)),
+    );
   }
 }
 
@@ -119,7 +126,7 @@ function combineNotifications(
   return {
     severity: notifications.some(({ severity }) => severity === 'bad') ? 'bad' : 'warning',
     text: `${notifications.length} backup problems need attention: ${notifications.map(({ text }) => text).join(' ')}`,
-    action: ['Show Clusters', commands.showState],
+    actions: [['Show Clusters', commands.showState]],
   };
 }
 

@@ -275,6 +275,15 @@ describe('DC/OS: backups of the mock’s service', function () {
     const seen = await site.operations.status({ cluster: less }, site.context());
     assert.equal(seen.health, 'healthy');
     assert.match(seen.warnings[0] ?? '', /The status of Marathon is unknown/);
+    const { viewer } = site.server;
+    const denied = await site.cluster(
+      { user: viewer.user, password: { secret: 'password' } },
+      { password: viewer.password },
+    );
+    await assert.rejects(
+      site.operations.status({ cluster: denied, testAccess: true }, site.context()),
+      { code: 'dcos.denied' },
+    );
     // This user can make backups, but can't read Marathon.
     await site.operations.status({ cluster: less, testAccess: true }, site.context());
     assert.equal((await site.create('by-operator', less)).state, 'ready');

@@ -3,6 +3,7 @@ import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
 import type { HostedBackup } from '../../../src/core/model';
+import { createUcpAdapter } from '../../../src/systems/ucp/adapter';
 import { waitFor } from '../../programs/wait';
 import { startUcpApi } from '../../mocks/ucp/apiServer';
 import type { UcpApiServer } from '../../mocks/ucp/apiServer';
@@ -226,6 +227,18 @@ describe('UCP: backups over the HTTP API of the mock server', function () {
     assert.equal((await list()).length, 1);
     server.injectFault(limit('3600'), { line: BACKUPS });
     await expectError(list(), 'ucp.apiLimited');
+  });
+
+  it('tests the login, unless the backup is made by the container', async () => {
+    const test = async ({ connected }: ResolvedCluster, mode?: string) => {
+      const adapter = createUcpAdapter(connected, {}, { state: site.folder });
+      await adapter.testAccess?.(mode, context()).finally(() => adapter.close());
+    };
+    const viewer = await cluster({ apiUser: server.user.user }, server.user.password);
+    await expectError(test(viewer), 'ucp.apiDenied');
+    await expectError(test(await cluster({}, 'not the password')), 'ucp.apiLogin');
+    await test(viewer, 'container');
+    await test(await cluster());
   });
 
   it('tells who may not, wrong passwords, pages of HTML and failures apart', async () => {

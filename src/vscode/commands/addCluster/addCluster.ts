@@ -12,6 +12,7 @@ import { askPassphrase } from '../../secrets/askPassphrase';
 import { commands } from '../../../ids';
 import { readConfigText } from '../../configText';
 import { withProgress } from '../../ui/progress';
+import { finishWalkthroughStep } from '../../ui/walkthrough';
 import type { Services } from '../../services';
 import { ClusterWizard, targetFiles } from './clusterWizard';
 import type { WizardInputs, NewCluster } from './clusterWizard';
@@ -53,6 +54,7 @@ export async function addCluster(services: Services): Promise<void> {
     }
   }
   await store.reload();
+  void finishWalkthroughStep('add');
   const { name, file } = cluster;
   const entry = store.entries.find(({ config }) => config.name === name && config.file === file);
   const backUp = 'Back Up Now…';

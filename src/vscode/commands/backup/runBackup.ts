@@ -7,6 +7,7 @@ import { backedUpTitle, newBackupSheet, newHostedSheet } from '../../../sheets/r
 import { askApproval } from '../../secrets/approvals';
 import { initialProgressText, hasWarnings } from './backupPlanText';
 import { notifyResult } from '../../ui/notifyResult';
+import { finishWalkthroughStep } from '../../ui/walkthrough';
 import { runCommand } from '../runCommand';
 import { runOperation } from '../runOperation';
 import type { Services } from '../../services';
@@ -59,6 +60,7 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
     if (isHosted) void services.hosted.refresh(entry);
     void services.store.refreshHealth(entry);
   }
+  void finishWalkthroughStep('backUp');
   if (made.backup === undefined) {
     notifyHostedBackupDone(services, run, made.hosted, took());
     return;

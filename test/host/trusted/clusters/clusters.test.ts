@@ -9,6 +9,7 @@ import type { RunningConsul } from '../../../programs/consul/server';
 import type { Services } from '../../../../src/vscode/services';
 import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
 import type { Manifest } from '../../../../src/core/model';
+import { backupRow } from '../../../../src/vscode/tree/backupItem';
 import { editorUi } from '../../../../src/vscode/ui/ui';
 import {
   activatedServices,
@@ -136,6 +137,43 @@ describe('Clusters in the editor', function () {
     const item = tree.getTreeItem(error);
     assert.match(String(item.description), /nobody/);
     assert.match(item.contextValue ?? '', /^error/);
+  });
+
+  it('try again from a red row, and plan a failed restore again instead of repeating it', async () => {
+    await configure(services, { clusters: { prod: entry() } });
+    await backUp('to-restore');
+    await configure(services, {
+      clusters: { prod: entry({ address: 'unix:///nobody/consul.sock' }) },
+    });
+    await services.store.refreshHealth();
+    const [row, backup] = tree.getChildren(tree.getChildren()[0]);
+    assert.ok(row && backup);
+    const ui = scriptedUi({ presses: ['Try Again'] });
+    services.ui = ui;
+    await vscode.commands.executeCommand(tree.getTreeItem(row).command?.command ?? '', row);
+    await until('the error is shown again', () => ui.told.length === 2);
+    assert.match(ui.told[1] ?? '', /nobody.*\[Try Again\] \[Open Configuration\]$/);
+
+    await consul.request('PUT', '/v1/kv/kept', { body: 'x' });
+    const correctAndRetry = async () => {
+      await configure(services, { clusters: { prod: entry() } });
+      return 'Try Again';
+    };
+    services.ui = { ...scriptedUi({}), error: correctAndRetry };
+    await vscode.commands.executeCommand(commands.restoreBackup, backup);
+    await until(
+      'a new plan is shown',
+      () => vscode.window.tabGroups.activeTabGroup.activeTab?.label === 'Restore plan: prod',
+    );
+    assert.equal((await consul.request('GET', '/v1/kv/kept')).status, 200);
+  });
+
+  it('show the time of day in the name of a safety backup', async () => {
+    await configure(services, { clusters: { prod: entry() } });
+    const { label: _, ...made } = await backUp('any');
+    const manifest = { ...made, origin: { kind: 'safety' } } as Manifest;
+    const { label } = backupRow({ manifest, path: made.file, state: 'present' }, new Date());
+    assert.match(label, /^Before a restore, \d\d:\d\d:\d\d$/);
   });
 
   it('know how they are, though the file was read anew while they were asked', async () => {

@@ -43,4 +43,20 @@ describe('The configuration in the editor', () => {
       listener.dispose();
     }
   });
+
+  it('keeps the last valid version of a cluster with a mistake, and applies the other changes', async () => {
+    await configure(services, clusters('first', 'second', 'removed'));
+    const { clusters: valid } = clusters('first', 'second', 'added');
+    await configure(services, { clusters: { ...valid, first: { system: 'konsul' } } });
+    assert.deepEqual(names(), ['first', 'second', 'added']);
+    assert.equal(services.store.usesLastValid, true);
+
+    writeFileSync(join(workspaceFolder(), 'cluster-backup.jsonc'), '{ "clusters": {');
+    await services.store.reload();
+    assert.deepEqual(names(), ['first', 'second', 'added']);
+
+    await configure(services, clusters('second'));
+    assert.deepEqual(names(), ['second']);
+    assert.equal(services.store.usesLastValid, false);
+  });
 });

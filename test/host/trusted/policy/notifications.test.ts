@@ -64,7 +64,7 @@ describe('Notices in a window', () => {
       keys: () => [...memory.keys()],
     } as unknown as vscode.Memento;
     const { store, policyStatus, runs } = services;
-    const mine = { store, policyStatus, runs, ui };
+    const mine = { store, policyStatus, runs, ui, log: services.log };
     const notices = new ProblemNotifier(mine, memento, { settleMs, isFocused: () => focused });
     made.push(notices);
     return { ui, notices };
@@ -97,7 +97,10 @@ describe('Notices in a window', () => {
     const { ui, notices } = open(['Show Log']);
     await ended({ state: 'failed', error });
     await until('it is told', () => ui.told.length > 0);
-    assert.match(ui.told.join(), /The last run failed: Consul was not reached.*\[Show Log\]/);
+    assert.match(
+      ui.told.join(),
+      /The last run failed: Consul was not reached.*\[Try Again\] \[Show Log\]/,
+    );
     await until('its log is shown', () =>
       vscode.window.activeTextEditor?.document.getText().includes('The cluster was asked.'),
     );

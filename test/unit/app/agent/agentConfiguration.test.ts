@@ -57,6 +57,15 @@ describe('the agent’s configuration', () => {
     assert.deepEqual(await configuration.clusters(), []);
   });
 
+  it('keeps all clusters while the file has a syntax error', async () => {
+    const configuration = open();
+    await write({ prod: { ...consul, policy: { schedules } } });
+    const [first] = await configuration.clusters();
+    await writeFile(file, '{ "clusters": {');
+    await assert.rejects(configuration.clusters(), { code: 'config.invalid' });
+    assert.deepEqual(configuration.find(first?.key ?? '')?.policy, { schedules });
+  });
+
   it('holds a policy that was replaced by one that contradicts itself', async () => {
     const configuration = open();
     await write({ prod: { ...consul, policy: { schedules } } });
