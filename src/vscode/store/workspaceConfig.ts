@@ -79,8 +79,11 @@ export async function readClusters(
       }),
     );
     const { clusters = [], problems = [] } = parsed ?? {};
-    const merged = [...clusters];
-    for (const [at, previous] of before.clusters.filter((one) => one.file === file).entries()) {
+    const known = before.clusters.filter((one) => one.file === file);
+    // After a syntax error the parser guesses, and may drop settings such as the encryption.
+    const isFileInvalid = problems.some(({ cluster }) => cluster === undefined);
+    const merged = isFileInvalid && known.length > 0 ? [] : [...clusters];
+    for (const [at, previous] of known.entries()) {
       const { name } = previous;
       if (!problems.some(({ cluster = name }) => cluster === name)) continue;
       // An entry with an invalid policy is usable. It is replaced only if that saves a valid policy.
