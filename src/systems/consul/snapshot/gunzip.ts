@@ -5,7 +5,8 @@ import { snapshotErrors } from '../../shared/snapshotErrors';
 const OUTPUT_BYTES = 1024 * 1024;
 /** The maximum of unprocessed input before `push` makes the caller wait. */
 const MAX_PENDING_BYTES = 1024 * 1024;
-const MAX_SLICE_BYTES = 256 * 1024;
+/** Zlib waits for the main thread after each slice, so slices are large. */
+const MAX_SLICE_BYTES = 1024 * 1024;
 const MIN_SLICE_BYTES = 1024;
 /** The maximum of consecutive input without output: a name in the header, empty blocks or empty members. */
 const MAX_EMPTY_BYTES = 4 * 1024 * 1024;
