@@ -232,7 +232,11 @@ describe('UCP: backups over the HTTP API of the mock server', function () {
   it('tests the login, unless the backup is made by the container', async () => {
     const test = async ({ connected }: ResolvedCluster, mode?: string) => {
       const adapter = createUcpAdapter(connected, {}, { state: site.folder });
-      await adapter.testAccess?.(mode, context()).finally(() => adapter.close());
+      try {
+        await adapter.testAccess?.(mode, context());
+      } finally {
+        await adapter.close();
+      }
     };
     const viewer = await cluster({ apiUser: server.user.user }, server.user.password);
     await expectError(test(viewer), 'ucp.apiDenied');
