@@ -140,10 +140,11 @@ describe('Rows of the Clusters view', () => {
 
   it('say that nobody runs the schedules, until this editor does', async () => {
     const policy = { schedules: [{ interval: '1h', count: 3 }] };
-    await configure(services, { clusters: { prod: { ...nobody, policy } } });
-    const codes = () => services.policyStatus.of(entry()).lines.map(({ code }) => code);
+    // Its own name, because a failed run stays in the activity log that all tests share.
+    await configure(services, { clusters: { idle: { ...nobody, policy } } });
+    const codes = () => services.policyStatus.of(entry('idle')).lines.map(({ code }) => code);
     await until('it is said', () => codes().includes('notRunning'));
-    assert.match(services.statusBar.item.text, /Schedules aren’t running|prod/);
+    assert.match(services.statusBar.item.text, /Schedules aren’t running|idle/);
     const ui = scriptedUi({});
     services.ui = ui;
     try {
