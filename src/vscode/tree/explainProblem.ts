@@ -42,13 +42,17 @@ function storedSecretNeeds({ config, definition }: ClusterEntry) {
 }
 
 /** @returns false if there was nothing to ask for, because the secret comes from the environment */
-async function askMissingSecrets({ secrets }: Services, entry: ClusterEntry): Promise<boolean> {
+async function askMissingSecrets(
+  { secrets, store }: Services,
+  entry: ClusterEntry,
+): Promise<boolean> {
   let hasAsked = false;
   for (const need of storedSecretNeeds(entry)) {
     if (await secrets.stored(need)) continue;
     hasAsked = true;
     if ((await secrets.ask(need)) === undefined) break;
   }
+  if (hasAsked) await store.refreshHealth(entry);
   return hasAsked;
 }
 
