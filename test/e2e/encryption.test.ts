@@ -1,0 +1,107 @@
+import assert from 'node:assert/strict';
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { waitFor } from '../programs/wait';
+import { writeSampleBackup } from '../support/editor/vaultBackups';
+import { type Workbench, openWorkbench } from '../support/editor/workbench';
+
+const VIEW = 'Clusters';
+const [FIRST, SECOND] = ['the first passphrase', 'the second passphrase'];
+
+describe('A person who encrypts the backups of an existing cluster', function () {
+  this.timeout(240_000);
+  let workbench: Workbench;
+
+  before(async () => {
+    // Nothing here needs the cluster.
+    const prod = { system: 'consul', address: 'unix:///nobody/consul.sock' };
+    const config = JSON.stringify({ vault: 'vault', clusters: { prod } }, null, 2);
+    workbench = await openWorkbench({ files: { 'cluster-backup.jsonc': config } });
+    for (const hours of [1, 2]) {
+      const created = new Date(Date.now() - hours * 3_600_000);
+      await writeSampleBackup(join(workbench.workspace, 'vault'), 'prod', { created, check: 'ok' });
+    }
+    await workbench.openView('Cluster Backup');
+  });
+  after(() => workbench.close());
+
+  const enterTwice = async (passphrase: string, expect: string) => {
+    await workbench.answer(passphrase, { expect });
+    await workbench.answer(passphrase, { expect: 'Enter the new passphrase again' });
+  };
+
+  it('chooses a passphrase, and is asked about the existing backups', async () => {
+    const choice = workbench.quickPickItem('OpenPGP public keys');
+    await workbench.contextMenu(VIEW, /^prod/, 'Encrypt Backups…', choice);
+    await workbench.pick('Passphrase');
+    await workbench.answer('x', { expect: 'Enter a new passphrase' });
+    await workbench.questionMessage('Use at least 8 characters');
+    await enterTwice(FIRST, 'Use at least 8 characters');
+    assert.match(await workbench.dialogText(), /Also encrypt 2 existing backups of prod/);
+  });
+
+  it('has only encrypted backups afterwards', async () => {
+    await workbench.answerDialog('Encrypt Existing Backups');
+    await workbench.notification('Encrypted 2 backups of prod');
+    const files = await readdir(join(workbench.workspace, 'vault', 'prod'));
+    assert.equal(files.filter((name) => name.endsWith('.snap.gpg')).length, 2);
+    assert.equal(files.filter((name) => name.endsWith('.snap')).length, 0);
+    const config = await readFile(join(workbench.workspace, 'cluster-backup.jsonc'), 'utf8');
+    assert.match(config, /"secret": "prod\.passphrase"/);
+  });
+
+  it('changes the passphrase, and keeps the backups as they are', async () => {
+    await workbench.hideNotifications();
+    const question = workbench.question('Enter the new passphrase');
+    await workbench.contextMenu(VIEW, /^prod/, 'Change Passphrase…', question);
+    await enterTwice(SECOND, 'Enter the new passphrase');
+    await workbench.answerDialog('Not Now');
+  });
+
+  it('is told when VS Code has lost the passphrases', async () => {
+    const { page } = workbench;
+    // A browser saves the state of extensions only every few seconds.
+    const isSaved = async () => (await page.evaluate(savedState)).includes('stored:secret:prod');
+    await waitFor('the state to be saved', async () => (await isSaved()) || undefined, {
+      timeoutMs: 60_000,
+    });
+    // VS Code does the same when it can't decrypt its secrets.
+    await page.evaluate(() => localStorage.removeItem('secrets.provider'));
+    await page.reload();
+    // The window restores its side bar while it loads, which can undo a click.
+    const isReported = async () => {
+      await workbench.openView('Cluster Backup');
+      return workbench.notification('VS Code has lost the stored secrets of prod', 5_000);
+    };
+    await waitFor('the lost secrets to be reported', isReported, { timeoutMs: 60_000 });
+  });
+
+  it('enters the current and the previous passphrase again', async () => {
+    await workbench.answerNotification('VS Code has lost', 'Enter Secrets…');
+    await workbench.answer(SECOND, { expect: 'Enter the passphrase for backups' });
+    await workbench.answerDialog('Use as New Passphrase');
+    await workbench.answer(SECOND, { expect: 'Enter the new passphrase again' });
+    await workbench.answer('not this one', { expect: 'No stored passphrase opens 2 backups' });
+    await workbench.answer(FIRST, { expect: 'That passphrase was wrong' });
+    await workbench.notification('The stored passphrases now open all backups of prod');
+  });
+});
+
+/** Runs in the browser, and returns the state that VS Code has saved there. */
+async function savedState(): Promise<string> {
+  let saved = '';
+  for (const { name = '' } of await indexedDB.databases()) {
+    if (!name.startsWith('vscode-web-state-db-')) continue;
+    saved += await new Promise<string>((resolve) => {
+      const opening = indexedDB.open(name);
+      opening.onsuccess = () => {
+        const reading = opening.result.transaction('ItemTable').objectStore('ItemTable').getAll();
+        reading.onsuccess = () => {
+          opening.result.close();
+          resolve(reading.result.join());
+        };
+      };
+    });
+  }
+  return saved;
+}
