@@ -15,6 +15,7 @@ import { restoreThis } from '../../../../src/vscode/editors/restoreThis';
 import { handlePlanRequest, shownPlanOf } from '../../../../src/vscode/panels/restorePlanPanel';
 import type { Services } from '../../../../src/vscode/services';
 import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
+import { definitionUri } from '../../../../src/vscode/editors/definitionUris';
 import { editorUi } from '../../../../src/vscode/ui/ui';
 import { commands } from '../../../../src/ids';
 import {
@@ -194,6 +195,27 @@ describe('Looking inside a backup', function () {
     await until('the other plan', planned('kv/app/old'));
     await first;
     handlePlanRequest('prod', { type: 'close' });
+  });
+
+  it('masks a password, and shows in a comparison that it has changed', async () => {
+    const path = 'kv/db/password';
+    for (const password of ['hunter2', 'hunter3']) {
+      await put('db/password', password);
+      services.ui = scriptedUi({ picks: ['Label', 'Back Up Now'], inputs: [password.slice(-1)] });
+      await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
+    }
+    const [newer, older] = entry().backups;
+    assert.ok(newer && older);
+    const rows = [older, newer].map((backup) => ({ entry: entry(), backup }));
+    await vscode.commands.executeCommand(commands.compareBackup, rows[0], rows);
+    const texts = [older, newer].map(async ({ path: file }) => {
+      const uri = definitionUri(path, { of: 'thing', path, form: 'text', file });
+      return (await vscode.workspace.openTextDocument(uri)).getText();
+    });
+    assert.deepEqual(await Promise.all(texts), [
+      '********',
+      '********\n(changed; the difference is masked)',
+    ]);
   });
 
   it('offers another cluster if the backup’s own does not respond', async () => {
