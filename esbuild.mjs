@@ -1,251 +1,24 @@
 // Builds dist/ (what is packaged) and out/ (every file on its own, for the tests and the sandbox).
-import { build, context, transform } from 'esbuild';
-import {
-  mkdir,
-  readdir,
-  rm,
-  stat,
-  utimes,
-  writeFile,
-  chmod,
-  copyFile,
-  readFile,
-} from 'node:fs/promises';
-import { createHash } from 'node:crypto';
-import { createRequire, isBuiltin } from 'node:module';
+import { build, transform } from 'esbuild';
+import { copyFile, mkdir, rm, stat, utimes, writeFile } from 'node:fs/promises';
+import { createRequire } from 'node:module';
 import { basename, dirname, join, posix, relative, sep } from 'node:path';
-import { fileURLToPath } from 'node:url';
-
-const root = dirname(fileURLToPath(import.meta.url));
-const production = process.argv.includes('--production');
-/** Skips dist/, which unit tests do not need. */
-const onlyTests = process.argv.includes('--only-tests');
-const watch = process.argv.includes('--watch');
-
-const { version } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'));
-const versionDefine = { __VERSION__: JSON.stringify(version) };
-const importMeta = {
-  define: { 'import.meta.url': '__importMetaUrl', ...versionDefine },
-  banner: "const __importMetaUrl = require('node:url').pathToFileURL(__filename).href;",
-};
-
-/** Paths from the checkout's top, with slashes on every system. */
-async function filesIn(folder, ending) {
-  const all = await readdir(join(root, folder), { recursive: true });
-  return all
-    .filter((name) => name.endsWith(ending))
-    .map((name) => `${folder}/${name.replaceAll(sep, '/')}`);
-}
-
-/**
- * Replaces the packages that dockerode loads for ssh logins and image builds with stubs. Neither is used: ssh runs the
- * user's own program, so that host keys are checked.
- */
-const unused = {
-  name: 'unused',
-  setup(b) {
-    b.onResolve(
-      { filter: /^(ssh2|cpu-features|protobufjs|@grpc\/.+|tar-fs|@balena\/dockerignore)$/ },
-      ({ path }) => ({
-        path,
-        namespace: 'unused',
-      }),
-    );
-    b.onLoad({ filter: /.*/, namespace: 'unused' }, ({ path }) => ({
-      contents: `
-        module.exports = new Proxy({}, {
-          get: () => function () { throw new Error(${JSON.stringify(`${path} is not packaged`)}); },
-        });`,
-    }));
-  },
-};
-
-/** The options of every bundle that runs in Node.js. */
-const forNode = {
-  absWorkingDir: root,
-  bundle: true,
-  platform: 'node',
-  target: 'node20',
-  // readable-stream is only a copy of node:stream for old Node.js versions.
-  alias: { 'readable-stream': 'node:stream' },
-  // Prefer ES modules, because UMD builds hide their `require` calls from the bundler.
-  mainFields: ['module', 'main'],
-  minify: production,
-  legalComments: 'none',
-  write: false,
-};
-
-/** The packages that quick commands need. They are part of the command line's script; all others are chunks. */
-const SMALL_PACKAGES = [
-  'commander',
-  'env-paths',
-  'jsonc-parser',
-  'p-limit',
-  'proper-lockfile',
-  'ulid',
-  'write-file-atomic',
-  'zod',
-];
-
-const chunkOfPackage = (name) => `package-${name.replace(/\W+/g, '_')}`;
-
-/** Returns the packages that the sources outside the editor import, each with the names that they use ('*' for all). */
-async function usedPackages() {
-  const packages = new Map();
-  const add = (name, used) => {
-    if (name === 'vscode' || isBuiltin(name)) return;
-    packages.set(name, new Set([...(packages.get(name) ?? []), ...used]));
-  };
-  const files = (await filesIn('src', '.ts')).filter((f) => !/^src\/(vscode|webview)\//.test(f));
-  for (const text of await Promise.all(files.map((f) => readFile(join(root, f), 'utf8')))) {
-    for (const [, name] of text.matchAll(/await import\('([^'.][^']*)'\)/g)) add(name, ['*']);
-    const imports =
-      /^(?:import|export) (?!type )(?:\* as (\w+)|(\w+)?,? ?(?:\{([^}]*)\})?) from '([^'.][^']*)'/gm;
-    for (const [, namespace, main, list = '', name] of text.matchAll(imports)) {
-      const named = list.split(',').map((one) => one.trim().split(' ')[0]);
-      add(name, [...named.filter((one) => one && one !== 'type'), ...(main ? ['default'] : [])]);
-      if (namespace === undefined || !packages.has(name)) continue;
-      const { code } = await transform(text, { loader: 'ts' });
-      add(name, code.match(new RegExp(`(?<=\\b${namespace}\\.)\\w+`, 'g')) ?? []);
-    }
-  }
-  return packages;
-}
-
-/** Resolves `used:NAME` to a module that exports only what the sources use of a package, so that the rest is left out. */
-const usedExports = {
-  name: 'used',
-  setup(b) {
-    let packages;
-    b.onStart(() => void (packages = usedPackages()));
-    b.onResolve({ filter: /^used:/ }, ({ path }) => ({ path: path.slice(5), namespace: 'used' }));
-    b.onLoad({ filter: /.*/, namespace: 'used' }, async ({ path }) => {
-      const names = (await packages).get(path);
-      const list = names.has('*') ? '*' : `{ ${[...names].sort().join(', ')} }`;
-      return { contents: `export ${list} from '${path}';`, resolveDir: root };
-    });
-  },
-};
-
-/**
- * Makes each source file run when one of its exports is first used, instead of when it is imported. The same goes for
- * packages and Node's own modules. Only an import without names (`import './setHome'`) runs at once.
- */
-const lazyImports = {
-  name: 'lazy',
-  setup(b) {
-    b.onResolve({ filter: /^[^.]/, namespace: 'file' }, ({ path, kind, importer }) => {
-      // Commander needs this only for commands that are programs of their own.
-      if (path === 'node:child_process' && /node_modules.commander/.test(importer)) {
-        return { path, namespace: 'unused' };
-      }
-      if (kind === 'entry-point' || !importer.endsWith('.ts') || isBuiltin(path)) return undefined;
-      if (SMALL_PACKAGES.includes(path)) return { path, namespace: 'used' };
-      return { path: `./chunks/${chunkOfPackage(path)}.js`, external: true };
-    });
-    b.onLoad({ filter: /\.ts$/, namespace: 'file' }, async ({ path }) => {
-      const { code } = await transform(await readFile(path, 'utf8'), {
-        loader: 'ts',
-        sourcefile: path,
-        format: 'cjs',
-        target: 'node20',
-        supported: { 'dynamic-import': false },
-        define: versionDefine,
-      });
-      const lazy = withLazyRequires(await withLazySchemas(code));
-      const { code: used } = await transform(withPlainExports(lazy), { treeShaking: true });
-      // Inside a function, all files can get the same short names, which makes the package smaller.
-      return { contents: `"use strict";(() => {${used}})();`, loader: 'js' };
-    });
-  },
-};
-
-/** Builds each of a file's schemas (`const name = z.…`) when it is first used. Building all takes as long as starting Node.js. */
-async function withLazySchemas(code) {
-  const zod = 'var z = __toESM(require("zod"));';
-  if (!code.includes(zod)) return code;
-  const define = { z: 'import_zod' };
-  const getters = [];
-  // Only the last line of a statement has no indentation and ends with a semicolon.
-  const rest = code.replace(/^(?=const \w+ = (\w+)\.)[^]*?(?<=^\S.*);$/gm, (statement, base) => {
-    if (!Object.hasOwn(define, base)) return statement;
-    const [, name, value] = /^const (\w+) = ([^]*)$/.exec(statement);
-    if (/^(const|let|var|function|class|async) /m.test(value)) {
-      throw new Error(`The end of the schema ${name} was not found.`);
-    }
-    define[name] = `__schemas.${name}`;
-    getters.push(`get ${name}() { return this._${name} ??= ${value} }`);
-    return '';
-  });
-  const head = `var import_zod = require("zod");\nconst __schemas = { ${getters.join(', ')} };`;
-  return (
-    await transform(
-      rest.replace(zod, () => head),
-      { define },
-    )
-  ).code;
-}
-
-/** Moves each `require` of esbuild's CommonJS output to the places that use its result. */
-function withLazyRequires(code) {
-  const requires = /^var (import_\w+) = ((?:__toESM\()?require\(".*);$/gm;
-  // Our own files have no default export.
-  let lazy = code.replace(/__toESM\((require\("\.[^"]*"\))\)/g, '$1');
-  for (const [line, name, call] of [...lazy.matchAll(requires)]) {
-    const uses = new RegExp(`\\b${name}\\.`, 'g');
-    if (!uses.test(code)) continue;
-    lazy = lazy.replace(line, `var ${name};`).replace(uses, `(${name} ??= ${call}).`);
-  }
-  // A namespace is used at once, and needs no copy.
-  return lazy.replace(/^(var (?!import_)\w+ = )__toESM\((require\(".*"\))\);$/gm, '$1$2;');
-}
-
-/** Replaces the getters for a file's own exports with properties, which are faster to create and to read. */
-function withPlainExports(code) {
-  const found = /^__export\(\w+, \{\n([^]*?)\n\}\);\nmodule\.exports = .*\n/m.exec(code);
-  if (found === null || /^__reExport\(/m.test(code)) return code;
-  const members = found[1].split(/,?\n/).map((line) => {
-    const [, name, value] = /^ *(\S+): \(\) => (.*)$/.exec(line);
-    const isConstant = /^[\w$]+$/.test(value) && !code.includes(`\nlet ${value}`);
-    return isConstant ? `${name}: ${value}` : `get ${name}() { return ${value}; }`;
-  });
-  return `${code.replace(found[0], '')}\nmodule.exports = { ${members.join(', ')} };`;
-}
-
-/**
- * Builds the command line as one script, dist/chunks/commandLine.js, because opening a hundred chunks takes longer than
- * starting Node.js. dist/cli.js starts it.
- */
-async function commandLineBundle() {
-  const write = async ({ errors, outputFiles }) => {
-    if (errors.length > 0) return;
-    const script = `(function (require, __filename, __dirname) {${outputFiles[0].text}\n})`;
-    await mkdir(join(root, 'dist/chunks'), { recursive: true });
-    // The launcher reads it as Latin-1, which is fastest.
-    const escaped = (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`;
-    await writeFile(join(root, COMMAND_LINE), script.replace(/[\u0080-\uffff]/g, escaped));
-    const hash = createHash('sha256').update(script).digest('hex');
-    await build({
-      ...forNode,
-      entryPoints: ['src/cli/launch/launcher.ts'],
-      outfile: 'dist/cli.js',
-      // An old Node.js must get as far as the message that it is too old.
-      target: 'node12',
-      banner: { js: '#!/usr/bin/env node' },
-      define: { __SCRIPT_HASH__: JSON.stringify(hash) },
-      write: true,
-    });
-    await chmod(join(root, 'dist/cli.js'), 0o755);
-  };
-  await runOrWatch({
-    ...forNode,
-    entryPoints: ['src/cli/main.ts'],
-    format: 'cjs',
-    plugins: [lazyImports, usedExports, unused, { name: 'write', setup: (b) => b.onEnd(write) }],
-  });
-}
-
-const COMMAND_LINE = 'dist/chunks/commandLine.js';
+import { COMMAND_LINE, commandLineBundle } from './esbuild.commandLine.mjs';
+import {
+  root,
+  production,
+  onlyTests,
+  watch,
+  versionDefine,
+  importMeta,
+  filesIn,
+  unused,
+  SMALL_PACKAGES,
+  chunkOfPackage,
+  usedPackages,
+  usedExports,
+  runOrWatch,
+} from './esbuild.shared.mjs';
 
 /** The extension, the workers and the command line's large packages share chunks, so lazily loaded code is loaded once. */
 async function nodeBundle() {
@@ -416,7 +189,13 @@ async function newest(files) {
 }
 
 /** The files that every output depends on, besides its source. */
-const BUILD = ['esbuild.mjs', 'package.json', 'package-lock.json'];
+const BUILD = [
+  'esbuild.mjs',
+  'esbuild.commandLine.mjs',
+  'esbuild.shared.mjs',
+  'package.json',
+  'package-lock.json',
+];
 
 /** Transpiles each changed source and test file separately, for mocha and the sandbox. */
 async function testTree() {
@@ -482,11 +261,6 @@ async function configSchema() {
   const folder = join(root, 'dist/schemas');
   await mkdir(folder, { recursive: true });
   await writeFile(join(folder, 'cluster-backup.schema.json'), module.exports.schemaText());
-}
-
-async function runOrWatch(options) {
-  if (!watch) return void (await build(options));
-  await (await context(options)).watch();
 }
 
 /** A timestamp file that is written after dist/, except in production builds. */

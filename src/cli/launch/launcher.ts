@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { runScript } from './codeCache';
 import { oldNodeMessage } from './nodeVersion';
 
-// This file becomes dist/cli.js. It starts the script that esbuild.mjs builds from ../main.ts.
+// This file becomes dist/cli.js. It starts the script that esbuild.commandLine.mjs builds from ../main.ts.
 
 /** The SHA-256 of that script. */
 declare const __SCRIPT_HASH__: string;

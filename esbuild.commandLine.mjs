@@ -1,0 +1,135 @@
+// Builds the command line so that it starts quickly. See "How the command line starts" in ARCHITECTURE.md.
+import { build, transform } from 'esbuild';
+import { createHash } from 'node:crypto';
+import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { isBuiltin } from 'node:module';
+import { join } from 'node:path';
+import {
+  root,
+  versionDefine,
+  unused,
+  SMALL_PACKAGES,
+  chunkOfPackage,
+  usedExports,
+  runOrWatch,
+} from './esbuild.shared.mjs';
+
+/**
+ * Makes each source file run when one of its exports is first used, instead of when it is imported. The same goes for
+ * packages and Node's own modules. Only an import without names (`import './setHome'`) runs at once.
+ */
+const lazyImports = {
+  name: 'lazy',
+  setup(b) {
+    b.onResolve({ filter: /^[^.]/, namespace: 'file' }, ({ path, kind, importer }) => {
+      // Commander needs this only for commands that are programs of their own.
+      if (path === 'node:child_process' && /node_modules.commander/.test(importer)) {
+        return { path, namespace: 'unused' };
+      }
+      if (kind === 'entry-point' || !importer.endsWith('.ts') || isBuiltin(path)) return undefined;
+      if (SMALL_PACKAGES.includes(path)) return { path, namespace: 'used' };
+      return { path: `./chunks/${chunkOfPackage(path)}.js`, external: true };
+    });
+    b.onLoad({ filter: /\.ts$/, namespace: 'file' }, async ({ path }) => {
+      const { code } = await transform(await readFile(path, 'utf8'), {
+        loader: 'ts',
+        sourcefile: path,
+        format: 'cjs',
+        target: 'node20',
+        supported: { 'dynamic-import': false },
+        define: versionDefine,
+      });
+      const lazy = withLazyRequires(await withLazySchemas(code));
+      const { code: used } = await transform(withPlainExports(lazy), { treeShaking: true });
+      // Inside a function, all files can get the same short names, which makes the package smaller.
+      return { contents: `"use strict";(() => {${used}})();`, loader: 'js' };
+    });
+  },
+};
+
+/** Builds each of a file's schemas (`const name = z.…`) when it is first used. Building all takes as long as starting Node.js. */
+async function withLazySchemas(code) {
+  const zod = 'var z = __toESM(require("zod"));';
+  if (!code.includes(zod)) return code;
+  const define = { z: 'import_zod' };
+  const getters = [];
+  // Only the last line of a statement has no indentation and ends with a semicolon.
+  const rest = code.replace(/^(?=const \w+ = (\w+)\.)[^]*?(?<=^\S.*);$/gm, (statement, base) => {
+    if (!Object.hasOwn(define, base)) return statement;
+    const [, name, value] = /^const (\w+) = ([^]*)$/.exec(statement);
+    if (/^(const|let|var|function|class|async) /m.test(value)) {
+      throw new Error(`The end of the schema ${name} was not found.`);
+    }
+    define[name] = `__schemas.${name}`;
+    getters.push(`get ${name}() { return this._${name} ??= ${value} }`);
+    return '';
+  });
+  const head = `var import_zod = require("zod");\nconst __schemas = { ${getters.join(', ')} };`;
+  return (
+    await transform(
+      rest.replace(zod, () => head),
+      { define },
+    )
+  ).code;
+}
+
+/** Moves each `require` of esbuild's CommonJS output to the places that use its result. */
+function withLazyRequires(code) {
+  const requires = /^var (import_\w+) = ((?:__toESM\()?require\(".*);$/gm;
+  // Our own files have no default export.
+  let lazy = code.replace(/__toESM\((require\("\.[^"]*"\))\)/g, '$1');
+  for (const [line, name, call] of [...lazy.matchAll(requires)]) {
+    const uses = new RegExp(`\\b${name}\\.`, 'g');
+    if (!uses.test(code)) continue;
+    lazy = lazy.replace(line, `var ${name};`).replace(uses, `(${name} ??= ${call}).`);
+  }
+  // A namespace is used at once, and needs no copy.
+  return lazy.replace(/^(var (?!import_)\w+ = )__toESM\((require\(".*"\))\);$/gm, '$1$2;');
+}
+
+/** Replaces the getters for a file's own exports with properties, which are faster to create and to read. */
+function withPlainExports(code) {
+  const found = /^__export\(\w+, \{\n([^]*?)\n\}\);\nmodule\.exports = .*\n/m.exec(code);
+  if (found === null || /^__reExport\(/m.test(code)) return code;
+  const members = found[1].split(/,?\n/).map((line) => {
+    const [, name, value] = /^ *(\S+): \(\) => (.*)$/.exec(line);
+    const isConstant = /^[\w$]+$/.test(value) && !code.includes(`\nlet ${value}`);
+    return isConstant ? `${name}: ${value}` : `get ${name}() { return ${value}; }`;
+  });
+  return `${code.replace(found[0], '')}\nmodule.exports = { ${members.join(', ')} };`;
+}
+
+/**
+ * Builds the command line as one script, dist/chunks/commandLine.js, because opening a hundred chunks takes longer than
+ * starting Node.js. dist/cli.js starts it.
+ */
+export async function commandLineBundle() {
+  const write = async ({ errors, outputFiles }) => {
+    if (errors.length > 0) return;
+    const script = `(function (require, __filename, __dirname) {${outputFiles[0].text}\n})`;
+    await mkdir(join(root, 'dist/chunks'), { recursive: true });
+    // The launcher reads it as Latin-1, which is fastest.
+    const escaped = (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`;
+    await writeFile(join(root, COMMAND_LINE), script.replace(/[\u0080-\uffff]/g, escaped));
+    const hash = createHash('sha256').update(script).digest('hex');
+    await build({
+      ...forNode,
+      entryPoints: ['src/cli/launch/launcher.ts'],
+      outfile: 'dist/cli.js',
+      // An old Node.js must get as far as the message that it is too old.
+      target: 'node12',
+      banner: { js: '#!/usr/bin/env node' },
+      define: { __SCRIPT_HASH__: JSON.stringify(hash) },
+      write: true,
+    });
+    await chmod(join(root, 'dist/cli.js'), 0o755);
+  };
+  await runOrWatch({
+    ...forNode,
+    entryPoints: ['src/cli/main.ts'],
+    format: 'cjs',
+    plugins: [lazyImports, usedExports, unused, { name: 'write', setup: (b) => b.onEnd(write) }],
+  });
+}
+
+export const COMMAND_LINE = 'dist/chunks/commandLine.js';
