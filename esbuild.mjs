@@ -5,6 +5,7 @@ import { createRequire } from 'node:module';
 import { basename, dirname, join, posix, relative, sep } from 'node:path';
 import { COMMAND_LINE, commandLineBundle } from './esbuild.commandLine.mjs';
 import {
+  forNode,
   root,
   production,
   onlyTests,
