@@ -87,7 +87,21 @@ function policyFormVerdict(shown: ShownPolicy): Notice | undefined {
   if (saved === undefined) return undefined;
   const kind = settings?.kinds.find(({ id }) => id === saved)?.title ?? saved;
   const title = file ? 'Saved' : `Changed: ${kind}`;
-  return { tone: 'good', title, text: 'The new policy is in effect from now on.' };
+  if (!needsRunner(shown)) {
+    return { tone: 'good', title, text: 'The new policy is in effect from now on.' };
+  }
+  return {
+    tone: 'info',
+    title,
+    text: 'Backups are made only while an agent or this editor runs the schedules.',
+    actions: [{ id: 'setting', title: 'Run Schedules in This Editor…', icon: 'play' }],
+  };
+}
+
+/** Whether the policy has schedules that neither this editor nor the platform runs. */
+function needsRunner({ runs, platform, own, inherited }: ShownPolicy): boolean {
+  const schedules = own?.schedules ?? inherited?.schedules ?? [];
+  return runs?.here === false && !platform?.settings && schedules.length > 0;
 }
 
 const SOURCE_LABELS = {

@@ -78,13 +78,14 @@ export function skippedFilesText({ binary, large }: { binary: number; large: num
 }
 
 /**
- * The current and expected copies at a location: `s3://box: 12 copies now, 3.40 GB; up to 5.10 GB within the year. …`.
+ * The copies that a location should have, including missing ones:
+ * `s3://box: 12 copies expected now, 3.40 GB; up to 5.10 GB within the year. …`.
  *
  * @param own the location has its own retention
  * @param span `year`
  */
 export function copiesText({ place, own, count, bytes, most }: CopyFigures, span: string): string {
-  const now = `${counted(count, 'copy', 'copies')} now, ${bytesText(bytes)}`;
+  const now = `${counted(count, 'copy', 'copies')} expected now, ${bytesText(bytes)}`;
   const rule = own
     ? 'This location has its own “keep” setting. Copies of backups that are no longer in the vault are not counted.'
     : 'Copies are kept as long as the backups in the vault.';

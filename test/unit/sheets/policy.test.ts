@@ -126,7 +126,7 @@ describe('what comes of a cluster’s policy', () => {
         .storage?.facts.slice(1)
         .map(([, text]) => String(text)) ?? [];
     const texts = copiesTexts({ ...shown, copies });
-    assert.match(texts[0] ?? '', /^s3:\/\/box: \d+ copies now/);
+    assert.match(texts[0] ?? '', /^s3:\/\/box: \d+ copies expected now/);
     assert.match(texts[1] ?? '', /^\/usb: .*own “keep”/);
     assert.deepEqual(copiesTexts(shown), []);
   });
@@ -146,5 +146,22 @@ describe('what comes of a cluster’s policy', () => {
       /Nothing was saved/,
     );
     assert.equal(policyFormSheet({ ...shown, saved: 'cluster' }).verdict?.title, 'Saved');
+  });
+
+  it('offers to run the saved schedules, unless this editor or the platform runs them', () => {
+    const own = { schedules: [{ interval: '1d', count: 7 }] };
+    const saved = { ...shown, own, saved: 'cluster', runs: { here: false } };
+    const { verdict } = policyFormSheet(saved);
+    assert.match(verdict?.text ?? '', /only while an agent or this editor runs the schedules/);
+    assert.deepEqual(verdict?.actions, [
+      { id: 'setting', title: 'Run Schedules in This Editor…', icon: 'play' },
+    ]);
+    for (const change of [
+      { runs: { here: true } },
+      { platform: { settings: true } },
+      { own: {} },
+    ]) {
+      assert.match(policyFormSheet({ ...saved, ...change }).verdict?.text ?? '', /is in effect/);
+    }
   });
 });

@@ -72,7 +72,7 @@ describe('cluster-backup prune', () => {
       config: { clusters: [cluster({ policy })] },
       operations: { ...operations, policyBackups },
     });
-    assert.match(outcome.out, /^s3:\/\/box\/a: 1 copy now, .* within the year\./m);
+    assert.match(outcome.out, /^s3:\/\/box\/a: 1 copy expected now, .* within the year\./m);
   });
 
   it('names the backup that is kept to restore from', async () => {
