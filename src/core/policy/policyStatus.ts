@@ -135,10 +135,15 @@ function runLines(
   return lines;
 }
 
-/** One line for each damaged or missing backup. It is bad if that is the newest. */
+/**
+ * One line for each damaged or missing backup. It is bad if that is the newest. A backup that failed on the platform
+ * was never usable, so a later good backup solves the problem.
+ */
 function fileLines(past: readonly PolicyBackup[]): PolicyStatusLine[] {
-  return past.flatMap(({ id, check, missing, created }, index): PolicyStatusLine[] => {
+  const lastGood = past.find(isLastGood)?.created ?? -Infinity;
+  return past.flatMap(({ id, check, missing, created, failed }, index): PolicyStatusLine[] => {
     if (check !== 'damaged' && !missing) return [];
+    if (failed && created < lastGood) return [];
     const severity = index === 0 ? 'bad' : 'warning';
     const which = `The${index === 0 ? ' newest' : ''} backup made ${new Date(created).toISOString()}`;
     if (missing) {
@@ -146,7 +151,7 @@ function fileLines(past: readonly PolicyBackup[]): PolicyStatusLine[] {
       const next = 'Restore the file, or delete the backup from the list and make a new one.';
       return [{ severity, code: 'missing', text, next, id }];
     }
-    const text = `${which} is damaged.`;
+    const text = `${which} ${failed ? 'failed on the platform' : 'is damaged'}.`;
     const next = 'Make a new backup now, then delete this one.';
     return [{ severity, code: 'damaged', text, next, id }];
   });

@@ -99,6 +99,16 @@ describe('how backups stand', () => {
     );
   });
 
+  it('a backup that failed on the platform is a problem until a later one succeeds', () => {
+    const failed = { check: 'damaged', failed: true, hosted: true } as const;
+    assert.deepEqual(standing([madeAt(EIGHT, failed), madeAt(NINE)]), ['good']);
+    const { lines } = policyStatusOf({}, 'key', [madeAt(EIGHT), madeAt(NINE, failed)], NOW);
+    assert.deepEqual(
+      lines.map(({ severity, text }) => [severity, text]),
+      [['bad', 'The newest backup made 2026-11-22T09:00:00.000Z failed on the platform.']],
+    );
+  });
+
   it('an incomplete one is a warning, and never the last good one', () => {
     const lacking = madeAt(NINE, { incomplete: ['volume/node1/data'] });
     assert.deepEqual(standing([madeAt(EIGHT), lacking]), ['warning', 'warning incomplete']);
