@@ -86,13 +86,18 @@ export function groupChanges(
   for (const change of all) byKey.get(change[by] ?? '')?.push(change);
   const groups = [...byKey];
   if (by === 'group') groups.sort(([a], [b]) => Number(!a) - Number(!b) || a.localeCompare(b));
+  const titleOf = (key: string) => {
+    if (by === 'kind') return pluralOf(key.charAt(0).toUpperCase() + key.slice(1));
+    return hasStacks(all) ? stackTitle(key) : 'All objects';
+  };
   return groups.flatMap(([key, groupMembers]) => {
-    const title =
-      by === 'kind' ? pluralOf(key.charAt(0).toUpperCase() + key.slice(1)) : stackTitle(key);
+    const title = titleOf(key);
     const changes = groupMembers.filter(matches);
     return changes.length === 0 ? [] : { title, changes, counts: statusCountsText(groupMembers) };
   });
 }
+
+export const hasStacks = (all: readonly Change[]): boolean => all.some(({ group }) => group);
 
 export const stackTitle = (stack = ''): string => (stack ? `Stack ${stack}` : 'In no stack');
 

@@ -21,10 +21,6 @@ import type { PlanState } from './planState';
 
 /** Rows that are added in one frame, so that the page responds while thousands are drawn. */
 const ROWS_PER_FRAME = 250;
-const GROUPINGS = [
-  { value: 'group', label: 'Stack' },
-  { value: 'kind', label: 'Kind' },
-] as const;
 
 /** Every object of a backup, and what happens to it. */
 export function Changes(props: { state: PlanState; changes: Change[]; isOver: boolean }) {
@@ -64,20 +60,25 @@ export function Changes(props: { state: PlanState; changes: Change[]; isOver: bo
       )}
     </tbody>
   );
+  const hasStacks = objects.hasStacks(changes);
+  const groupings = [
+    { value: 'group', label: hasStacks ? 'Stack' : 'Nothing' },
+    { value: 'kind', label: 'Kind' },
+  ] as const;
   const title = isOver ? 'Result for each object' : 'What happens to each object';
   return (
     <Region id="changes" title={title} aside={`${objects.statusCountsText(changes)}.`}>
       <div class="actions" role="group" aria-label="Which objects">
         <SearchField
           label="Filter"
-          placeholder="Name, kind, stack, reason"
+          placeholder={hasStacks ? 'Name, kind, stack, reason' : 'Name, kind, reason'}
           value={view.filter}
           onChange={(filter) => setView({ filter })}
         />
         <Select
           label="Group by"
           value={view.by}
-          options={GROUPINGS}
+          options={groupings}
           onChange={(by) => setView({ by })}
         />
       </div>
@@ -152,7 +153,8 @@ function ChangeRow({ state, change, by }: RowProps) {
   // Volumes of two nodes can have the same name.
   const node = id.endsWith(`/${name}`) ? selectorOf(change).name.slice(0, -name.length - 1) : '';
   const detail =
-    (by === 'kind' ? objects.stackTitle(change.group) : kind) + (node && ` on ${node}`);
+    (by === 'kind' && change.group ? objects.stackTitle(change.group) : kind) +
+    (node && ` on ${node}`);
   const ownPolicy = choices.conflicts?.[id];
   // Some objects, such as a folder in place of a file, are replaced only on request.
   const isSkipped = status === 'conflict' && !ownPolicy && !state.choices.conflict;

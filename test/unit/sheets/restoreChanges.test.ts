@@ -44,6 +44,10 @@ describe('The rows of a plan object by object', () => {
     );
   });
 
+  it('mention no stack if none of them is in one', () => {
+    assert.equal(groupChanges([change('kv/a'), change('kv/b')])[0]?.title, 'All objects');
+  });
+
   it('are filtered by any words and by what happens, with the counts of the whole group', () => {
     assert.deepEqual(ids({ ...DEFAULT_CHANGES_VIEW, filter: 'NGINX engine' }), [
       ['Stack web', 'service/web_api'],
