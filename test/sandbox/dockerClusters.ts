@@ -1,8 +1,9 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { writeFile } from 'node:fs/promises';
+import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { startUcpApi } from '../mocks/ucp/apiServer';
 import { installUcp } from '../mocks/ucp/image';
 import { type RunningEngine, startEngine } from '../programs/docker/engine';
 import type { Log } from '../programs/log';
@@ -81,12 +82,17 @@ export async function startSwarmCluster(log: Log): Promise<SampleCluster> {
 }
 
 /**
- * Starts the UCP mock on an engine of its own.
+ * Starts the UCP mock on an engine of its own, and the mock of its HTTP API.
  *
  * @throws MissingPart if Docker can't run here
  */
 export async function startUcpMockCluster(log: Log): Promise<SampleCluster> {
   const engine = await startEngine({ hostname: 'manager1', log });
+  const stops = [engine.stop];
+  const stop = async () => {
+    for (const step of stops.splice(0).reverse())
+      await step().catch((error: unknown) => log(String(error)));
+  };
   try {
     // A restore checks the controller at the manager's swarm address. The editor can't reach the engine's network, so
     // the manager gets a loopback address that is relayed. It is random, because several sandboxes may run.
@@ -97,20 +103,39 @@ export async function startUcpMockCluster(log: Log): Promise<SampleCluster> {
     await installUcp(engine, UCP_VERSION, { sans: ['ucp.example.com'] });
     const inside = { ...controller, network: engine.node.pid };
     const relay = await startRelay(engine.folder, controller, inside, log);
+    stops.push(relay.stop);
+    const api = await startUcpApi({
+      folder: join(engine.folder, 'api'),
+      version: UCP_VERSION,
+      engine,
+    });
+    stops.push(() => api.close());
+    const apiFolder = join(engine.folder, 'backups');
+    await mkdir(apiFolder);
+    // UCP writes its backups as the user "nobody".
+    await chmod(apiFolder, 0o777);
     return {
       name: 'ucp-mock',
       entry: {
         system: 'ucp',
         host: engine.host,
+        apiAddress: api.address,
+        apiCaFile: api.caFile,
+        apiUser: api.admin.user,
+        apiPassword: { env: 'UCP_MOCK_PASSWORD' },
+        apiFolder,
         encryption: { passphrase: { env: 'UCP_MOCK_PASSPHRASE' } },
       },
       address: engine.host,
-      env: { UCP_MOCK_PASSPHRASE: randomBytes(16).toString('hex') },
+      env: {
+        UCP_MOCK_PASSPHRASE: randomBytes(16).toString('hex'),
+        UCP_MOCK_PASSWORD: api.admin.password,
+      },
       firstBackup: true,
-      stop: () => relay.stop().finally(engine.stop),
+      stop,
     };
   } catch (error) {
-    await engine.stop();
+    await stop();
     throw error;
   }
 }

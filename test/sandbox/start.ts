@@ -36,7 +36,9 @@ async function writeGuide(folder: string): Promise<void> {
     join(folder, 'main.js'),
     `const { commands } = require('vscode');
 exports.activate = async () => {
-  await commands.executeCommand('workbench.action.openWalkthrough', 'cluster-backup.cluster-backup#start', false);
+  await commands.executeCommand('workbench.action.openWalkthrough', { category: 'cluster-backup.cluster-backup#start', step: 'backUp' }, false);
+  // The sample clusters are added already.
+  await commands.executeCommand('setContext', 'clusterBackup:done', 'add');
   await commands.executeCommand('clusterBackup.clusters.focus');
 };
 `,

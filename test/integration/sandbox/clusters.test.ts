@@ -69,6 +69,11 @@ describe('The clusters of npm start', function () {
     assert.match(await runCli(sandbox, 'recover', 'ucp-mock'), /MKE 3\.8\.1 is healthy/);
   });
 
+  it('include the API of the UCP mock, which stores backups on the manager', async () => {
+    await runCli(sandbox, 'create', 'ucp-mock', '--mode', 'api', '--label', 'over-the-api');
+    assert.match(await runCli(sandbox, 'hosted', 'list', 'ucp-mock'), /over-the-api.*\bready/);
+  });
+
   it('start without a type that can’t run here, and say why', async () => {
     const { clusters, missing } = await start({
       'Docker Swarm': () => Promise.reject(new MissingPart('dockerd', 'It needs root.')),
