@@ -49,6 +49,12 @@ export async function runCli(
 function usageError(error: CommanderError, argv: readonly string[]) {
   const command = argv.find((a, at) => !a.startsWith('-') && argv[at - 1] !== '--config');
   const noCommand = error.code === 'commander.help';
+  if (noCommand && command === undefined) {
+    return cliErrors.usage({
+      message: 'No command was given.',
+      next: 'Choose a command from the list. To add a cluster, run "cluster-backup init".',
+    });
+  }
   const isKnownCommand =
     !noCommand && error.code !== 'commander.unknownCommand' && command !== undefined;
   return cliErrors.usage({

@@ -61,6 +61,11 @@ describe('Arguments of the command line', () => {
     });
   }
 
+  it('points a new user to init, and to the names of the clusters', async () => {
+    assert.match((await run([], {})).err, /^Next: .*"cluster-backup init"/m);
+    assert.match((await run(['create'], {})).err, /^Next: .*"cluster-backup clusters"/m);
+  });
+
   it('gives help and version on stdout with code 0', async () => {
     const help = await run(['--help']);
     assert.equal(help.code, 0);

@@ -79,7 +79,7 @@ export function createCommand(program: Command, withCli: WithCli): void {
         if (all === (name !== undefined)) {
           throw cliErrors.usage({
             message: all ? 'Use either a cluster or --all, not both.' : 'No cluster was named.',
-            next: 'Name a cluster, or add --all.',
+            next: 'Name a cluster, or add --all. To see the names, run "cluster-backup clusters".',
           });
         }
         if (name === undefined) return backUpAllClusters(cli, options);

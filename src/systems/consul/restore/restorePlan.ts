@@ -116,7 +116,7 @@ function recordTypeItems(content: SnapshotReport, status: ConsulStatus): Restore
     );
   }
   if (items.length > 0) return items;
-  const title = `Consul ${version} knows every record type of the backup`;
+  const title = `Consul ${version} can read every record type of the backup`;
   const detail = 'Consul supports a restore between servers of one version.';
   return [info('consul.version', title, detail)];
 }
