@@ -97,19 +97,20 @@ export async function startUcpMockCluster(log: Log): Promise<SampleCluster> {
     // A restore checks the controller at the manager's swarm address. The editor can't reach the engine's network, so
     // the manager gets a loopback address that is relayed. It is random, because several sandboxes may run.
     const address = `127.199.${randomInt(256)}.${randomInt(1, 255)}`;
-    const controller = { address, port: CONTROLLER_PORT };
-    await requireFreePort(controller);
     await engine.docker('swarm', 'init', '--advertise-addr', address, '--listen-addr', address);
     await installUcp(engine, UCP_VERSION, { sans: ['ucp.example.com'] });
-    const inside = { ...controller, network: engine.node.pid };
-    const relay = await startRelay(engine.folder, controller, inside, log);
-    stops.push(relay.stop);
     const api = await startUcpApi({
       folder: join(engine.folder, 'api'),
       version: UCP_VERSION,
       engine,
     });
     stops.push(() => api.close());
+    // The controller is expected at the same port as the API.
+    const controller = { address, port: Number(new URL(api.address).port) };
+    await requireFreePort(controller);
+    const inside = { address, port: CONTROLLER_PORT, network: engine.node.pid };
+    const relay = await startRelay(engine.folder, controller, inside, log);
+    stops.push(relay.stop);
     const apiFolder = join(engine.folder, 'backups');
     await mkdir(apiFolder);
     // UCP writes its backups as the user "nobody".
