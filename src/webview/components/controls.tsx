@@ -125,10 +125,17 @@ export function SearchField(props: FieldProps<string> & { label: string; placeho
   const [text, setText] = useState(props.value);
   const latest = useRef(props);
   latest.current = props;
-  useEffect(() => setText(props.value), [props.value]);
+  // When the reported text comes back as the value, the user may have typed more.
+  const knownValue = useRef(props.value);
+  useEffect(() => {
+    if (props.value !== knownValue.current) setText(props.value);
+    knownValue.current = props.value;
+  }, [props.value]);
   useEffect(() => {
     const timer = setTimeout(() => {
-      if (text !== latest.current.value) latest.current.onChange(text);
+      if (text === latest.current.value) return;
+      knownValue.current = text;
+      latest.current.onChange(text);
     }, 200);
     return () => clearTimeout(timer);
   }, [text]);

@@ -119,6 +119,26 @@ describe('The page of a restore plan in a browser', function () {
     assert.equal(await page.page.locator('tbody tr:not(.group)').count(), 1);
   });
 
+  it('keeps a letter that is typed just as the filter is applied', async () => {
+    await page.show({ plan: itemisedPlan(many().slice(0, 30)) });
+    const filter = page.page.getByRole('searchbox');
+    await filter.evaluate((input: HTMLInputElement) => {
+      const type = (text: string) => {
+        input.value = text;
+        input.dispatchEvent(new Event('input', { bubbles: true }));
+      };
+      const observer = new MutationObserver(() => {
+        if (document.querySelector('[data-key="row:service/s1"]') !== null) return;
+        observer.disconnect();
+        type('s29');
+      });
+      observer.observe(document.body, { childList: true, subtree: true });
+      type('s2');
+    });
+    await page.page.getByText('1 of 1 object chosen').waitFor({ timeout: 20_000 });
+    assert.equal(await filter.inputValue(), 's29');
+  });
+
   it('opens the field for a name by a button; Escape puts the name back, Enter keeps it', async () => {
     const plan = itemisedPlan([change('volume/n1/data', { renamable: true })]);
     await page.show({ plan });
