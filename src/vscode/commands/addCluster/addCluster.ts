@@ -47,12 +47,13 @@ export async function addCluster(services: Services): Promise<void> {
     if (summary === CHANGE_CREDENTIALS) questions.backToCredentials();
   } while (summary === CHANGE || summary === CHANGE_CREDENTIALS);
   if (!(await confirmPublicKeys(services, cluster))) return;
-  await writeClusterEntry(cluster);
+  // The secrets come first, because the cluster is checked as soon as the file changes.
   for (const { need, value } of secretsToStore(cluster)) {
     if ('secret' in need.reference) {
       await services.secrets.store(need.reference.secret, need.binding, value);
     }
   }
+  await writeClusterEntry(cluster);
   await store.reload();
   void finishWalkthroughStep('add');
   const { name, file } = cluster;
