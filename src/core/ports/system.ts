@@ -309,6 +309,8 @@ export interface SystemDefinition {
   loadRehearsal?(): Promise<StartRehearsalSystem>;
   /** Advice for the user if the vault has backups whose restore can't be rehearsed. */
   noRehearsalAdvice?: string;
+  /** Shown when a passphrase is chosen, if the system has a stricter rule than the usual one. */
+  passphraseAdvice?: string;
   /** The schema of `drill.host`, if a rehearsal can run on another machine. */
   rehearsalHostSchema?: z.ZodType<string | undefined>;
   /** Loads the heavy part. */

@@ -61,9 +61,13 @@ export async function askPassphrase(
 }
 
 /** Asks for a new passphrase, twice. */
-export async function askNewPassphrase(ui: Ui, prompt: string): Promise<string | undefined> {
+export async function askNewPassphrase(
+  ui: Ui,
+  prompt: string,
+  advice = '',
+): Promise<string | undefined> {
   for (let note = ''; ; note = MISMATCH_NOTE) {
-    const typed = await askOnce(ui, note + prompt, newPassphraseProblem);
+    const typed = await askOnce(ui, `${note}${prompt} ${advice}`.trim(), newPassphraseProblem);
     if (!typed) return undefined;
     const confirmed = await askConfirmation(ui, typed);
     if (confirmed !== MISMATCH) return confirmed;

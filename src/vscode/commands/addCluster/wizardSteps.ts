@@ -167,7 +167,8 @@ export async function askEncryption(
   const passphrase = await ui.inputStep(
     { ...titledStep, canGoBack: true },
     {
-      prompt: `Passphrase for the ${storedNoun}. Keep a copy in a safe place: without it, nobody can open them.`,
+      prompt:
+        `Passphrase for the ${storedNoun}. Keep a copy in a safe place: without it, nobody can open them. ${draft.system?.passphraseAdvice ?? ''}`.trim(),
       password: true,
       value: previousAnswers.get(field) ?? '',
       problem: newPassphraseProblem,

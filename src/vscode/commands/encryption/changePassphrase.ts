@@ -48,6 +48,7 @@ export async function changePassphrase(
     const value = await askNewPassphrase(
       ui,
       `Enter the new passphrase for backups of ${clusterNames}.`,
+      entry.definition.passphraseAdvice,
     );
     if (value === undefined) return;
     await secrets.store(reference.secret, need.binding, value);

@@ -102,7 +102,11 @@ async function askEncryption(
   const passphrase =
     need && hasEncrypted
       ? await askPassphrase(ui, need, secrets.tryPassphrase)
-      : await askNewPassphrase(ui, `Enter a new passphrase for backups of ${name}.`);
+      : await askNewPassphrase(
+          ui,
+          `Enter a new passphrase for backups of ${name}.`,
+          entry.definition.passphraseAdvice,
+        );
   if (passphrase === undefined) return undefined;
   await secrets.store(secret, ENCRYPTION_BINDING, passphrase);
   return encryption;
