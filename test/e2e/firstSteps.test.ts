@@ -190,10 +190,10 @@ describe('A person who begins, with a Consul cluster', function () {
     );
     await workbench.pick('Back Up Now');
     await workbench.notification('Show Log');
+    await workbench.screenshotsInThemes('first-failed-backup');
     await configure(prodWith({}));
     await workbench.row(VIEW, /^prod.*healthy/);
     await workbench.answerNotification('nobody', 'Try Again');
-    await workbench.pick('Back Up Now');
     await workbench.notification('Backed up prod');
     await workbench.hideNotifications();
   });
@@ -211,6 +211,7 @@ describe('A person who begins, with a Consul cluster', function () {
       await workbench.row(VIEW, /^prod.*healthy/);
       await workbench.row(VIEW, /^\d{4}-/);
     }
+    await workbench.screenshotsInThemes('first-last-valid');
   });
 
   it('presses Enter on "Needs a secret", and is asked for it', async () => {

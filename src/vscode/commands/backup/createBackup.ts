@@ -7,7 +7,7 @@ import type { ContentsItem } from '../../../core/model';
 import type { BackupModeInfo, SystemDefinition } from '../../../core/ports';
 import { commands } from '../../../ids';
 import { systemById } from '../../../systems/registry';
-import { runCommand, showCommandError } from '../runCommand';
+import { runCommand, showCommandError, withCurrentEntry } from '../runCommand';
 import type { Services } from '../../services';
 import type { ClusterEntry } from '../../store/clusterStore';
 import { ensureVaultSurvivesRebuild } from '../../store/containerVault';
@@ -78,16 +78,20 @@ export function selectorOf({ id, kind }: Pick<ContentsItem, 'id' | 'kind'>) {
   return { kind, name: id.slice(id.indexOf('/') + 1) };
 }
 
-async function askAndRunBackup(services: Services, request: BackupRequest): Promise<void> {
+async function askAndRunBackup(
+  services: Services,
+  request: BackupRequest,
+  { quick = false } = {},
+): Promise<void> {
   const isStored = request.modes.some(({ hosted }) => hosted !== true);
   const entry = isStored
     ? await ensureVaultSurvivesRebuild(services, request.entry)
     : request.entry;
   const start = { ...request, entry };
   const companion = companionOf(entry);
-  const confirmed = await askBackup(services, start, companion?.title);
+  const confirmed = await askBackup(services, start, companion?.title, { quick });
   if (confirmed === undefined) return;
-  if (companion === undefined) return runBackup(services, confirmed);
+  if (companion === undefined) return runBackupWithRetry(services, confirmed);
   const askCompanion = () =>
     askCompanionBackup(services, start, companion, confirmed.choices.label);
   const first = confirmed.withCompanion ? await askCompanion() : undefined;
@@ -99,10 +103,21 @@ async function askAndRunBackup(services: Services, request: BackupRequest): Prom
       const other = await askCompanion();
       if (other !== undefined) await runBackup(services, other);
     });
-  await runBackup(services, {
+  await runBackupWithRetry(services, {
     ...confirmed,
     companion: { title: companion.title, start: backUpCompanion },
   });
+}
+
+/** Try Again repeats the backup with the same choices. Its plan is made again, and so are the plan's questions. */
+async function runBackupWithRetry(services: Services, run: BackupRun): Promise<void> {
+  const { entry, subject, modes } = run;
+  const request = { entry, subject, modes, choices: { ...run.choices, answers: undefined } };
+  const retry = () =>
+    askAndRunBackup(services, withCurrentEntry(services, request) as BackupRequest, {
+      quick: true,
+    });
+  await runCommand(services, commands.createBackup, () => runBackup(services, run), { retry });
 }
 
 /** Asks about a full backup of the companion in its default mode. Returns undefined if the user cancels. */
