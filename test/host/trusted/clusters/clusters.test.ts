@@ -168,6 +168,129 @@ describe('Clusters in the editor', function () {
     assert.equal((await consul.request('GET', '/v1/kv/kept')).status, 200);
   });
 
+  it('repeat a failed backup with its label and mode, also after a second failure', async () => {
+    await configure(services, {
+      clusters: { prod: entry({ address: 'unix:///nobody/consul.sock' }) },
+    });
+    const ui = scriptedUi({
+      picks: ['prod', 'Label', 'Mode', /stale/i, 'Back Up Now'],
+      inputs: ['before upgrade'],
+    });
+    let failures = 0;
+    const correctAtSecondFailure = async () => {
+      if (++failures === 2) await configure(services, { clusters: { prod: entry() } });
+      return failures > 2 ? undefined : 'Try Again';
+    };
+    services.ui = { ...ui, error: correctAtSecondFailure };
+    await vscode.commands.executeCommand(commands.createBackup);
+    await until('the result', () => failures > 2 || ui.told.join().includes('Backed up'));
+    const made = services.store.entries[0]?.backups[0]?.manifest;
+    assert.deepEqual([failures, made?.label, made?.mode], [2, 'before upgrade', 'stale']);
+  });
+
+  it('have their secret as soon as the file names them', async () => {
+    const { secrets, store } = services;
+    const storeSecret = secrets.store.bind(secrets);
+    const errors: string[] = [];
+    secrets.store = async (...secret) => {
+      // The file watcher can be faster than the secret storage.
+      await store.reload();
+      await store.refreshHealth();
+      for (const { health } of store.entries) {
+        if (health.state === 'unreachable') errors.push(health.error.code);
+      }
+      await storeSecret(...secret);
+    };
+    services.ui = scriptedUi({
+      picks: ['Consul', 'Enter a token', 'None', /workspace/],
+      inputs: [consul.address, 'a-token', 'fresh'],
+    });
+    try {
+      await vscode.commands.executeCommand(commands.addCluster);
+    } finally {
+      secrets.store = storeSecret;
+    }
+    assert.equal(store.entries[0]?.config.name, 'fresh');
+    assert.deepEqual(errors, []);
+  });
+
+  it('start a backup with a click on "No backup yet" and on "Backup missed"', async () => {
+    const policy = { schedules: [{ interval: '1h', count: 3 }] };
+    await configure(services, { clusters: { empty: entry(), late: entry({ policy }) } });
+    await writeSampleBackup(vault(), 'late', {
+      created: new Date(Date.now() - 5 * 3_600_000),
+      origin: { kind: 'schedule', schedule: '1h' },
+      check: 'ok',
+    });
+    await services.store.refreshBackups();
+    for (const [name, label] of [
+      ['empty', 'No backup yet'],
+      ['late', 'Backup missed'],
+    ] as const) {
+      const findRow = () =>
+        tree
+          .getChildren(tree.getChildren().find((root) => labels([root])[0] === name))
+          .find((row) => labels([row])[0]?.startsWith(label));
+      await until(label, findRow);
+      const row = findRow();
+      assert.ok(row);
+      const { command } = tree.getTreeItem(row);
+      assert.ok(command);
+      const titles: unknown[] = [];
+      services.ui = {
+        ...scriptedUi({}),
+        pick: (_items, { title }) => Promise.resolve(void titles.push(title)),
+      };
+      const parameters: unknown[] = command.arguments ?? [];
+      await vscode.commands.executeCommand(command.command, ...parameters);
+      assert.deepEqual(titles, [`Back Up ${name}`]);
+    }
+  });
+
+  it('are encrypted for a public key, with the backup that they have', async () => {
+    const openpgp = await import('openpgp');
+    const keys = await openpgp.generateKey({ userIDs: [{ name: 'Operator' }] });
+    const keyFile = join(workspaceFolder(), 'operator.asc');
+    await writeFile(keyFile, keys.publicKey);
+    const { file } = await writeSampleBackup(vault(), 'prod', { created: new Date(), check: 'ok' });
+    const plain = await readFile(join(vault(), 'prod', file));
+    await configure(services, { clusters: { prod: entry() } });
+    const ui = scriptedUi({
+      picks: ['prod', 'OpenPGP public keys'],
+      decisions: ['Use These Keys', 'Encrypt Existing Backups'],
+    });
+    services.ui = { ...ui, openFile: () => Promise.resolve(vscode.Uri.file(keyFile)) };
+    await vscode.commands.executeCommand(commands.encryptBackups);
+    assert.ok(ui.told.includes('Encrypted 1 backup of prod.'), ui.told.join());
+    const [cluster] = services.store.entries;
+    assert.deepEqual(cluster?.config.encryption, { publicKeys: [keyFile] });
+    const [backup, ...others] = cluster.backups;
+    assert.ok(backup);
+    assert.deepEqual(others, []);
+    const opened: { data: unknown } = await openpgp.decrypt({
+      message: await openpgp.readMessage({ binaryMessage: await readFile(backup.path) }),
+      decryptionKeys: await openpgp.readPrivateKey({ armoredKey: keys.privateKey }),
+      format: 'binary',
+    });
+    assert.ok(plain.equals(opened.data as Uint8Array));
+    await rm(keyFile);
+  });
+
+  it('name the longer minimum of UCP when a passphrase is chosen', async () => {
+    const ucp = { system: 'ucp', host: 'unix:///nobody/docker.sock', vault: vault() };
+    const encryption = { passphrase: { secret: 'sealed.passphrase' } };
+    for (const [command, cluster] of [
+      [commands.encryptBackups, ucp],
+      [commands.changePassphrase, { ...ucp, encryption }],
+    ] as const) {
+      await configure(services, { clusters: { sealed: cluster } });
+      const ui = scriptedUi({ picks: ['Passphrase'], inputs: [undefined] });
+      services.ui = ui;
+      await vscode.commands.executeCommand(command, { entry: services.store.entries[0] });
+      assert.match(ui.asked.at(-1) ?? '', /UCP 3\.0 and later needs at least 12 characters/);
+    }
+  });
+
   it('show the time of day in the name of a safety backup', async () => {
     await configure(services, { clusters: { prod: entry() } });
     const { label: _, ...made } = await backUp('any');
