@@ -113,6 +113,7 @@ describe('A person with a Consul cluster', function () {
     await chooseAction('Restore Only This…');
     const policy = frame.getByLabel('If an object already exists');
     assert.equal(await policy.inputValue(), 'replace');
+    await workbench.screenshotsInThemes('consul-one-key');
     await policy.selectOption('skip');
     await frame.getByRole('row', { name: /item-0.*Conflict/s }).waitFor();
     await frame.getByRole('button', { name: 'Close' }).click();
@@ -139,6 +140,7 @@ describe('A person with a Consul cluster', function () {
     await frame.getByRole('heading', { name: 'Restore plan: prod' }).waitFor();
     await frame.getByRole('heading', { name: 'Deleted: 1 key' }).waitFor();
     await frame.getByText('kv/late').waitFor();
+    await workbench.screenshotsInThemes('consul-own-cluster');
     await frame.getByRole('button', { name: 'Choose Another Cluster…' }).click();
     await workbench.pick('alpha');
     await frame.getByRole('heading', { name: /backup of another cluster, "prod"/ }).waitFor();
@@ -150,6 +152,7 @@ describe('A person with a Consul cluster', function () {
     const frame = workbench.customEditorFrame();
     const dryRun = frame.getByText('Dry run: nothing was changed.').first();
     await workbench.contextMenu(VIEW, 'before-upgrade', 'Test Restore > Show Restore Plan', dryRun);
+    await workbench.screenshotsInThemes('consul-dry-run');
     await frame.getByRole('button', { name: 'Restore…' }).click();
     assert.match(await workbench.dialogText(), /Replace everything in cluster "prod"\?/);
     await workbench.answerDialog('Cancel');

@@ -33,11 +33,13 @@ describe('A person who encrypts the backups of an existing cluster', function ()
   it('chooses a passphrase, and is asked about the existing backups', async () => {
     const choice = workbench.quickPickItem('OpenPGP public keys');
     await workbench.contextMenu(VIEW, /^prod/, 'Encrypt Backups…', choice);
+    await workbench.screenshotsInThemes('encryption-choice');
     await workbench.pick('Passphrase');
     await workbench.answer('x', { expect: 'Enter a new passphrase' });
     await workbench.questionMessage('Use at least 8 characters');
     await enterTwice(FIRST, 'Use at least 8 characters');
     assert.match(await workbench.dialogText(), /Also encrypt 2 existing backups of prod/);
+    await workbench.screenshotsInThemes('encryption-existing');
   });
 
   it('has only encrypted backups afterwards', async () => {
@@ -69,11 +71,13 @@ describe('A person who encrypts the backups of an existing cluster', function ()
     await page.evaluate(() => localStorage.removeItem('secrets.provider'));
     await page.reload();
     // The window restores its side bar while it loads, which can undo a click.
-    const isReported = async () => {
+    // No pauses: the notification hides after some seconds, unless the mouse is on it.
+    const report = workbench.notificationToast('VS Code has lost the stored secrets of prod');
+    for (let attempt = 0; attempt < 30 && !(await report.isVisible()); attempt++) {
       await workbench.openView('Cluster Backup');
-      return workbench.notification('VS Code has lost the stored secrets of prod', 5_000);
-    };
-    await waitFor('the lost secrets to be reported', isReported, { timeoutMs: 60_000 });
+      await report.waitFor({ timeout: 3_000 }).catch(() => undefined);
+    }
+    await report.hover();
   });
 
   it('enters the current and the previous passphrase again', async () => {

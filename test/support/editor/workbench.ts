@@ -247,21 +247,31 @@ export class Workbench extends Views {
     if (process.env['CLUSTER_BACKUP_TEST_SCREENSHOTS'] !== 'all') return;
     for (const theme of ['light', 'dark'] as const) {
       await this.setTheme(theme);
-      await this.customEditorFrame().locator(`body.vscode-${theme}`).waitFor();
+      if ((await this.page.locator('iframe.webview.ready:visible').count()) > 0) {
+        await this.customEditorFrame().locator(`body.vscode-${theme}`).waitFor();
+      }
       await this.screenshot(`${name}-${theme}`);
       await this.narrowScreenshot(`${name}-${theme}-300`);
     }
   }
 
-  /** Saves a screenshot of the open page at a width of 300 px, if there is one. */
+  /** Saves a screenshot at a width of 300 px: of the open question, or else the open page, or else the side bar. */
   async narrowScreenshot(name: string): Promise<void> {
+    const path = join(repositoryRoot, 'test-output', 'screenshots', `${name}.png`);
     const frame = this.page.locator('iframe.webview.ready:visible').last();
-    if ((await frame.count()) === 0) return;
-    await frame.evaluate(({ style }) => (style.maxWidth = '300px'));
-    await frame.screenshot({
-      path: join(repositoryRoot, 'test-output', 'screenshots', `${name}.png`),
+    const question = this.page.locator('.quick-input-widget:visible, .monaco-dialog-box').first();
+    const narrowed = (await question.count()) > 0 ? question : frame;
+    if ((await narrowed.count()) === 0) {
+      await this.page.screenshot({ path, clip: { x: 48, y: 0, width: 300, height: 800 } });
+      return;
+    }
+    await narrowed.evaluate(({ style }) => {
+      Object.assign(style, { minWidth: '0', maxWidth: '300px' });
     });
-    await frame.evaluate(({ style }) => (style.maxWidth = ''));
+    await narrowed.screenshot({ path });
+    await narrowed.evaluate(({ style }) => {
+      Object.assign(style, { minWidth: '', maxWidth: '' });
+    });
   }
 
   /** Saves a screenshot of the window in test-output/screenshots. */
