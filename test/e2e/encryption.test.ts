@@ -25,6 +25,10 @@ describe('A person who encrypts the backups of an existing cluster', function ()
   });
   after(() => workbench.close());
 
+  /** Locates a notification, as a toast or in the list of notifications. */
+  const notification = (hasText: string) =>
+    workbench.page.locator('.notification-list-item').filter({ hasText, visible: true }).first();
+
   const enterTwice = async (passphrase: string, expect: string) => {
     await workbench.answer(passphrase, { expect });
     await workbench.answer(passphrase, { expect: 'Enter the new passphrase again' });
@@ -71,23 +75,24 @@ describe('A person who encrypts the backups of an existing cluster', function ()
     await page.evaluate(() => localStorage.removeItem('secrets.provider'));
     await page.reload();
     // The window restores its side bar while it loads, which can undo a click.
-    // No pauses: the notification hides after some seconds, unless the mouse is on it.
-    const report = workbench.notificationToast('VS Code has lost the stored secrets of prod');
-    for (let attempt = 0; attempt < 30 && !(await report.isVisible()); attempt++) {
+    const row = page.locator('.part.sidebar').getByText('Needs a secret').first();
+    for (let attempt = 0; attempt < 30 && !(await row.isVisible()); attempt++) {
       await workbench.openView('Cluster Backup');
-      await report.waitFor({ timeout: 3_000 }).catch(() => undefined);
+      await row.waitFor({ timeout: 3_000 }).catch(() => undefined);
     }
-    await report.hover();
+    // The toast may have disappeared by now, but the list of notifications keeps it.
+    await page.locator('[id="status.notifications"]').click();
+    await notification('VS Code has lost the stored secrets of prod').waitFor();
   });
 
   it('enters the current and the previous passphrase again', async () => {
-    await workbench.answerNotification('VS Code has lost', 'Enter Secrets…');
+    await notification('VS Code has lost').getByRole('button', { name: 'Enter Secrets…' }).click();
     await workbench.answer(SECOND, { expect: 'Enter the passphrase for backups' });
     await workbench.answerDialog('Use as New Passphrase');
     await workbench.answer(SECOND, { expect: 'Enter the new passphrase again' });
     await workbench.answer('not this one', { expect: 'No stored passphrase opens 2 backups' });
     await workbench.answer(FIRST, { expect: 'That passphrase was wrong' });
-    await workbench.notification('The stored passphrases now open all backups of prod');
+    await notification('The stored passphrases now open all backups of prod').waitFor();
   });
 });
 
