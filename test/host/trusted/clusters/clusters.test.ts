@@ -45,6 +45,8 @@ describe('Clusters in the editor', function () {
 
   before(async () => {
     services = await activatedServices();
+    // The first test adds a cluster, and expects no other one from an earlier file.
+    await unconfigure(services);
     consul = await startConsul();
     await consul.request('PUT', '/v1/kv/app/a', { body: 'value' });
     tree = new ClusterTree(
