@@ -11,7 +11,7 @@ export const recoveryErrors = errorTable('recovery', {
   /** The step can't run yet: another step has to run first, or the required engine does not respond. */
   notNow: { category: 'refused', next: 'Refresh the recovery steps and run the next one.' },
   /** This step has to be done manually. */
-  byHand: { category: 'refused', next: 'Type the commands beside the step, then refresh.' },
+  byHand: { category: 'refused', next: 'Run the commands of the step, then refresh.' },
   /** A question of the step was not answered, or the answer is not one of the step's engines. */
   badAnswer: { category: 'usage', next: 'Answer the step’s questions and try again.' },
   /** A majority of the managers is available, so the swarm was not rebuilt. Nothing was changed. */

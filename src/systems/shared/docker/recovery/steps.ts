@@ -157,7 +157,7 @@ function decryptKeyStep(situation: Situation): RecoveryStep {
     destructive: true,
     consequence:
       'From then on the key of this manager and its Raft log lie unprotected on its disk, as they do in a swarm ' +
-      'without autolock. The former file is kept beside it as swarm-node.key.locked.',
+      'without autolock. The previous file is kept as swarm-node.key.locked.',
     automatic: true,
     questions: [...questions, unlockKeyQuestion],
     commands: [
