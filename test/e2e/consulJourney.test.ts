@@ -73,7 +73,7 @@ describe('A person with a Consul cluster', function () {
     }
     await workbench.page.getByRole('tab', { name: /app∕config∕item-39/ }).waitFor();
     await workbench.runCommand('View: Close Editor');
-    await frame.getByRole('button', { name: 'Browse Contents' }).click();
+    await frame.getByRole('button', { name: 'Browse Backup' }).click();
     // The button moves the focus, so the user can keep typing.
     await workbench.page.keyboard.type('ITEM-38');
     await grid.getByRole('row', { name: /^kv\/app\/feature\/item-38/ }).hover();

@@ -78,7 +78,7 @@ async function consul(shoot: TakeScreenshot): Promise<void> {
     await shoot(window, 'tree');
 
     const contents = page.getByRole('treegrid', { name: 'Contents' });
-    await page.getByRole('button', { name: 'Browse Contents' }).click();
+    await page.getByRole('button', { name: 'Browse Backup' }).click();
     for (const name of [/^kv\//, /^config\//, /^production\//, /^billing\//]) {
       await contents.getByRole('row', { name }).first().focus();
       await window.page.keyboard.press('ArrowRight');

@@ -59,7 +59,7 @@ export function pageSheet({ name, state, file, busy }: FilePage): Sheet {
     notices: [...notices, ...applicableEntries(sheet.notices)],
     actions: [
       { id: 'restore', title: 'Restore…', icon: 'history', ...slowAction, ...restore },
-      browsable && { id: 'browse', title: 'Browse Contents', icon: 'search' },
+      browsable && { id: 'browse', title: 'Browse Backup', icon: 'search' },
       { id: 'verify', title: 'Verify Again', icon: 'verified', ...slowAction },
       vendor?.copyHint !== undefined && {
         id: 'copyJson',
