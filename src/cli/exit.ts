@@ -15,6 +15,8 @@ export async function exitProcess(
   code: number,
   warn: (text: string) => Promise<void>,
 ): Promise<never> {
+  // A file operation counts as pending until its callback has returned, and this may run inside that callback.
+  await new Promise((resolve) => setImmediate(resolve));
   const deadline = Date.now() + PENDING_IO_TIMEOUT_MS;
   while (hasPendingIo() && Date.now() < deadline) await sleep(50);
   if (hasPendingIo()) {

@@ -18,7 +18,10 @@ setTimeout(() => {
   process.prependListener('exit', () => setFlagsFromString('--heap-growing-percent=0'));
 }, LONG_RUN_MS).unref();
 
-const terminal = processTerminal();
+const args = process.argv.slice(2);
+const terminal = processTerminal(
+  ['list', 'complete', '--help', '--version'].includes(args[0] ?? ''),
+);
 const controller = new AbortController();
 const warn = async (text: string): Promise<void> => {
   terminal.stderr.write(text);
@@ -45,13 +48,13 @@ for (const signal of HANDLED_SIGNALS) {
   });
 }
 
-void runCli(process.argv.slice(2), terminal, createServices(terminal, hangUp), controller.signal)
+void runCli(args, terminal, createServices(terminal, hangUp), controller.signal)
   .catch((error: unknown) => {
     terminal.stderr.write(`Error: ${toErrorInfo(error).message}\n`);
     return EXIT.failed;
   })
   .then(async (code) => {
-    await Promise.all([flushStream(terminal.stdout), flushStream(terminal.stderr)]);
+    await terminal.flush();
     // A connection left open must not keep a cron job alive.
     await exitProcess(code, warn);
   });

@@ -42,48 +42,52 @@ export interface ProgramHooks {
   writeErr(text: string): void;
 }
 
-const allCommands = () => [
-  initCommand,
-  clustersCommand,
-  contentsCommand,
-  createCommand,
-  hostedCommand,
-  retentionCommand,
-  listCommand,
-  showCommand,
-  inspectCommand,
-  lsCommand,
-  catCommand,
-  findCommand,
-  diffCommand,
-  historyCommand,
-  verifyCommand,
-  compareCommand,
-  restoreCommand,
-  rehearseCommand,
-  resumeCommand,
-  recoverCommand,
-  sheetCommand,
-  pruneCommand,
-  deleteCommand,
-  pinCommand,
-  unpinCommand,
-  labelCommand,
-  exportCommand,
-  copyCommand,
-  passphraseCommand,
-  activitiesCommand,
-  agentCommand,
-  doctorCommand,
-  completionCommand,
-];
+/** The commands by name, in the order of the help. Each is behind a function, so that its file loads only if it is needed. */
+export const COMMANDS = new Map(
+  Object.entries({
+    init: () => initCommand,
+    clusters: () => clustersCommand,
+    contents: () => contentsCommand,
+    create: () => createCommand,
+    hosted: () => hostedCommand,
+    retention: () => retentionCommand,
+    list: () => listCommand,
+    show: () => showCommand,
+    inspect: () => inspectCommand,
+    ls: () => lsCommand,
+    cat: () => catCommand,
+    find: () => findCommand,
+    diff: () => diffCommand,
+    history: () => historyCommand,
+    verify: () => verifyCommand,
+    compare: () => compareCommand,
+    restore: () => restoreCommand,
+    rehearse: () => rehearseCommand,
+    resume: () => resumeCommand,
+    recover: () => recoverCommand,
+    sheet: () => sheetCommand,
+    prune: () => pruneCommand,
+    delete: () => deleteCommand,
+    pin: () => pinCommand,
+    unpin: () => unpinCommand,
+    label: () => labelCommand,
+    export: () => exportCommand,
+    copy: () => copyCommand,
+    passphrase: () => passphraseCommand,
+    activities: () => activitiesCommand,
+    agent: () => agentCommand,
+    doctor: () => doctorCommand,
+    completion: () => completionCommand,
+  }),
+);
 
 /** Returns the commands that a command line needs. Defining all of them would be a tenth of a quick command's time. */
-function commandsFor(firstWord: string | undefined) {
-  if (firstWord === '--version') return [];
-  if (firstWord === 'list') return [listCommand];
-  if (firstWord === 'inspect') return [inspectCommand];
-  return firstWord === 'verify' ? [verifyCommand] : allCommands();
+function commandsFor([first = '', second, typed = '', ...more]: readonly string[]) {
+  if (first === '--version') return [];
+  const isCompleting = first === 'complete' && second === '--' && more.length > 0;
+  const only = COMMANDS.get(isCompleting ? typed : first);
+  if (only === undefined) return [...COMMANDS.values()].map((load) => load());
+  return new Set(isCompleting ? [only(), completionCommand] : [only()]);
 }
 
 /**
@@ -122,7 +126,7 @@ export function createProgram(hooks: ProgramHooks, argv: readonly string[] = [])
       const cli = withConfigWarnings(hooks.cli(command.optsWithGlobals()));
       await action(cli, command.processedArgs as string[], command.opts<object>() as never);
     };
-  for (const add of commandsFor(argv[0])) add(program, withCli);
+  for (const add of commandsFor(argv)) add(program, withCli);
   for (const command of program.commands) {
     const lines = EXAMPLES[command.name()]?.map((line) => `  cluster-backup ${line}`);
     if (lines !== undefined) command.addHelpText('after', `\nExamples:\n${lines.join('\n')}`);

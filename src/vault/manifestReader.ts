@@ -1,7 +1,7 @@
 import type { Stats } from 'node:fs';
-import { lstat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Manifest } from '../core/model';
+import { lstat } from './fs/plainFs';
 import { errnoOf, vaultError, vaultErrors } from './errors';
 import { readTextNoFollow } from './fs/files';
 import { scanInThread } from './scanThread';

@@ -1,11 +1,11 @@
 import type { Dirent, Stats } from 'node:fs';
-import { lstat, opendir, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { CLUSTER_NAME_PATTERN, type Backup, type Manifest } from '../core/model';
 import { storedSizeError } from '../core/operations/verify/verifySource';
 import { VERSION } from '../core/version';
 import { errnoOf, unlessMissing, vaultError } from './errors';
 import { mapLimited } from './fs/files';
+import { lstat, opendir, readEntries } from './fs/plainFs';
 import { ownerFileState } from './locks/ownerFile';
 import { vaultProblem, type VaultProblem } from './manifestFile';
 import type { FileStamp } from './scanThread';
@@ -32,8 +32,7 @@ export interface ScanResult {
 
 /** Lists a folder. A missing folder is empty. */
 export async function readFolder(folder: string): Promise<Dirent[]> {
-  const entries = readdir(folder, { withFileTypes: true });
-  return (await unlessMissing(entries, 'Listing the vault', folder)) ?? [];
+  return (await unlessMissing(readEntries(folder), 'Listing the vault', folder)) ?? [];
 }
 
 /**

@@ -188,11 +188,11 @@ export async function listAllHostedBackups(
 ): Promise<HostedList[]> {
   const { clusters } = await cli.configuration();
   const systems = await cli.services.systems();
-  const operations = await cli.operations();
   const lists = clusters.map(async (config): Promise<HostedList[]> => {
     const system = systems.find(({ id }) => id === config.system);
     if (system?.capabilities.hosted === undefined) return [];
     if (clusterName !== undefined && config.name !== clusterName) return [];
+    const operations = await cli.operations();
     const timeout = AbortSignal.timeout(timeoutMs);
     const signal = AbortSignal.any([cli.context.signal, timeout]);
     try {

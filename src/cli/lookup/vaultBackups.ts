@@ -293,6 +293,10 @@ function ambiguousBackupError(text: string, matches: readonly FoundBackup[]) {
 async function cleanUpAndImport(cli: Cli, { folder, clusters }: ConfiguredVault): Promise<void> {
   if (!existsSync(folder)) return;
   try {
+    const vault = await cli.services.openVault(folder, cli.context.log);
+    await vault.cleanUp();
+    // Loading the operations takes longer than listing a small vault.
+    if ((await vault.findUnmanagedFiles()).length === 0) return;
     const { adopted } = await (
       await cli.operations()
     ).cleanUpVault(

@@ -114,7 +114,7 @@ interface ParseContext {
 function parseClusters(reading: ParseContext, clusters: ClusterConfig[]): void {
   const { tree, options, lineOf, report, warn } = reading;
   const { clusters: entries, ...head } = getNodeValue(tree) as Record<string, unknown>;
-  const headResult = defaultsSchema(options.systems).safeParse(head, WITHOUT_COMPILING);
+  const headResult = defaultsSchema(options.systems, head).safeParse(head, WITHOUT_COMPILING);
   if (!headResult.success) {
     const schema = configFileSchema(options.systems);
     for (const { path, message } of schemaProblems(headResult.error, schema, head)) {
@@ -205,10 +205,9 @@ function parseCluster(
     report(nodeAt(tree, ['clusters', name, 'system'])?.offset ?? at(), message, name);
     return undefined;
   }
-  const schema = clusterSchema(system);
-  const parsed = schema.safeParse(entry, WITHOUT_COMPILING);
+  const parsed = clusterSchema(system, entry).safeParse(entry, WITHOUT_COMPILING);
   if (!parsed.success) {
-    for (const problem of schemaProblems(parsed.error, schema, entry)) {
+    for (const problem of schemaProblems(parsed.error, clusterSchema(system), entry)) {
       const offset = offsetAt(tree, ['clusters', name, ...problem.path]);
       report(offset, `Cluster "${name}": ${problemSentence(problem)}`, name);
     }
@@ -222,9 +221,7 @@ function parseCluster(
     drill: clusterRehearsal,
     policy,
     ...connection
-  } = parsed.data as Defaults & {
-    system: string;
-  };
+  } = parsed.data as Defaults & Record<string, unknown>;
   const folder = vault ?? defaults.vault;
   // The file's default applies only to cluster types that can be rehearsed.
   const mergedRehearsal = clusterRehearsal && { ...defaults.drill, ...clusterRehearsal };

@@ -124,58 +124,85 @@ function rehearsalConfigSchema(host: SystemDefinition['rehearsalHostSchema']) {
     );
 }
 
-const commonFields = {
-  vault: vaultFolder.optional(),
-  copies,
-  encryption: encryptionSchema.optional(),
-  policy: policySchema.optional(),
-};
+/** Optional fields without a default, each with a function that builds its schema. */
+type OptionalFields = Record<string, () => z.ZodType>;
 
-const schemas = new WeakMap<SystemDefinition, ReturnType<typeof newClusterSchema>>();
+/**
+ * Builds the schemas of the fields, which takes much longer than parsing. So if the value to parse is known, the fields
+ * that it does not have are left out.
+ */
+function shapeOf(fields: OptionalFields, value: object | undefined): Record<string, z.ZodType> {
+  const needed = Object.entries(fields).filter(([name]) => value === undefined || name in value);
+  return Object.fromEntries(needed.map(([name, build]) => [name, build()]));
+}
 
-/** Returns the schema of a cluster's entry. It is cached, because building it takes longer than parsing an entry. */
-export function clusterSchema(system: SystemDefinition) {
-  const schema = schemas.get(system) ?? newClusterSchema(system);
-  schemas.set(system, schema);
+/** The schemas of each cluster type, by the names of their common fields. */
+const schemas = new WeakMap<SystemDefinition, Map<string, z.ZodObject>>();
+
+/**
+ * Returns the schema of a cluster's entry. It is cached, because building it takes longer than parsing an entry.
+ *
+ * @param entry the only value that the schema has to parse
+ */
+export function clusterSchema(system: SystemDefinition, entry?: object): z.ZodObject {
+  const common = {
+    vault: () => vaultFolder.optional(),
+    copies: () => copies,
+    encryption: () => encryptionSchema.optional(),
+    policy: () => policySchema.optional(),
+    drill: () => rehearsalConfigSchema(system.rehearsalHostSchema),
+  };
+  const key = Object.keys(common)
+    .filter((name) => entry === undefined || name in entry)
+    .join();
+  const known = schemas.get(system) ?? new Map<string, z.ZodObject>();
+  const schema =
+    known.get(key) ??
+    z.strictObject({
+      system: z.literal(system.id).describe(system.title),
+      ...system.schema.shape,
+      ...shapeOf(common, entry),
+    });
+  schemas.set(system, known.set(key, schema));
   return schema;
 }
 
-function newClusterSchema(system: SystemDefinition) {
-  return z.strictObject({
-    system: z.literal(system.id).describe(system.title),
-    ...system.schema.shape,
-    ...commonFields,
-    drill: rehearsalConfigSchema(system.rehearsalHostSchema),
-  });
-}
-
-/** The settings of `cluster-backup.jsonc` that apply to all clusters. */
-export function defaultsSchema(systems: readonly SystemDefinition[]) {
-  return z.strictObject({
-    $schema: z.string().optional(),
-    vault: vaultFolder.optional(),
-    encryption: encryptionSchema
-      .optional()
-      .describe(
-        'How backups are encrypted, unless a cluster has its own setting. Default: "none".',
+/**
+ * The settings of `cluster-backup.jsonc` that apply to all clusters.
+ *
+ * @param settings the only value that the schema has to parse
+ */
+export function defaultsSchema(systems: readonly SystemDefinition[], settings?: object) {
+  const fields = {
+    $schema: () => z.string().optional(),
+    vault: () => vaultFolder.optional(),
+    encryption: () =>
+      encryptionSchema
+        .optional()
+        .describe(
+          'How backups are encrypted, unless a cluster has its own setting. Default: "none".',
+        ),
+    copies: () =>
+      copies.describe(
+        'Locations to which backups are copied, unless a cluster has its own setting. Default: none.',
       ),
-    copies: copies.describe(
-      'Locations to which backups are copied, unless a cluster has its own setting. Default: none.',
-    ),
-    drill: rehearsalConfigSchema(
-      systems.find(({ rehearsalHostSchema }) => rehearsalHostSchema)?.rehearsalHostSchema,
-    ),
-    policy: policySchema
-      .optional()
-      .describe(
-        'Schedules, retention, verification and notifications for all clusters. A cluster can override each field.',
+    drill: () =>
+      rehearsalConfigSchema(
+        systems.find(({ rehearsalHostSchema }) => rehearsalHostSchema)?.rehearsalHostSchema,
       ),
-  });
+    policy: () =>
+      policySchema
+        .optional()
+        .describe(
+          'Schedules, retention, verification and notifications for all clusters. A cluster can override each field.',
+        ),
+  };
+  return z.strictObject(shapeOf(fields, settings));
 }
 
 /** The whole of `cluster-backup.jsonc`. */
 export function configFileSchema(systems: readonly SystemDefinition[]) {
-  const entries = systems.map(clusterSchema) as unknown as [ReturnType<typeof clusterSchema>];
+  const entries = systems.map((system) => clusterSchema(system)) as [z.ZodObject];
   return z.strictObject({
     ...defaultsSchema(systems).shape,
     clusters: z

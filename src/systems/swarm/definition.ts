@@ -178,10 +178,12 @@ export const swarm: SystemDefinition = {
   find: async (env) => (await import('../shared/docker/find')).findEngines(env),
   manualRestoreSteps: swarmManualRestoreSteps,
   loadRehearsal: async () => (await import('./rehearsal/localEngine')).startRehearsalSystem,
-  rehearsalHostSchema: dockerConnectionFields.host.describe(
-    "Address of a Docker engine for a swarm's rehearsals, as a cluster's `host`. It must not be in a swarm or have volumes, and " +
-      'is empty again afterwards. Default: an engine that is started here.',
-  ),
+  get rehearsalHostSchema() {
+    return dockerConnectionFields.host.describe(
+      "Address of a Docker engine for a swarm's rehearsals, as a cluster's `host`. It must not be in a swarm or have volumes, and " +
+        'is empty again afterwards. Default: an engine that is started here.',
+    );
+  },
   commands: (connection) =>
     (swarmConnectionSchema.parse(connection).dumps ?? []).map(
       ({ service, command }) => `${command} (service ${service})`,

@@ -11,6 +11,7 @@ import type {
 import {
   engineSecretBinding,
   dockerConnectionFields,
+  engineFields,
   dockerPathFields,
   engineEntries,
   enginesField,
@@ -133,11 +134,9 @@ const ucpSetup: readonly SetupQuestion[] = [
 const seconds = z.number().positive().max(86_400);
 const text = z.string().min(1);
 
-const { timeouts: engineTimeouts, ...engineFields } = dockerConnectionFields;
-
 /** The fields of a UCP or MKE cluster in cluster-backup.jsonc, besides the common ones. */
 export const ucpConnectionSchema = z.object({
-  ...engineFields,
+  ...engineFields(),
   engines: enginesField(
     "The manager's",
     'Engines of the other managers, so that the backup can be made on one of them.',
@@ -172,7 +171,7 @@ export const ucpConnectionSchema = z.object({
     .describe(
       'Folder on the managers for backups made over the HTTP API. `nobody:nogroup` must be able to write to it.',
     ),
-  timeouts: engineTimeouts
+  timeouts: dockerConnectionFields.timeouts
     .unwrap()
     .extend({
       silence: seconds
@@ -267,6 +266,6 @@ export const ucp: SystemDefinition = {
 /** Returns the configuration of a swarm cluster on the same engines. */
 function companionFields(connection: unknown): Record<string, unknown> {
   const { engines, ...rest } = ucpConnectionSchema.parse(connection);
-  const main = Object.entries(rest).filter(([field]) => field in engineFields);
+  const main = Object.entries(rest).filter(([field]) => field in engineFields());
   return { ...Object.fromEntries(main), ...defined({ engines }) };
 }

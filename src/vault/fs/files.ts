@@ -1,10 +1,9 @@
-import * as fs from 'node:fs';
-import { constants } from 'node:fs';
+import { constants, type Stats } from 'node:fs';
 import { access, chmod, mkdir, stat, statfs } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { promisify } from 'node:util';
-import { open, retryWhileInUse, rename, rm } from './retryingFs';
+import { descriptors } from './plainFs';
+import { open, openDescriptor, rename, rm } from './retryingFs';
 import { errnoOf, vaultError } from '../errors';
 
 /** Called with the name of each step of a change, before it runs. For tests that kill the process at that step. */
@@ -24,14 +23,6 @@ export function openNoFollow(path: string): Promise<FileHandle> {
   return open(path, constants.O_RDONLY | NO_FOLLOW);
 }
 
-/** Plain descriptors: with a hundred thousand manifests, Node's file handles would double the time. */
-const fdCalls = {
-  open: promisify(fs.open),
-  stat: promisify<number, fs.Stats>(fs.fstat),
-  read: promisify(fs.read),
-  close: promisify(fs.close),
-};
-
 /**
  * Reads a whole small file. A symbolic link fails with ELOOP.
  *
@@ -39,20 +30,17 @@ const fdCalls = {
  */
 export async function readTextNoFollow(
   path: string,
-  validate: (stat: fs.Stats) => void,
-): Promise<{ stat: fs.Stats; text: string }> {
-  const file = await retryWhileInUse(
-    () => fdCalls.open(path, constants.O_RDONLY | NO_FOLLOW),
-    1_000,
-  );
+  validate: (stat: Stats) => void,
+): Promise<{ stat: Stats; text: string }> {
+  const file = await openDescriptor(path, constants.O_RDONLY | NO_FOLLOW);
   try {
-    const stat = await fdCalls.stat(file);
+    const stat = await descriptors.stat(file);
     validate(stat);
     const buffer = Buffer.allocUnsafe(stat.size);
-    const { bytesRead } = await fdCalls.read(file, buffer, 0, stat.size, 0);
+    const bytesRead = await descriptors.read(file, buffer);
     return { stat, text: buffer.toString('utf8', 0, bytesRead) };
   } finally {
-    await fdCalls.close(file);
+    await descriptors.close(file);
   }
 }
 

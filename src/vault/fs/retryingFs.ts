@@ -1,6 +1,12 @@
-import * as fs from 'node:fs/promises';
+import {
+  open as openOnce,
+  rename as renameOnce,
+  rm as rmOnce,
+  unlink as unlinkOnce,
+} from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import writeAtomically from 'write-file-atomic';
+import { descriptors } from './plainFs';
 
 /** How long to retry a change while another program has the file open. */
 const CHANGE_RETRY_MS = 5_000;
@@ -32,12 +38,14 @@ export async function retryWhileInUse<T>(
   }
 }
 
-export const rename = (from: string, to: string) => retryWhileInUse(() => fs.rename(from, to));
+export const rename = (from: string, to: string) => retryWhileInUse(() => renameOnce(from, to));
 export const rm = (path: string, options?: { force: boolean; recursive?: boolean }) =>
-  retryWhileInUse(() => fs.rm(path, options));
-export const unlink = (path: string) => retryWhileInUse(() => fs.unlink(path));
+  retryWhileInUse(() => rmOnce(path, options));
+export const unlink = (path: string) => retryWhileInUse(() => unlinkOnce(path));
 export const open = (path: string, flags: string | number = 'r', mode?: number) =>
-  retryWhileInUse(() => fs.open(path, flags, mode), READ_RETRY_MS);
+  retryWhileInUse(() => openOnce(path, flags, mode), READ_RETRY_MS);
+export const openDescriptor = (path: string, flags: number) =>
+  retryWhileInUse(() => descriptors.open(path, flags), READ_RETRY_MS);
 
 /** A crash leaves the old content or the new one. */
 export const writeFileAtomic = (

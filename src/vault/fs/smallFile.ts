@@ -1,4 +1,6 @@
-import { open } from './retryingFs';
+import { constants } from 'node:fs';
+import { descriptors } from './plainFs';
+import { openDescriptor } from './retryingFs';
 
 /** The size limit for a file with certificates, a key or settings. All trusted certificates of a system take 200 kB. */
 export const MAX_SMALL_FILE_BYTES = 16 * 1024 ** 2;
@@ -78,15 +80,15 @@ export function unreadableReasonText(error: unknown): string {
 }
 
 async function readUpTo(path: string, maxBytes: number): Promise<Buffer> {
-  const file = await open(path, 'r');
+  const file = await openDescriptor(path, constants.O_RDONLY);
   try {
-    const info = await file.stat();
+    const info = await descriptors.stat(file);
     if (info.isFile() && info.size > maxBytes) throw tooLargeError(maxBytes);
     const chunks: Uint8Array[] = [];
     let bytes = 0;
     const buffer = Buffer.allocUnsafe(64 * 1024);
     for (;;) {
-      const { bytesRead } = await file.read(buffer, 0, buffer.length, null);
+      const bytesRead = await descriptors.read(file, buffer);
       if (bytesRead === 0) return Buffer.concat(chunks);
       // A copy: a pipe that delivers single bytes would otherwise keep a whole buffer for each.
       chunks.push(Buffer.from(buffer.subarray(0, bytesRead)));
@@ -94,7 +96,7 @@ async function readUpTo(path: string, maxBytes: number): Promise<Buffer> {
       if (bytes > maxBytes) throw tooLargeError(maxBytes);
     }
   } finally {
-    await file.close();
+    await descriptors.close(file);
   }
 }
 

@@ -46,15 +46,20 @@ describe('The agent whose vault falls silent', function () {
     const script = join(folder.path, 'hangs.cjs');
     await writeFile(
       script,
-      `const { appendFileSync, existsSync, promises } = require('node:fs');
+      `const fs = require('node:fs');
+       const { appendFileSync, existsSync, promises } = fs;
        const isDead = (path) => String(path).startsWith(${JSON.stringify(at.vault)}) && existsSync(${JSON.stringify(dead)});
+       const hang = async (path) => {
+         if (isDead(path)) appendFileSync(${JSON.stringify(dead)}, '.');
+         while (isDead(path)) await new Promise((resolve) => setTimeout(resolve, 100));
+       };
        for (const [name, call] of Object.entries(promises)) {
          if (typeof call !== 'function') continue;
-         promises[name] = async (path, ...rest) => {
-           if (isDead(path)) appendFileSync(${JSON.stringify(dead)}, '.');
-           while (isDead(path)) await new Promise((resolve) => setTimeout(resolve, 100));
-           return call.call(promises, path, ...rest);
-         };
+         promises[name] = (path, ...rest) => hang(path).then(() => call.call(promises, path, ...rest));
+       }
+       for (const name of ['lstat', 'mkdir', 'open', 'opendir', 'readdir']) {
+         const call = fs[name];
+         fs[name] = (path, ...rest) => isDead(path) ? void hang(path).then(() => call(path, ...rest)) : call(path, ...rest);
        }`,
     );
     return `--require=${script}`;

@@ -50,11 +50,11 @@ describe('The command line against a real Consul', function () {
     await writeFile(
       script,
       `const fs = require('node:fs');
-      const { opendir } = fs.promises;
-      fs.promises.opendir = (path, options) => {
+      const { opendir } = fs;
+      fs.opendir = (path, ...rest) => {
         const names = fs.existsSync(path) ? fs.readdirSync(path) : [];
         if (names.some((name) => name.endsWith('.manifest.json'))) fs.writeSync(2, 'LISTED\\n');
-        return opendir(path, options);
+        return opendir(path, ...rest);
       };`,
     );
     const listings = async (...args: string[]) => {

@@ -16,12 +16,12 @@ describe('Input without an end', function () {
     const script = join(folder.path, 'hangs.cjs');
     await writeFile(
       script,
-      `const { promises } = require('node:fs');
-       const { open } = promises;
-       promises.open = (path, ...rest) => {
+      `const fs = require('node:fs');
+       const { open } = fs;
+       fs.open = (path, ...rest) => {
          if (path !== ${JSON.stringify(at.config)}) return open(path, ...rest);
          process.stderr.write('It hangs.');
-         return new Promise((resolve) => setTimeout(resolve, 60_000));
+         setTimeout(() => undefined, 60_000);
        };`,
     );
     const { child, result } = at.start(['list'], { env: { NODE_OPTIONS: `--require=${script}` } });

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { constants, openSync, promises, writeSync } from 'node:fs';
+import fs, { constants, openSync, promises, writeSync } from 'node:fs';
 import { appendFile, mkdir, symlink, truncate, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -55,6 +55,13 @@ function slowShare({ folder }: Trial, call: 'open' | 'opendir'): void {
     [call]: async (path: string, ...rest: unknown[]) => {
       if (path.startsWith(folder)) await sleep(3_600_000);
       return real(path, ...rest);
+    },
+  });
+  const withCallback = fs[call] as (...args: unknown[]) => void;
+  Object.assign(fs, {
+    [call]: (path: string, ...rest: unknown[]) => {
+      if (path.startsWith(folder)) void sleep(3_600_000).then(() => withCallback(path, ...rest));
+      else withCallback(path, ...rest);
     },
   });
 }

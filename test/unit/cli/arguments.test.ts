@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { Command } from 'commander';
+import { COMMANDS } from '../../../src/cli/program';
 import { configErrors } from '../../../src/core/config/configErrors';
 import { coreErrors } from '../../../src/core/errors';
 import { vaultErrors } from '../../../src/vault/errors';
@@ -10,6 +12,14 @@ import { paramsOfCall, backup, cluster, ID, run } from './mocks';
 const done = { backup: () => Promise.resolve({ backup: backup() }) };
 
 describe('Arguments of the command line', () => {
+  it('finds each command under its own name', () => {
+    for (const [name, load] of COMMANDS) {
+      const program = new Command();
+      load()(program, () => () => Promise.resolve());
+      assert.equal(program.commands[0]?.name(), name);
+    }
+  });
+
   it('hands create what was asked for', async () => {
     const outcome = await run(['create', 'prod', '--label', 'nightly', '--mode', 'stale'], {
       operations: done,

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import promises from 'node:fs/promises';
+import fs from 'node:fs';
 import { mkdir, rename, symlink, truncate, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Backup } from '../../../src/core/model';
@@ -83,18 +83,18 @@ describe('folder vault: thousands of backups', () => {
   });
 
   it('are looked at without a call through Node’s threads for each', async () => {
-    const { lstat } = promises;
+    const { lstat } = fs;
     let calls = 0;
-    promises.lstat = ((...args: Parameters<typeof lstat>) => {
+    fs.lstat = ((...args: Parameters<typeof lstat>) => {
       calls += 1;
-      return lstat(...args);
+      lstat(...args);
     }) as typeof lstat;
     try {
       await at.vault.list('many');
     } finally {
-      promises.lstat = lstat;
+      fs.lstat = lstat;
     }
-    assert.ok(calls < 100, `${calls} calls`);
+    assert.ok(calls > 0 && calls < 100, `${calls} calls`);
   });
 
   it('are seen as they are by now', async () => {

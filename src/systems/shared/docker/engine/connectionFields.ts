@@ -86,7 +86,11 @@ export function parseDockerConnection(connection: unknown): DockerConnection {
   return connectionSchema.parse(connection);
 }
 
-const { timeouts: _, ...engineFields } = dockerConnectionFields;
+/** Returns the fields that each engine of a cluster has for itself. */
+export function engineFields() {
+  const { timeouts: _, ...fields } = dockerConnectionFields;
+  return fields;
+}
 
 /**
  * Builds the schema of the `engines` field, which lists the engines of a cluster's other nodes.
@@ -101,7 +105,7 @@ export function enginesField(owner: string, description: string) {
     .optional()
     .describe(`${owner} host name. If the engine belongs to another node, it is refused.`);
   return z
-    .array(z.strictObject({ node, ...engineFields }))
+    .array(z.strictObject({ node, ...engineFields() }))
     .max(1000)
     .optional()
     .describe(description);
