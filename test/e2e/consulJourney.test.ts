@@ -57,6 +57,10 @@ describe('A person with a Consul cluster', function () {
       /consistent.*not encrypted.*verified/,
     );
     await workbench.row('Activity', /Back up prod.*done/);
+    const [clusters = 0, activity = 0] = await workbench.page
+      .locator('.part.sidebar .pane')
+      .evaluateAll((panes) => panes.map((pane) => pane.clientHeight));
+    assert.ok(clusters > 2 * activity, 'the clusters get most of the side bar');
     const files = await readdir(join(workbench.folder, 'home'), { recursive: true });
     assert.equal(files.filter((f) => f.endsWith('.snap')).length, 1);
   });
@@ -98,7 +102,10 @@ describe('A person with a Consul cluster', function () {
     const frame = workbench.customEditorFrame();
     await frame.getByRole('row', { name: /item-0.*Update/s }).waitFor();
     assert.equal(await restoreThis().count(), 0);
+    assert.doesNotMatch((await workbench.paletteEntries('Restore')).join(), /Restore This/);
     await frame.getByRole('button', { name: 'Close' }).click();
+    await restoreThis().waitFor();
+    assert.match((await workbench.paletteEntries('Restore')).join(), /Restore This/);
   });
 
   it('restores a key from its diff, with the option that the plan shows', async () => {

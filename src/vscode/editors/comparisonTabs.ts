@@ -82,6 +82,9 @@ export function watchTabs(services: Services): void {
   isWatching = true;
   let wasOffered = false;
   const update = () => {
+    // A page hides the button by its URI scheme. Keeping the value avoids a gap when the user returns to a comparison.
+    const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
+    if (input instanceof vscode.TabInputWebview || input instanceof vscode.TabInputCustom) return;
     const isOffered = restorableObjects(services).length > 0;
     if (isOffered === wasOffered) return;
     wasOffered = isOffered;
