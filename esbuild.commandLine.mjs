@@ -15,6 +15,9 @@ import {
   runOrWatch,
 } from './esbuild.shared.mjs';
 
+/** The rewrites whose pattern has not matched yet. Without one of them, the command line would work but start slowly. */
+const unmatched = new Set(['commander', 'schemas', 'requires', 'namespaces', 'exports']);
+
 /**
  * Makes each source file run when one of its exports is first used, instead of when it is imported. The same goes for
  * packages and Node's own modules. Only an import without names (`import './setHome'`) runs at once.
@@ -25,6 +28,7 @@ const lazyImports = {
     b.onResolve({ filter: /^[^.]/, namespace: 'file' }, ({ path, kind, importer }) => {
       // Commander needs this only for commands that are programs of their own.
       if (path === 'node:child_process' && /node_modules.commander/.test(importer)) {
+        unmatched.delete('commander');
         return { path, namespace: 'unused' };
       }
       if (kind === 'entry-point' || !importer.endsWith('.ts') || isBuiltin(path)) return undefined;
@@ -51,7 +55,8 @@ const lazyImports = {
 /** Builds each of a file's schemas (`const name = z.…`) when it is first used. Building all takes as long as starting Node.js. */
 async function withLazySchemas(code) {
   const zod = 'var z = __toESM(require("zod"));';
-  if (!code.includes(zod)) return code;
+  if (!code.includes('require("zod")')) return code;
+  if (!code.includes(zod)) throw new Error("Write the import of zod as: import * as z from 'zod'.");
   const define = { z: 'import_zod' };
   const getters = [];
   // Only the last line of a statement has no indentation and ends with a semicolon.
@@ -61,6 +66,7 @@ async function withLazySchemas(code) {
     if (/^(const|let|var|function|class|async) /m.test(value)) {
       throw new Error(`The end of the schema ${name} was not found.`);
     }
+    unmatched.delete('schemas');
     define[name] = `__schemas.${name}`;
     getters.push(`get ${name}() { return this._${name} ??= ${value} }`);
     return '';
@@ -82,16 +88,21 @@ function withLazyRequires(code) {
   for (const [line, name, call] of [...lazy.matchAll(requires)]) {
     const uses = new RegExp(`\\b${name}\\.`, 'g');
     if (!uses.test(code)) continue;
+    unmatched.delete('requires');
     lazy = lazy.replace(line, `var ${name};`).replace(uses, `(${name} ??= ${call}).`);
   }
   // A namespace is used at once, and needs no copy.
-  return lazy.replace(/^(var (?!import_)\w+ = )__toESM\((require\(".*"\))\);$/gm, '$1$2;');
+  const plain = lazy.replace(/^(var (?!import_)\w+ = )__toESM\((require\(".*"\))\);$/gm, '$1$2;');
+  if (plain !== lazy) unmatched.delete('namespaces');
+  return plain;
 }
 
 /** Replaces the getters for a file's own exports with properties, which are faster to create and to read. */
 function withPlainExports(code) {
   const found = /^__export\(\w+, \{\n([^]*?)\n\}\);\nmodule\.exports = .*\n/m.exec(code);
-  if (found === null || /^__reExport\(/m.test(code)) return code;
+  if (/^__reExport\(/m.test(code) || !/^__export\(/m.test(code)) return code;
+  if (found === null) throw new Error('The list of exports has an unknown form.');
+  unmatched.delete('exports');
   const members = found[1].split(/,?\n/).map((line) => {
     const [, name, value] = /^ *(\S+): \(\) => (.*)$/.exec(line);
     const isConstant = /^[\w$]+$/.test(value) && !code.includes(`\nlet ${value}`);
@@ -107,6 +118,11 @@ function withPlainExports(code) {
 export async function commandLineBundle() {
   const write = async ({ errors, outputFiles }) => {
     if (errors.length > 0) return;
+    if (unmatched.size > 0) {
+      throw new Error(
+        `Update the patterns of esbuild.commandLine.mjs for: ${[...unmatched].join(', ')}.`,
+      );
+    }
     const script = `(function (require, __filename, __dirname) {${outputFiles[0].text}\n})`;
     await mkdir(join(root, 'dist/chunks'), { recursive: true });
     // The launcher reads it as Latin-1, which is fastest.

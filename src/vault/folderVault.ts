@@ -85,7 +85,7 @@ export function openFolderVault(options: FolderVaultOptions): FolderVault {
   /** @param isStrict throws if a cluster's folder can't be read, because the requested backup may be in it */
   async function listFound(cluster?: string, isStrict = true): Promise<FoundBackup[]> {
     if (cluster !== undefined) assertValidClusterName(cluster);
-    await identity.assertMounted();
+    const isRemembered = await identity.isRemembered();
     const folder = join(root, cluster ?? '');
     const scanAll = async () =>
       scanVault(root, cluster ? [cluster] : await listClusterFolders(root), reader, isStrict);
@@ -104,7 +104,7 @@ export function openFolderVault(options: FolderVaultOptions): FolderVault {
       if (!loggedWarnings.has(path + error.code)) log?.warn(`${error.message} ${error.next}`);
       loggedWarnings.add(path + error.code);
     }
-    if (scanned.found.length > 0) await identity.remember();
+    if (scanned.found.length > 0 && !isRemembered) await identity.remember();
     return scanned.found;
   }
 

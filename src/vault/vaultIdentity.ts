@@ -43,12 +43,17 @@ export class VaultIdentity {
    * @throws `vault.notMounted` if a known vault with backups is no longer in the folder
    */
   async assertMounted(): Promise<void> {
+    await this.isRemembered();
+  }
+
+  /** Like `assertMounted`, and returns whether `remember` has nothing to do. */
+  async isRemembered(): Promise<boolean> {
     const ids = (await this.known?.ids(this.root)) ?? [];
-    if (ids.length === 0) return;
+    if (ids.length === 0) return false;
     const id = await this.read();
-    if (id !== undefined && ids.includes(id)) return;
+    if (id !== undefined && ids.includes(id)) return true;
     // A damaged identity file still counts, because an unmounted folder has none. `remember` repairs it.
-    if (id === undefined && (await this.hasIdentityFile())) return;
+    if (id === undefined && (await this.hasIdentityFile())) return false;
     const state = id === undefined ? 'missing' : 'a different vault than before';
     throw vaultErrors.notMounted({
       message: `The vault ${this.root} is ${state}: a disk or a share may not be mounted. It contained backups earlier.`,
@@ -82,7 +87,8 @@ export class VaultIdentity {
     try {
       const stat = await withFileTimeout(path, () => lstat(path), SPIN_UP_TIMEOUT_MS);
       if (!stat.isFile() || stat.size > MAX_IDENTITY_BYTES) return undefined;
-      return identitySchema.parse(JSON.parse(await readSmallText(path))).vault;
+      const raw: unknown = JSON.parse(await readSmallText(path));
+      return identitySchema.parse(raw, { jitless: true }).vault;
     } catch (error) {
       const code = errnoOf(error);
       const isDamaged = code === undefined && !(error instanceof FileLimitError);

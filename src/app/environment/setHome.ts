@@ -1,4 +1,3 @@
-import process from 'node:process';
 import { homeFolder } from '../../core/util/home';
 
 // Sets HOME, so that libraries and child processes use the same home folder. Without it, Node throws for a user who has

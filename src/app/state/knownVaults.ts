@@ -22,7 +22,9 @@ export function openKnownVaults(state: string): KnownVaults {
   };
   const ids = async (folder: string): Promise<string[]> => {
     try {
-      const known = schema.parse(JSON.parse(await readSmallText(fileOf(folder))));
+      const known = schema.parse(JSON.parse(await readSmallText(fileOf(folder))), {
+        jitless: true,
+      });
       return known.folder === folder ? known.vaults : [];
     } catch {
       // The file is missing or invalid.

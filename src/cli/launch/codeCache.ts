@@ -5,6 +5,7 @@ import {
   mkdirSync,
   openSync,
   readFileSync,
+  readSync,
   renameSync,
   rmSync,
   statSync,
@@ -16,6 +17,8 @@ import { Script } from 'node:vm';
 /** Compiling is a large part of the time of these commands. No other command reads or writes the cache. */
 const QUICK_COMMANDS = ['complete', 'list', 'inspect', 'verify', '--help', '-h', '--version', '-V'];
 
+const KEY_BYTES = 128;
+
 type Program = (load: NodeJS.Require, file: string, folder: string) => void;
 
 /**
@@ -26,9 +29,12 @@ type Program = (load: NodeJS.Require, file: string, folder: string) => void;
  */
 export function runScript(path: string, hash: string): void {
   const cache = findCache(process.argv.slice(2));
-  const key = Buffer.from(`${process.version} ${process.arch} ${hash}\n`);
-  const cachedData = cache && attempt(() => readCache(cache.file, key));
-  const script = new Script(readFileSync(path, 'latin1'), { filename: path, cachedData });
+  // V8 would copy code that does not start at a multiple of 8.
+  const key = Buffer.from(`${process.version} ${process.arch} ${hash}\n`.padStart(KEY_BYTES));
+  const source = readFileSync(path);
+  const text = source.toString('latin1');
+  const cachedData = cache && attempt(() => readCache(cache.file, key, source));
+  const script = new Script(text, { filename: path, cachedData });
   if (cache !== undefined && (cachedData === undefined || script.cachedDataRejected === true)) {
     // V8 compiles a function when it is first called, so the code is complete only after a successful run.
     process.once('exit', (code) => {
@@ -62,7 +68,7 @@ function findCache(args: readonly string[]): Cache | undefined {
 }
 
 /** The file has the key, and then the code twice: V8 does not check the code, and could crash on damaged bytes. */
-function readCache(file: string, key: Buffer): Buffer | undefined {
+function readCache(file: string, key: Buffer, spare: Buffer): Buffer | undefined {
   const handle = openSync(file, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
   try {
     const info = fstatSync(handle);
@@ -70,7 +76,9 @@ function readCache(file: string, key: Buffer): Buffer | undefined {
     if (!info.isFile() || info.uid !== process.geteuid?.() || (info.mode & 0o077) !== 0) {
       return undefined;
     }
-    const bytes = readFileSync(handle);
+    // New memory takes longer than reading the file.
+    const memory = info.size <= spare.length ? spare : Buffer.allocUnsafe(info.size);
+    const bytes = memory.subarray(0, readSync(handle, memory, 0, info.size, 0));
     const middle = (key.length + bytes.length) / 2;
     const code = bytes.subarray(key.length, middle);
     const isValid =

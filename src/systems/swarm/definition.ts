@@ -2,7 +2,7 @@ import * as z from 'zod';
 import type { FormatInfo, SystemDefinition } from '../../core/ports';
 import {
   engineSecretBinding,
-  dockerConnectionFields,
+  dockerConnectionSchema,
   dockerPathFields,
   engineEntries,
   enginesField,
@@ -34,7 +34,7 @@ const path = z.string().min(1);
 
 /** The swarm-specific fields of a cluster in cluster-backup.jsonc. */
 export const swarmConnectionSchema = z.object({
-  ...dockerConnectionFields,
+  ...dockerConnectionSchema.shape,
   engines: enginesField(
     "The node's",
     "Engines of the other nodes. A volume is stored on its node, and only that node's engine can read it.",
@@ -62,7 +62,7 @@ export const swarmConnectionSchema = z.object({
       "The folder `swarm` in the data root of this machine's engine, usually /var/lib/docker/swarm: needed to copy " +
         'the Raft state while the engine is stopped.',
     ),
-  timeouts: dockerConnectionFields.timeouts
+  timeouts: dockerConnectionSchema.shape.timeouts
     .unwrap()
     .extend({
       pause: seconds
@@ -179,7 +179,7 @@ export const swarm: SystemDefinition = {
   manualRestoreSteps: swarmManualRestoreSteps,
   loadRehearsal: async () => (await import('./rehearsal/localEngine')).startRehearsalSystem,
   get rehearsalHostSchema() {
-    return dockerConnectionFields.host.describe(
+    return dockerConnectionSchema.shape.host.describe(
       "Address of a Docker engine for a swarm's rehearsals, as a cluster's `host`. It must not be in a swarm or have volumes, and " +
         'is empty again afterwards. Default: an engine that is started here.',
     );

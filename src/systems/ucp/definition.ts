@@ -10,7 +10,7 @@ import type {
 } from '../../core/ports';
 import {
   engineSecretBinding,
-  dockerConnectionFields,
+  dockerConnectionSchema,
   engineFields,
   dockerPathFields,
   engineEntries,
@@ -171,7 +171,7 @@ export const ucpConnectionSchema = z.object({
     .describe(
       'Folder on the managers for backups made over the HTTP API. `nobody:nogroup` must be able to write to it.',
     ),
-  timeouts: dockerConnectionFields.timeouts
+  timeouts: dockerConnectionSchema.shape.timeouts
     .unwrap()
     .extend({
       silence: seconds

@@ -5,7 +5,7 @@ const path = z.string().min(1);
 const seconds = z.number().positive().max(86_400);
 
 /** The fields of cluster-backup.jsonc that select an engine. Each system adds them to its schema. */
-export const dockerConnectionFields = {
+export const dockerConnectionSchema = z.object({
   host: z
     .string()
     .min(1)
@@ -60,12 +60,10 @@ export const dockerConnectionFields = {
     })
     .prefault({})
     .describe('Time limits.'),
-} as const;
-
-const connectionSchema = z.object(dockerConnectionFields);
+});
 
 /** The configured connection to an engine. */
-export type DockerConnection = z.infer<typeof connectionSchema>;
+export type DockerConnection = z.infer<typeof dockerConnectionSchema>;
 
 /** One configured engine of a cluster. */
 export interface EngineEntry extends DockerConnection {
@@ -83,12 +81,12 @@ export const UNENCRYPTED_ENGINE_WARNING =
 
 /** Parses the connection fields, and ignores all others. */
 export function parseDockerConnection(connection: unknown): DockerConnection {
-  return connectionSchema.parse(connection);
+  return dockerConnectionSchema.parse(connection);
 }
 
 /** Returns the fields that each engine of a cluster has for itself. */
 export function engineFields() {
-  const { timeouts: _, ...fields } = dockerConnectionFields;
+  const { timeouts: _, ...fields } = dockerConnectionSchema.shape;
   return fields;
 }
 
@@ -112,9 +110,9 @@ export function enginesField(owner: string, description: string) {
 }
 
 const entrySchema = z.object({
-  ...dockerConnectionFields,
+  ...dockerConnectionSchema.shape,
   // Not strict, because a system may add its own timeouts.
-  timeouts: z.object(dockerConnectionFields.timeouts.unwrap().shape).prefault({}),
+  timeouts: z.object(dockerConnectionSchema.shape.timeouts.unwrap().shape).prefault({}),
   engines: enginesField('', ''),
 });
 
