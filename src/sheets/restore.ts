@@ -1,7 +1,13 @@
 import type { ChangeResult, HostedBackup, RestoreChoices } from '../core/model';
 import type { RestoreResult } from '../core/operations/restore/itemisedRestore';
 import { isHostedPlan } from '../core/plan';
-import type { AnyPlan, PlanLine, RestoreComparison, RestorePlan } from '../core/plan';
+import type {
+  AnyPlan,
+  PlanLine,
+  PlannedChange,
+  RestoreComparison,
+  RestorePlan,
+} from '../core/plan';
 import type { RestoreCheck } from '../core/ports';
 import { countActions, destructiveChanges, destructiveLines } from '../core/restoreChoices';
 import { applicableEntries } from '../core/sheet';
@@ -104,7 +110,8 @@ export function isAlreadyRestored({ changes = [], items }: AnyPlan): boolean {
   return chosen.every(({ action }) => action === 'leave');
 }
 
-export function restoreVerdict(plan: AnyPlan): Notice {
+/** @param pathText escapes the ID of an object for its target */
+export function restoreVerdict(plan: AnyPlan, pathText: (path: string) => string = String): Notice {
   const { changes = [], items } = plan;
   const count = (wantedSeverity: string) =>
     items.filter(({ severity }) => severity === wantedSeverity).length;
@@ -121,13 +128,14 @@ export function restoreVerdict(plan: AnyPlan): Notice {
       ? notice('good', 'Nothing to do', 'Everything you chose already matches the backup.')
       : notice('info', 'Nothing is chosen', 'Choose what to restore.');
   }
-  const [destructiveCount, unresolvedCount] = [
-    destructiveChanges(changes).length,
-    conflict + cannot,
-  ];
+  const overwritten = destructiveChanges(changes).map((change) =>
+    pathText(overwrittenName(change)),
+  );
+  const unresolvedCount = conflict + cannot;
   const effects = applicableEntries([
     plan.changes && restoreEffectText(plan),
-    destructiveCount > 0 && `${counted(destructiveCount, 'object')} will lose existing data.`,
+    overwritten.length > 0 &&
+      `${counted(overwritten.length, 'object')} will lose existing data: ${truncatedListText(overwritten, 3)}.`,
     unresolvedCount > 0 &&
       `${counted(unresolvedCount, 'chosen object')} can’t be restored until you resolve a conflict or blocker.`,
   ]);
@@ -148,6 +156,9 @@ export function restoreVerdict(plan: AnyPlan): Notice {
     : 'The backup is intact.';
   return verdict('good', 'Ready to restore', `${ready} There are no blockers.`);
 }
+
+const overwrittenName = ({ id, target }: PlannedChange) =>
+  applicableEntries([id, target]).join(' as ');
 
 function restoreEffectText({ changes = [] }: AnyPlan): string {
   const { create, update } = countActions(changes);
@@ -319,9 +330,7 @@ function comparisonFacts(plan: RestorePlan): Fact[] {
 /** Builds the final confirmation of a restore. `losses` are repeated even directly below the plan. */
 export function restoreConfirmation(plan: AnyPlan) {
   const { cluster, changes, items, source } = plan;
-  const overwritten = destructiveChanges(changes ?? []).map(({ id, target }) =>
-    applicableEntries([id, target]).join(' as '),
-  );
+  const overwritten = destructiveChanges(changes ?? []).map(overwrittenName);
   const dataLossText = overwritten.length
     ? `Existing data will be lost from: ${truncatedListText(overwritten, 8)}.`
     : 'No existing data will be lost.';

@@ -36,7 +36,7 @@ const OUTCOMES = {
 
 function planVerdict({ plan, outcome, error }: ShownPlan): Notice {
   if (outcome) return { text: outcome.message, ...OUTCOMES[outcome.kind] };
-  if (!error) return restore.restoreVerdict(plan);
+  if (!error) return restore.restoreVerdict(plan, pageText);
   return { ...errorNotice(error), title: 'The plan could not be updated', text: error.message };
 }
 
@@ -118,11 +118,12 @@ function Plan({ state }: { state: PlanState }) {
   const sheet = { title: `Restore plan: ${plan.cluster}`, subtitle, verdict, actions };
   return (
     <SheetView sheet={sheet} onAction={state.handleAction} onAnswer={state.handleAnswer}>
-      <SectionView id="source" title="Backup and cluster" text={shown.covers} facts={facts} />
+      {/* What is lost comes before the details, which fill a narrow screen. */}
+      {applicableEntries(replaced.sections).map(SectionView)}
       <SectionView id="items" title="Before you restore" notices={notices} />
       {isEditable && <Choices state={state} />}
       {changes && <Changes {...{ state, changes, isOver }} />}
-      {applicableEntries(replaced.sections).map(SectionView)}
+      <SectionView id="source" title="Backup and cluster" text={shown.covers} facts={facts} />
       {applicableEntries(replaced.tables).map((table) => (
         <TableView table={table} />
       ))}

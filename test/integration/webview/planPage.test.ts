@@ -108,6 +108,33 @@ describe('The page of a restore plan in a browser', function () {
     }
   });
 
+  it('names what is deleted and changed on the first screen of 300 pixels', async () => {
+    await page.page.setViewportSize({ width: 300, height: 700 });
+    const { changes: _, ...whole } = itemisedPlan([], {
+      possible: true,
+      contentTime: '2026-11-20T12:00:00.000Z',
+      items: [{ severity: 'info', code: 'x', title: 'A note', detail: 'to be read '.repeat(20) }],
+      differences: { key: { added: 0, changed: 1, removed: 1 } },
+      differingPaths: { added: [], changed: ['kv/edited'], removed: ['kv/late'] },
+    });
+    await page.show({ plan: whole });
+    for (const path of ['kv/late', 'kv/edited']) {
+      const { y = Infinity } = (await page.page.getByText(path).boundingBox()) ?? {};
+      assert.ok(y < 680, `${path} is at ${y}`);
+    }
+    const update = change('kv/edited', { action: 'update', destructive: true });
+    await page.show({ plan: itemisedPlan([update]) });
+    assert.match(await page.page.locator('.banner').innerText(), /lose existing data: kv\/edited/);
+  });
+
+  it('offers to group by stack only if an object is in a stack', async () => {
+    const groupings = () => page.page.getByLabel('Group by').locator('option').allInnerTexts();
+    await page.show({ plan: itemisedPlan([change('kv/late')]) });
+    assert.deepEqual(await groupings(), ['Nothing', 'Kind']);
+    await page.show({ plan: itemisedPlan([change('service/web', { group: 'shop' })]) });
+    assert.deepEqual(await groupings(), ['Stack', 'Kind']);
+  });
+
   it('keeps what is being typed into the filter while a plan arrives', async () => {
     await page.show({ plan: itemisedPlan(many()) });
     const filter = page.page.getByRole('searchbox');
