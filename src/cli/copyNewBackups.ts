@@ -15,6 +15,7 @@ export interface NewBackup {
   id: string;
   /** A backup on the platform is not copied. */
   isHosted: boolean;
+  isSafety?: boolean;
 }
 
 /** An agent that has done nothing for a cluster for this long is assumed to be gone. */
@@ -44,12 +45,12 @@ export async function copyNewBackups(cli: Cli, newBackups: readonly NewBackup[])
 
 async function printCopyResult(
   cli: Cli,
-  { config, id }: NewBackup,
+  { config, id, isSafety }: NewBackup,
   to: string,
   report: CopyReport | undefined,
 ): Promise<void> {
   const { out } = cli;
-  const backup = `The backup of "${config.name}"`;
+  const backup = `The ${isSafety ? 'safety ' : ''}backup of "${config.name}"`;
   const location = locationText(to);
   if (report === undefined) {
     out.note(copyBusyText(config.name, to));

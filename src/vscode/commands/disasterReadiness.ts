@@ -172,7 +172,7 @@ async function offerToCopyAgain(services: Services, entry: ClusterEntry, text: s
   await runCommand(services, commands.copyBackups, retry, { retry });
 }
 
-/** Copies a manual backup in the background, and shows only failures. */
+/** Copies a manual or safety backup in the background, and shows only failures. */
 export async function copyNewBackup(services: Services, entry: ClusterEntry): Promise<void> {
   if (hasCopies(entry)) await copyBackupsNow(services, { entry }, true);
 }

@@ -218,6 +218,11 @@ async function confirmAndRestore(
     const message = [title, restoreChecksText(plan, result), text].join(' ').trim();
     page.setOutcome({ kind: 'done', message, changes: result.changes });
     void services.ui.info(message);
+    if (result.safetyBackup !== undefined && !isHostedPlan(plan)) {
+      void runCommand(services, commands.copyBackups, async () =>
+        (await import('./disasterReadiness')).copyNewBackup(services, entry),
+      );
+    }
     return 'over';
   } catch (error) {
     const info = toErrorInfo(error);

@@ -27,6 +27,7 @@ import type { ChoiceOptions } from '../../options/restoreChoices';
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { requireCluster } from '../../configuration';
+import { copyNewBackups } from '../../copyNewBackups';
 import { confirmByTyping, assertCanConfirm, promptLine } from '../../terminal/prompt';
 import { findHostedInCluster, hostedRefOf } from '../../lookup/hostedBackups';
 import type { FoundHosted } from '../../lookup/hostedBackups';
@@ -123,7 +124,9 @@ export function restoreCommand(program: Command, withCli: WithCli): void {
         document: { source: sourceDocument(source) },
         checkToken,
       };
-      await confirmAndRestore(cli, target, options);
+      const id = (await confirmAndRestore(cli, target, options))?.safetyBackup;
+      if (id !== undefined)
+        await copyNewBackups(cli, [{ config, id, isHosted: false, isSafety: true }]);
     }),
   );
 }
@@ -151,24 +154,24 @@ function withConfigExample(error: unknown, name: string): unknown {
 }
 
 /** Restores a backup on its platform. */
-export function restoreHostedBackup(
+export async function restoreHostedBackup(
   cli: Cli,
   { cluster, hosted }: FoundHosted,
   options: RestoreOptions,
 ): Promise<void> {
-  return confirmAndRestore(
+  await confirmAndRestore(
     cli,
     { source: { kind: 'hosted', ...hostedRefOf(hosted) }, cluster },
     options,
   );
 }
 
-/** Plans a restore, asks for confirmation, and runs it. */
+/** Plans a restore, asks for confirmation, and runs it. Returns undefined if there was only a plan. */
 async function confirmAndRestore(
   cli: Cli,
   { document, checkToken, ...target }: RestoreRequest,
   options: RestoreOptions,
-): Promise<void> {
+): Promise<RestoreResult | undefined> {
   const { out, context, services } = cli;
   const { dryRun, yes, safetyBackup } = options;
   const operations = await cli.operations();
@@ -192,7 +195,7 @@ async function confirmAndRestore(
     if (!isAlreadyRestored(plan)) assertRestorePossible(plan);
     assertChosenRestorable(plan);
     if (plan.possible) out.note('To restore, run the same command without --dry-run.');
-    return;
+    return undefined;
   }
   if (yes) assertRoomForSafetyBackup(plan);
   const checkSecrets = await askCheckSecrets(cli, plan, checkToken, yes);
@@ -217,6 +220,7 @@ async function confirmAndRestore(
   out.sheet({ ...restoreResultSheet(plan, result.changes, result.checks), verdict });
   warnOfSkippedObjects(cli, plan);
   for (const problem of result.hosted ? hostedProblems(result.hosted) : []) out.warn(problem);
+  return result;
 }
 
 /** The options that have no effect if a platform restores its own backups. */

@@ -6,6 +6,8 @@ import { startConsul } from '../../../programs/consul/server';
 import type { RunningConsul } from '../../../programs/consul/server';
 import { removeFolder } from '../../../programs/folders';
 import type { Services } from '../../../../src/vscode/services';
+import { handlePlanRequest, shownPlanOf } from '../../../../src/vscode/panels/restorePlanPanel';
+import { restoreBackup } from '../../../../src/vscode/commands/restoreBackup';
 import { editorUi } from '../../../../src/vscode/ui/ui';
 import { commands } from '../../../../src/ids';
 import {
@@ -96,6 +98,23 @@ describe('Copies and the recovery sheet in the editor', function () {
     } finally {
       services.client.call = call;
     }
+  });
+
+  it('copies the safety backup of a restore', async () => {
+    services.ui = scriptedUi({ confirm: true });
+    const [entry] = services.store.entries;
+    const [backup] = entry?.backups ?? [];
+    assert.ok(entry && backup);
+    const done = restoreBackup(services, { entry, backup }, { dryRun: false });
+    await until('the plan', () => shownPlanOf('prod')?.state === 'planned');
+    handlePlanRequest('prod', { type: 'restore', edit: 0 });
+    await done;
+    handlePlanRequest('prod', { type: 'close' });
+    await until('the copy', () =>
+      services.store.entries[0]?.backups.some(
+        ({ manifest }) => manifest.origin.kind === 'safety' && manifest.copies?.length === 1,
+      ),
+    );
   });
 
   it('saves a sheet with the commands that restore each cluster', async () => {

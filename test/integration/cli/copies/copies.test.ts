@@ -104,8 +104,11 @@ describe('Copies by the command line', function () {
       assert.ok(whole.equals(await readFile(out)));
       await rm(out);
     }
-    const restored = await at.run(['restore', id, '--to', 'prod', '--yes', '--no-safety-backup']);
+    const restored = await at.run(['restore', id, '--to', 'prod', '--yes']);
     assert.equal(restored.code, 0, restored.err);
+    assert.match(restored.err, /The safety backup of "prod" was copied to s3:/);
+    const all = listed.parse(await at.json(['list'])).backups;
+    assert.equal(all.find(({ manifest }) => manifest.id !== id)?.manifest.copies?.length, 2);
     assert.match((await at.run(['show', id])).out, /^Copy .*, verified 2/m);
   });
 
