@@ -97,7 +97,12 @@ describe('On a server, by the commands of its page', function () {
 
   it('is installed from what npm pack makes of a clone', async () => {
     const prefix = join(folder.path, 'packed');
-    await sh(`cd ${clone}; npm pack; npm install --global --prefix ${prefix} ./cluster-*.tgz`);
+    const readme = await readFile(join(repositoryRoot, 'README.md'), 'utf8');
+    const [, install = ''] = /npm pack && (npm install .*?) +#/.exec(readme) ?? [];
+    const output = await sh(
+      `cd ${clone}; npm pack; ${install} --prefix ${prefix} --loglevel warn 2>&1`,
+    );
+    assert.doesNotMatch(output, /npm warn install-scripts/);
     assert.match(await sh(`${prefix}/bin/cluster-backup create prod`), /^Backed up "prod"/m);
   });
 
