@@ -157,7 +157,7 @@ async function askEncryptionPassphrase(cli: Cli, need: SecretNeed): Promise<stri
     if (newest !== undefined) {
       cli.out.warn(`This passphrase does not open the newest backup, ${newest.file}.`);
     }
-    const weakness = newPassphraseProblem(typed);
+    const weakness = newPassphraseProblem(typed, need.rule);
     if (weakness !== undefined) {
       cli.out.warn(`This can't be a new passphrase. ${weakness}`);
       continue;

@@ -1,4 +1,5 @@
 import type { SystemDefinition } from '../ports';
+import { defined } from '../util/defined';
 import type { ClusterConfig } from './parse';
 import type { Hook } from './policy';
 import type { SecretNeed } from './secrets';
@@ -13,11 +14,11 @@ export function secretNeeds(cluster: ClusterConfig, system: SystemDefinition): S
     value: unknown,
     binding: string,
     title: string,
-    opens?: SecretNeed['opens'],
+    passphrase?: Pick<SecretNeed, 'opens' | 'rule'>,
   ) => {
     const parsed = secretReferenceSchema.safeParse(value);
     if (!parsed.success) return;
-    needs.push({ field, reference: parsed.data, binding, title, ...(opens && { opens }) });
+    needs.push({ field, reference: parsed.data, binding, title, ...passphrase });
   };
   for (const field of system.secretFields) {
     add(
@@ -35,7 +36,10 @@ export function secretNeeds(cluster: ClusterConfig, system: SystemDefinition): S
         encryption.passphrase,
         ENCRYPTION_BINDING,
         `passphrase for backups of cluster "${cluster.name}"`,
-        { vault: cluster.vault, cluster: cluster.name },
+        {
+          opens: { vault: cluster.vault, cluster: cluster.name },
+          ...defined({ rule: system.passphraseRule }),
+        },
       );
     } else {
       add(

@@ -13,6 +13,15 @@ export interface SecretNeed {
   title: string;
   /** For a passphrase: the cluster whose backups the correct passphrase opens. */
   opens?: { vault: string; cluster: string };
+  /** For a passphrase: the rule of the cluster type. */
+  rule?: PassphraseRule;
+}
+
+/** A longer minimum for new passphrases than the usual one. */
+export interface PassphraseRule {
+  minLength: number;
+  /** A sentence that names the minimum, and what needs it. */
+  advice: string;
 }
 
 /** The lists of hooks that a policy may have. */
@@ -139,10 +148,12 @@ const MIN_PASSPHRASE_LENGTH = 8;
  *
  * @returns a sentence that says what to change, or undefined if the passphrase can be used
  */
-export function newPassphraseProblem(value: string): string | undefined {
+export function newPassphraseProblem(value: string, rule?: PassphraseRule): string | undefined {
   const problem = secretProblem(value);
   if (problem !== undefined) return `The passphrase ${problem}.`;
-  if (Array.from(value).length < MIN_PASSPHRASE_LENGTH) {
+  const { length } = Array.from(value);
+  if (rule !== undefined && length < rule.minLength) return rule.advice;
+  if (length < MIN_PASSPHRASE_LENGTH) {
     return `Use at least ${MIN_PASSPHRASE_LENGTH} characters.`;
   }
   // A passphrase that is read from a file loses these spaces, and would no longer open the backups.

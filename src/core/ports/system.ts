@@ -1,4 +1,5 @@
 import type * as z from 'zod';
+import type { PassphraseRule } from '../config/secrets';
 import type { RestoreChoices } from '../model';
 import type { Adapter } from './adapter';
 import type { Contents, EncryptedTempFile } from './contents';
@@ -309,8 +310,8 @@ export interface SystemDefinition {
   loadRehearsal?(): Promise<StartRehearsalSystem>;
   /** Advice for the user if the vault has backups whose restore can't be rehearsed. */
   noRehearsalAdvice?: string;
-  /** Shown when a passphrase is chosen, if the system has a stricter rule than the usual one. */
-  passphraseAdvice?: string;
+  /** Shown and enforced when a new passphrase is entered. */
+  passphraseRule?: PassphraseRule;
   /** The schema of `drill.host`, if a rehearsal can run on another machine. */
   rehearsalHostSchema?: z.ZodType<string | undefined>;
   /** Loads the heavy part. */

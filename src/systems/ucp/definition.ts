@@ -245,7 +245,7 @@ export const ucp: SystemDefinition = {
   // The only secret is the password, and it is sent only to the API.
   manualRestoreSteps,
   noRehearsalAdvice: NO_REHEARSAL_ADVICE,
-  passphraseAdvice: 'UCP 3.0 and later needs at least 12 characters.',
+  passphraseRule: { minLength: 12, advice: 'UCP 3.0 and later needs at least 12 characters.' },
   secretBinding: (connection) => {
     const { apiAddress } = ucpConnectionSchema.parse(connection);
     return apiAddress === undefined

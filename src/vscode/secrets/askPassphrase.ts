@@ -1,6 +1,6 @@
 import type { PassphraseTestResult } from '../../app/operations/passphraseOperations';
 import { newPassphraseProblem, secretProblem } from '../../core/config/secrets';
-import type { SecretNeed } from '../../core/config/secrets';
+import type { PassphraseRule, SecretNeed } from '../../core/config/secrets';
 import type { DecryptionSecrets } from '../../core/ports';
 import type { Ui } from '../ui/ui';
 
@@ -35,7 +35,7 @@ export async function askPassphrase(
     if (!typed) return undefined;
     const newest = need.opens && (await tryPassphrase?.(need.opens, { passphrase: typed }));
     if (newest?.opens === 'present') return typed;
-    const problem = newPassphraseProblem(typed);
+    const problem = newPassphraseProblem(typed, need.rule);
     if (problem !== undefined) {
       const wrong =
         newest === undefined
@@ -64,10 +64,11 @@ export async function askPassphrase(
 export async function askNewPassphrase(
   ui: Ui,
   prompt: string,
-  advice = '',
+  rule?: PassphraseRule,
 ): Promise<string | undefined> {
+  const problemOf = (value: string) => newPassphraseProblem(value, rule);
   for (let note = ''; ; note = MISMATCH_NOTE) {
-    const typed = await askOnce(ui, `${note}${prompt} ${advice}`.trim(), newPassphraseProblem);
+    const typed = await askOnce(ui, `${note}${prompt} ${rule?.advice ?? ''}`.trim(), problemOf);
     if (!typed) return undefined;
     const confirmed = await askConfirmation(ui, typed);
     if (confirmed !== MISMATCH) return confirmed;

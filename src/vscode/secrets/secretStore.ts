@@ -62,8 +62,17 @@ export class SecretStore {
     return value;
   }
 
-  /** Stores a secret. A replaced passphrase is kept, to open old backups. */
-  async store(name: string, binding: string, value: string): Promise<void> {
+  /**
+   * Stores a secret. A replaced passphrase is kept, to open old backups.
+   *
+   * @param warn tells the user that VS Code may lose the secret
+   */
+  async store(
+    name: string,
+    binding: string,
+    value: string,
+    warn = (text: string): unknown => this.ui().warn(text),
+  ): Promise<void> {
     const { ENCRYPTION_BINDING } = await import('../../core/config/secrets');
     const key = storageKey(name, binding);
     const before = await this.storage.get(key);
@@ -72,7 +81,7 @@ export class SecretStore {
       await this.#set(PREVIOUS_PREFIX + key, JSON.stringify([...new Set(previous)]));
     }
     await this.#set(key, value);
-    if (this.persistenceWarning !== undefined) void this.ui().warn(this.persistenceWarning);
+    if (this.persistenceWarning !== undefined) warn(this.persistenceWarning);
     // Warn only once: VS Code drops the fourth notification within a second, which may be the important one.
     this.persistenceWarning = undefined;
   }

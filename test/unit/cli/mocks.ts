@@ -204,6 +204,8 @@ export interface CliScenario {
   /** The configuration, unless `noConfig` says that its file is missing. */
   config?: Partial<ParsedConfig>;
   noConfig?: boolean;
+  /** Replaces the usual cluster types. */
+  systems?: SystemDefinition[];
   backups?: Backup[];
   /** Unreadable entries of the vault. */
   problems?: VaultProblem[];
@@ -307,14 +309,16 @@ function mockServices(world: CliScenario, calls: CliOutcome['calls']): Services 
     clock: { now: () => NOW },
     folders: () => Promise.resolve(folders),
     systems: () =>
-      Promise.resolve([
-        consul,
-        itemisedSystem,
-        hostingSystem,
-        planningSystem,
-        platform,
-        exportingPlatform,
-      ]),
+      Promise.resolve(
+        world.systems ?? [
+          consul,
+          itemisedSystem,
+          hostingSystem,
+          planningSystem,
+          platform,
+          exportingPlatform,
+        ],
+      ),
     readConfig: (file) => {
       calls.push({ name: 'readConfig', p: file });
       return Promise.resolve(

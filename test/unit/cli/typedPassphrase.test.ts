@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { PassphraseTestResult } from '../../../src/app/operations/passphraseOperations';
 import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
+import { consul } from '../../../src/systems/consul/definition';
 import { paramsOfCall, backup, cluster, ID, run } from './mocks';
 import type { CliScenario } from './mocks';
 
@@ -61,6 +62,16 @@ describe('A passphrase that is typed', () => {
       assert.deepEqual(used(outcome), { kind: 'passphrase', passphrase: 'long enough' });
       assert.match(outcome.err, /Use at least 8 characters/);
     }
+  });
+
+  it('follows the stricter rule of a cluster type, unless it opens the newest backup', async () => {
+    const systems = [{ ...consul, passphraseRule: { minLength: 12, advice: 'It needs 12.' } }];
+    const typed = 'only eleven\njust twelve!\njust twelve!';
+    const outcome = await run(['create', 'prod'], { ...world(typed, true), systems });
+    assert.deepEqual(used(outcome), { kind: 'passphrase', passphrase: 'just twelve!' });
+    assert.match(outcome.err, /It needs 12\./);
+    const known = await run(['create', 'prod'], { ...world('right'), systems });
+    assert.deepEqual(used(known), { kind: 'passphrase', passphrase: 'right' });
   });
 });
 

@@ -168,10 +168,10 @@ export async function askEncryption(
     { ...titledStep, canGoBack: true },
     {
       prompt:
-        `Passphrase for the ${storedNoun}. Keep a copy in a safe place: without it, nobody can open them. ${draft.system?.passphraseAdvice ?? ''}`.trim(),
+        `Passphrase for the ${storedNoun}. Keep a copy in a safe place: without it, nobody can open them. ${draft.system?.passphraseRule?.advice ?? ''}`.trim(),
       password: true,
       value: previousAnswers.get(field) ?? '',
-      problem: newPassphraseProblem,
+      problem: (value) => newPassphraseProblem(value, draft.system?.passphraseRule),
     },
   );
   if (passphrase === undefined || passphrase === BACK) return passphrase;

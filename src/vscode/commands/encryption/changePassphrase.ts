@@ -43,12 +43,13 @@ export async function changePassphrase(
     return;
   }
   const { reference } = need;
+  const sharing = store.entries.filter((one) => isSameSecret(passphraseNeedOf(one), need));
   if ('secret' in reference) {
-    const clusterNames = clustersSharing(store.entries, need).join(', ');
+    const clusterNames = sharing.map(({ config }) => config.name).join(', ');
     const value = await askNewPassphrase(
       ui,
       `Enter the new passphrase for backups of ${clusterNames}.`,
-      entry.definition.passphraseAdvice,
+      sharing.find(({ definition }) => definition.passphraseRule)?.definition.passphraseRule,
     );
     if (value === undefined) return;
     await secrets.store(reference.secret, need.binding, value);
@@ -68,12 +69,6 @@ export async function changePassphrase(
 
 function isSameSecret(one: SecretNeed | undefined, other: SecretNeed): boolean {
   return JSON.stringify(one?.reference) === JSON.stringify(other.reference);
-}
-
-function clustersSharing(entries: readonly ClusterEntry[], need: SecretNeed): string[] {
-  return entries
-    .filter((one) => isSameSecret(passphraseNeedOf(one), need))
-    .map(({ config }) => config.name);
 }
 
 /** Offers to re-encrypt the backups that still need a previous passphrase. */

@@ -42,8 +42,10 @@ export async function encryptBackups(
     return;
   }
   const wasOff = entry.config.encryption === 'none';
+  // Collected, so that they don't appear as notifications behind the question about existing backups.
+  const warnings: string[] = [];
   if (wasOff) {
-    const encryption = await askEncryption(services, entry);
+    const encryption = await askEncryption(services, entry, (text) => warnings.push(text));
     if (encryption === undefined) return;
     await changeConfigText(file, (text) =>
       editConfig(text, ['clusters', name, 'encryption'], encryption),
@@ -52,13 +54,14 @@ export async function encryptBackups(
     entry = { ...entry, config: { ...entry.config, encryption } };
     if (passphraseNeedOf(entry) && (entry.config.policy?.schedules ?? []).length > 0) {
       const variable = secretVariable(passphraseSecretName(name));
-      void ui.warn(`If an agent backs up ${name}, give it the passphrase in ${variable}.`);
+      warnings.push(`If an agent backs up ${name}, give it the passphrase in ${variable}.`);
     }
   }
   const backups = (await (await store.vaultOf(entry)).list(name)).filter(isUnencrypted);
-  if (backups.length > 0) return encryptExisting(services, entry, backups, wasOff);
+  if (backups.length > 0) return encryptExisting(services, entry, backups, wasOff, warnings);
   if (wasOff) {
-    void ui.info(`New backups of ${name} will be encrypted.`);
+    const message = [`New backups of ${name} will be encrypted.`, ...warnings].join(' ');
+    void (warnings.length === 0 ? ui.info(message) : ui.warn(message));
     return;
   }
   const actions = passphraseNeedOf(entry) === undefined ? [] : ['Change Passphrase…'];
@@ -73,6 +76,7 @@ export async function encryptBackups(
 async function askEncryption(
   services: Services,
   entry: ClusterEntry,
+  warn: (text: string) => void,
 ): Promise<EncryptionConfig | undefined> {
   const { secrets, ui } = services;
   const { name } = entry.config;
@@ -105,10 +109,10 @@ async function askEncryption(
       : await askNewPassphrase(
           ui,
           `Enter a new passphrase for backups of ${name}.`,
-          entry.definition.passphraseAdvice,
+          entry.definition.passphraseRule,
         );
   if (passphrase === undefined) return undefined;
-  await secrets.store(secret, ENCRYPTION_BINDING, passphrase);
+  await secrets.store(secret, ENCRYPTION_BINDING, passphrase, warn);
   return encryption;
 }
 
@@ -142,6 +146,7 @@ async function encryptExisting(
   { config, definition }: ClusterEntry,
   backups: Backup[],
   knownPassphrase: boolean,
+  warnings: readonly string[],
 ): Promise<void> {
   const { secrets, ui } = services;
   const { name, encryption } = config;
@@ -152,6 +157,7 @@ async function encryptExisting(
     detail: [
       'New backups are encrypted. An existing backup gets a new ID, and its unencrypted file is deleted when the encrypted file is complete.',
       `Without ${hasKeys ? 'one of the private keys' : 'the passphrase'}, nobody can open the backups afterwards. ${copies}`.trim(),
+      ...warnings,
     ].join('\n\n'),
     buttons: ['Encrypt Existing Backups'],
     leave: 'Not Now',

@@ -278,7 +278,31 @@ describe('Clusters in the editor', function () {
     await rm(keyFile);
   });
 
-  it('name the longer minimum of UCP when a passphrase is chosen', async () => {
+  it('have the warnings about a new passphrase in the question, or in one notification', async () => {
+    const policy = { schedules: [{ interval: '1h', count: 3 }] };
+    const warnings = /may forget secrets.*If an agent backs up/s;
+    await writeSampleBackup(vault(), 'full', { created: new Date(), check: 'ok' });
+    await configure(services, { clusters: { full: entry({ policy }), empty: entry({ policy }) } });
+    const encrypt = async (name: string) => {
+      services.secrets.persistenceWarning = 'VS Code may forget secrets.';
+      const inputs = ['a passphrase', 'a passphrase'];
+      const ui = scriptedUi({ picks: [name, 'Passphrase'], inputs, decisions: [undefined] });
+      services.ui = ui;
+      await vscode.commands.executeCommand(commands.encryptBackups);
+      return {
+        question: ui.asked.at(-1),
+        told: ui.told.filter((one) => /forget|agent|encrypted/.test(one)),
+      };
+    };
+    const full = await encrypt('full');
+    assert.deepEqual(full.told, []);
+    assert.match(full.question ?? '', warnings);
+    const { told } = await encrypt('empty');
+    assert.equal(told.length, 1);
+    assert.match(told.join(), warnings);
+  });
+
+  it('name and enforce the longer minimum of UCP when a passphrase is chosen', async () => {
     const ucp = { system: 'ucp', host: 'unix:///nobody/docker.sock', vault: vault() };
     const encryption = { passphrase: { secret: 'sealed.passphrase' } };
     for (const [command, cluster] of [
@@ -287,8 +311,16 @@ describe('Clusters in the editor', function () {
     ] as const) {
       await configure(services, { clusters: { sealed: cluster } });
       const ui = scriptedUi({ picks: ['Passphrase'], inputs: [undefined] });
-      services.ui = ui;
+      const problems: unknown[] = [];
+      services.ui = {
+        ...ui,
+        input: (options) => {
+          problems.push(...[11, 12].map((length) => options.validateInput?.('x'.repeat(length))));
+          return ui.input(options);
+        },
+      };
       await vscode.commands.executeCommand(command, { entry: services.store.entries[0] });
+      assert.deepEqual(problems, ['UCP 3.0 and later needs at least 12 characters.', undefined]);
       assert.match(ui.asked.at(-1) ?? '', /UCP 3\.0 and later needs at least 12 characters/);
     }
   });
