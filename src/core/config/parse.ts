@@ -137,7 +137,7 @@ function parseClusters(reading: ParseContext, clusters: ClusterConfig[]): void {
   const unusable = new Set(faults.map(({ cluster }) => cluster));
   for (const [name, entry] of Object.entries(entries as Record<string, unknown>)) {
     if (unusable.has(name)) continue;
-    const cluster = parseCluster(reading, headResult.data as Defaults, name, entry);
+    const cluster = parseCluster(reading, headResult.data, name, entry);
     if (cluster !== undefined) clusters.push(cluster);
   }
   warnOfSharedFolders(reading, clusters);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { chmod, mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { chmod, cp, mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { repositoryRoot, temporaryFolder } from '../../programs/folders';
 import { CliWorkspace } from './support/cliWorkspace';
@@ -63,6 +63,31 @@ describe('The start of the packaged command line', () => {
     assert.equal(code, 0);
     assert.match(err, /cli\.js$/m);
     assert.doesNotMatch(err, /chunks|^NativeModule (crypto|zlib|child_process|worker_threads)$/m);
+  });
+
+  it('lists and completes backups without Node’s streams, crypto and promise-based file calls', async () => {
+    await at.configure({ prod: { system: 'consul' } });
+    const stored = join(repositoryRoot, 'test/support/stored/version1/vault');
+    // A copy of the imported file would be imported again, as a new file.
+    await cp(stored, at.vault, {
+      recursive: true,
+      filter: (path) => !path.includes('latest.snap'),
+    });
+    // The first listing records the vault's identity.
+    assert.equal((await at.run(['list'])).code, 0);
+    for (const args of [['list'], ['complete', '--', 'show', '01']]) {
+      const { code, out, err } = await runAfter(
+        `// On a busy machine, the timer for long runs would load streams.
+         const { setTimeout: wait } = globalThis;
+         globalThis.setTimeout = (call, ms) => wait(call, Math.max(ms, 60_000));
+         process.on('exit', () => require('node:fs').writeSync(2, process.moduleLoadList.join('\\n')));`,
+        args,
+      );
+      assert.equal(code, 0, err);
+      assert.equal(out.match(/^01\w{24}\b/gm)?.length, 1);
+      assert.match(err, /^NativeModule vm$/m);
+      assert.doesNotMatch(err, /^NativeModule (stream|crypto|fs\/promises)$/m);
+    }
   });
 
   it('keeps compiled code that only the user can read or change', async () => {
