@@ -13,6 +13,7 @@ describe('The start of the packaged command line', () => {
   beforeEach(async () => {
     folder = await temporaryFolder('start');
     at = new CliWorkspace(folder.path);
+    at.nodeArguments = [];
     home = join(folder.path, 'home');
     cache = join(home, 'cache', 'version.code');
     await mkdir(home);
