@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { serveVSCode } from '../programs/editor/codeServer';
 import { exists, repositoryRoot, temporaryFolder } from '../programs/folders';
-import { closeBrowser, sharedBrowser } from '../support/pages/browser';
+import { closeBrowser, pauseSpinners, sharedBrowser } from '../support/pages/browser';
 import { windowEnvironment } from '../support/machines/isolation';
 import { type TestCounts, recordFailure, emptyCounts } from '../support/reporter';
 import { type Suite, runSuites } from './suites';
@@ -31,6 +31,7 @@ async function runSuite(suite: Suite): Promise<TestCounts> {
   try {
     const page = await browser.newPage();
     page.setDefaultTimeout(startDeadlineMs);
+    await pauseSpinners(page);
     page.on('console', (message) => consoleLines.push(`[${message.type()}] ${message.text()}`));
     page.on('pageerror', (error) => consoleLines.push(`[page error] ${error.message}`));
     await page.exposeFunction('codeAutomationLog', (type: string, args: unknown[]) => {

@@ -6,7 +6,7 @@ import { repositoryRoot, temporaryFolder } from '../../programs/folders';
 import { freePort } from '../../programs/ports';
 import { startRelay } from '../../programs/relay';
 import { waitFor } from '../../programs/wait';
-import { sharedBrowser } from '../pages/browser';
+import { pauseSpinners, sharedBrowser } from '../pages/browser';
 import { windowEnvironment } from '../machines/isolation';
 import { Views } from './views';
 
@@ -99,6 +99,7 @@ export async function openWorkbench(options: WorkbenchOptions = {}): Promise<Wor
     undo.push(() => context.close());
     const page = await context.newPage();
     page.setDefaultTimeout(TIMEOUT_MS);
+    await pauseSpinners(page);
     await page.goto(server.folderUrl(workspace));
     // Extension commands are available once the extension host is connected.
     await page.locator('.statusbar [id="status.host"]').first().waitFor();

@@ -35,6 +35,18 @@ async function start(log?: Log): Promise<Browser> {
   });
 }
 
+/** Pauses spinners and other endless animations. Without a GPU, drawing them takes a sixth of a journey's CPU time. */
+export async function pauseSpinners(page: Page): Promise<void> {
+  await page.addInitScript(() => {
+    const pause = ({ target }: Event): void => {
+      for (const animation of (target as Element).getAnimations({ subtree: true })) {
+        if (animation.effect?.getTiming().iterations === Infinity) animation.pause();
+      }
+    };
+    addEventListener('animationstart', pause, true);
+  });
+}
+
 /**
  * Returns a function that reads the CPU milliseconds of a page's thread. Unlike wall time, they exclude other load on
  * the machine.
