@@ -60,6 +60,8 @@ export interface RunningConsul {
   readonly waitForLeader: (timeoutMs?: number) => Promise<number>;
   /** Waits until autopilot, which checks every two seconds, reports this health. */
   readonly waitForHealth: (healthy: boolean, timeoutMs?: number) => Promise<void>;
+  /** Waits until the first server has added its addresses to its own node, up to 3 seconds after the election. */
+  readonly waitForOwnNode: () => Promise<void>;
   /** Stops one server without it leaving the cluster, as a crash would. */
   readonly stopServer: (index: number) => Promise<void>;
   /** Starts a stopped server again on its old data. */
@@ -205,6 +207,16 @@ async function prepareCluster(program: string, options: ConsulOptions): Promise<
           return health.Servers !== null && health.Healthy === healthy ? true : undefined;
         },
         { timeoutMs },
+      );
+    },
+    waitForOwnNode: async () => {
+      await waitFor(
+        'Consul to complete its own node',
+        async () => {
+          const { body } = await request('GET', '/v1/catalog/node/server-0');
+          return body.includes('"TaggedAddresses":{') || undefined;
+        },
+        { timeoutMs: startTimeoutMs },
       );
     },
     stopServer: async (index) => {

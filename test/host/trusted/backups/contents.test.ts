@@ -36,6 +36,8 @@ describe('Looking inside a backup', function () {
   before(async () => {
     services = await activatedServices();
     consul = await startConsul();
+    // Otherwise the node could count as a change after the first backup.
+    await consul.waitForOwnNode();
     await put('app/config', '{"a":1}');
     await put('app/old', 'gone soon');
     const prod = { system: 'consul', address: consul.address, vault: './vault' };

@@ -5,10 +5,12 @@ import * as vscode from 'vscode';
 import { commands } from '../../../../src/ids';
 import { checkSecretPersistence } from '../../../../src/vscode/secrets/secretStore';
 import type { Services } from '../../../../src/vscode/services';
+import { editorUi } from '../../../../src/vscode/ui/ui';
 import {
   activatedServices,
   scriptedUi,
   configure,
+  unconfigure,
   until,
   workspaceFolder,
 } from '../../../support/editor/hostServices';
@@ -22,6 +24,10 @@ describe('Passphrases in the editor', () => {
     await configure(services, {
       clusters: { kept: { system: 'consul', address: 'unix:///nobody/consul.sock', encryption } },
     });
+  });
+  after(async () => {
+    services.ui = editorUi;
+    await unconfigure(services);
   });
   const entry = () => {
     const [first] = services.store.entries;
