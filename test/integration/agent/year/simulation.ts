@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { setImmediate as turn } from 'node:timers/promises';
+import { setImmediate as turn, setTimeout as sleep } from 'node:timers/promises';
 import { createAgent } from '../../../../src/core/agent/agent';
 import type { PolicyConfig } from '../../../../src/core/config/policy';
 import type { Backup } from '../../../../src/core/model';
@@ -134,7 +134,8 @@ class Simulation {
     const { world } = this;
     const giveUp = Date.now() + IDLE_TIMEOUT_MS;
     for (let quiet = 0; quiet < 4;) {
-      await turn();
+      // Spinning while the agent waits for its files would take most of the test's CPU time.
+      await (world.work.begun > world.work.ended + world.work.frozen ? sleep(1) : turn());
       if (world.broken !== undefined) throw world.broken;
       const { begun, ended, frozen } = world.work;
       const rests =
