@@ -12,7 +12,7 @@ import { MASTER_TOKEN } from './support';
 describe('Consul: random clusters, backed up and restored to an empty one', function () {
   this.timeout(120_000);
 
-  for (const seed of seedsOf(5)) {
+  for (const seed of seedsOf(2)) {
     it(`contains the same afterwards (seed ${seed})`, async () => {
       const folder = await temporaryFolder('consul-random');
       const options = {

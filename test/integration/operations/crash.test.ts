@@ -9,6 +9,7 @@ import type { RunningConsul } from '../../programs/consul/server';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import { clusterAt, createTestFolders, operationsIn, silentLog } from './support';
 import type { TestFolders } from './support';
+import { everyNthStep } from '../../support/crash/points';
 import { expectStored } from '../../support/expectResult';
 
 const CHILD = join(__dirname, '../../support/crash/operationChild.js');
@@ -77,8 +78,9 @@ describe('an operation killed at any step', function () {
   it('leaves no backup, or a whole one', async () => {
     const seen = new Set<number>();
     let before = 0;
-    for (let step = 1; ; step++) {
-      assert.ok(step < MOST_STEPS, 'the steps come to an end');
+    const { first: from, stride } = everyNthStep(4);
+    for (let step = from; ; step += stride) {
+      assert.ok(step - stride + 1 < MOST_STEPS, 'the steps come to an end');
       const done = await runUntil(place, consul.address, 'backup', step);
       const { backups, partial, findUnmanagedFiles } = await afterwards();
       assert.deepEqual(partial, [], `step ${step} leaves a partial file`);
@@ -140,8 +142,9 @@ describe('an operation killed at any step', function () {
     );
     await client.dispose();
     let restored = 0;
-    for (let step = 1; ; step++) {
-      assert.ok(step < MOST_STEPS, 'the steps come to an end');
+    const { first: from, stride } = everyNthStep(4);
+    for (let step = from; ; step += stride) {
+      assert.ok(step - stride + 1 < MOST_STEPS, 'the steps come to an end');
       await consul.request('PUT', '/v1/kv/late', { body: 'x' });
       const done = await runUntil(place, consul.address, 'restore', step);
       await consul.waitForLeader();

@@ -31,19 +31,15 @@ let cachedImage: Promise<string> | undefined;
 
 /**
  * Makes an image with PostgreSQL and MariaDB of Debian, both without data. Their users are `postgres` and `mysql`.
- *
- * @param changes lines of a Dockerfile, e.g. `VOLUME /data`
  */
 export async function importDatabases(
   engine: RunningEngine,
   name: string,
-  changes: readonly string[] = [],
   log: Log = noLog,
 ): Promise<void> {
   cachedImage ??= downloadDatabases(log);
   cachedImage.catch(() => (cachedImage = undefined));
-  const options = changes.flatMap((change) => ['--change', change]);
-  await engine.docker('import', ...options, await cachedImage, name);
+  await engine.docker('import', await cachedImage, name);
 }
 
 /** @returns path of the image's files as a tar */

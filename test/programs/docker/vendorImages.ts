@@ -53,7 +53,7 @@ exec redis-server --protected-mode no
 
 /** Builds images named like the vendors' (`postgres:17`, `mariadb:11` and `redis:8`) from Debian's packages. */
 export async function importVendorImages(engine: RunningEngine, log: Log = noLog): Promise<void> {
-  await importDatabases(engine, 'databases:1', [], log);
+  await importDatabases(engine, 'databases:1', log);
   const tools = await downloadDatabaseTools(log);
   const scripts = join(engine.folder, 'start');
   await mkdir(scripts);

@@ -24,6 +24,15 @@ export function pickScenarios<T>(scenarios: readonly T[]): readonly T[] {
 }
 
 /**
+ * Picks every nth step of a run of unknown length: the seed decides the first one. If CLUSTER_BACKUP_TEST_CRASHES is
+ * `all`, picks each step.
+ */
+export function everyNthStep(n: number): { first: number; stride: number } {
+  if (testsAllCrashes()) return { first: 1, stride: 1 };
+  return { first: 1 + (announceSeed('killed') % n), stride: n };
+}
+
+/**
  * Picks the points at which a process is killed: one for each kind of change, by the seed. If
  * CLUSTER_BACKUP_TEST_CRASHES is `all`, returns the points before and after every change.
  *

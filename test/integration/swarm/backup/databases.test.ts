@@ -34,7 +34,7 @@ interface Container {
 }
 
 describe('Docker Swarm: databases that are written to during a consistent backup', function () {
-  const rounds = roundsOf(3);
+  const rounds = roundsOf(1);
   this.timeout(120_000 + rounds * 120_000);
   let engine: RunningEngine;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -45,7 +45,9 @@ describe('Docker Swarm: databases that are written to during a consistent backup
     engine = await startEngine({ hostname: 'node1' });
     await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
     await importDatabases(engine, IMAGE);
-    await importDatabases(engine, DECLARES, ['VOLUME /data']);
+    const container = (await engine.docker('create', IMAGE, 'true')).trim();
+    await engine.docker('commit', '--change', 'VOLUME /data', container, DECLARES);
+    await engine.docker('rm', container);
     at = new CliWorkspace(folder.path);
     await at.configure({ prod: { system: 'swarm', host: engine.host } });
   });

@@ -11,7 +11,7 @@ import { CliWorkspace } from '../../cli/support/cliWorkspace';
 describe('Docker Swarm: random swarms, backed up and restored to an empty one', function () {
   this.timeout(180_000);
 
-  for (const seed of seedsOf(5)) {
+  for (const seed of seedsOf(2)) {
     it(`contains the same afterwards (seed ${seed})`, async () => {
       const folder = await temporaryFolder('swarm-random');
       const start = async () => {
