@@ -93,8 +93,9 @@ async function runStep(step) {
 /** Runs steps in parallel, each after its dependencies. Returns the results in the order of the steps. */
 async function runAll(steps) {
   const { default: pLimit } = await import('p-limit');
-  // One more than the cores, because steps often wait for engines, the editor or downloads.
-  const limit = pLimit(availableParallelism() + 1);
+  // More than the cores, because a step waits for engines, the editor or downloads about half of the time.
+  const limit = pLimit(availableParallelism() + 2);
+  const idleLimit = pLimit(Math.ceil(availableParallelism() / 2));
   const ends = new Map();
   for (const step of steps) {
     const needed = (step.after ?? []).flatMap((name) => ends.get(name) ?? []);
@@ -106,7 +107,7 @@ async function runAll(steps) {
         await tell(result);
         return result;
       };
-      return step.waits ? run() : limit(run);
+      return step.waits ? idleLimit(run) : limit(run);
     });
     ends.set(step.name, end);
   }
@@ -146,7 +147,7 @@ function lineOf({ step, seconds = 0, problem, passed, failed, skipped, missing =
   const tests = step.tests && passed !== undefined ? `${passed} passed, ${failed} failed` : '';
   const others = skipped > 0 ? `, ${skipped} skipped` : '';
   const state = problem === undefined ? (missing.length > 0 ? 'part' : 'ok') : 'FAILED';
-  return `${state.padEnd(7)}${step.name.padEnd(11)}${`${seconds} s`.padStart(6)}  ${tests}${others}`;
+  return `${state.padEnd(7)}${step.name.padEnd(13)}${`${seconds} s`.padStart(6)}  ${tests}${others}`;
 }
 
 function chosenSteps(names) {

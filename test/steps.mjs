@@ -9,20 +9,19 @@ const node = (...args) => ({ program: process.execPath, args });
 
 /**
  * @param what files or folders of tests
- * @param without files to exclude, because another step runs them
+ * @param without files or folders to exclude, because another step runs them
  */
 function mocha(what, { without = [], seconds = 180, env } = {}) {
   const built = (path) => `out/test/${path}`;
-  const ignored = without.flatMap((file) => ['--ignore', built(`${file}.test.js`)]);
+  const pattern = (one) =>
+    built(existsSync(join(root, 'test', one)) ? `${one}/**/*.test.js` : `${one}.test.js`);
+  const ignored = without.flatMap((one) => ['--ignore', pattern(one)]);
   const reporter = ['--reporter', built('support/reporter.js'), '--timeout', `${seconds}000`];
-  const spec = what.map((one) =>
-    existsSync(join(root, 'test', one)) ? built(`${one}/**/*.test.js`) : built(`${one}.test.js`),
-  );
   const run = (files) => ({
     ...node(join('node_modules', 'mocha', 'bin', 'mocha.js'), ...reporter, ...ignored, ...files),
     env,
   });
-  return { ...run(spec), again: run };
+  return { ...run(what.map(pattern)), again: run };
 }
 
 /** Runs a command with Node.js for Windows, under Wine. */
@@ -68,6 +67,12 @@ const waiting = [
   ...['swarm/recovery', 'ucp/recovery'],
 ].map((name) => `integration/${name}`);
 
+/** Folders of integration tests that mostly wait, for a leader or for a mock's next state. */
+const mostlyIdle = ['consul', 'dcos', 'upsun'];
+
+/** These run apart from the other swarm tests, which would otherwise be the longest step by far. */
+const swarmRestores = ['integration/swarm/restore'];
+
 /**
  * Swarm tests that depend on the engine's version: fields, networks, files of volumes. All swarm tests run on the
  * newest engine, which starts fewer helper programs. These also run on the installed one.
@@ -87,9 +92,16 @@ const build = {
   commands: [node('esbuild.mjs'), npmRun('package')],
 };
 
+const journeys = {
+  name: 'journeys',
+  title: 'Back up, look inside and restore in the real VS Code',
+  ...tests(mocha(firstJourneys)),
+  after: ['build', 'parts'],
+};
+
 /**
  * A step is a list of programs that run in sequence. `tests`: the programs write test counts. `after`: steps that must
- * succeed first. `waits`: the step is mostly idle, and does not count against the limit of parallel steps. Steps start
+ * succeed first. `waits`: the step is mostly idle, and counts against a separate limit of parallel steps. Steps start
  * in this order.
  */
 export const quick = [
@@ -112,18 +124,14 @@ export const quick = [
     title: 'Round trips with a real Consul and a real swarm',
     ...tests(mocha(firstOnes)),
   },
-  {
-    name: 'journeys',
-    title: 'Back up, look inside and restore in the real VS Code',
-    ...tests(mocha(firstJourneys)),
-    after: ['build', 'parts'],
-  },
+  journeys,
 ];
 
 /** The longest steps start first, so that none ends up running alone. */
 const longest = [
-  ...['waiting', 'ucp', 'swarm', 'cli', 'agent', 'e2e'],
-  ...['windowsUnit', 'host', 'dcos', 'older'],
+  ...['waiting', 'dcos', 'consul', 'upsun'],
+  ...['ucp', 'swarm', 'cli', 'e2e', 'swarmRestore', 'host', 'agent', 'windowsUnit', 'install'],
+  ...['limits', 'older', 'docker', 'vault', 'journeys', 'operations', 'webview', 'sandbox'],
 ];
 
 export const rest = [
@@ -140,13 +148,19 @@ export const rest = [
       .map(({ name }) => ({
         name,
         title: `Integration tests: ${name}`,
+        waits: mostlyIdle.includes(name),
         ...tests(
           mocha([`integration/${name}`], {
-            without: [...firstOnes, ...waiting],
+            without: [...firstOnes, ...waiting, ...swarmRestores],
             env: onNewest.includes(name) ? newest : {},
           }),
         ),
       })),
+    {
+      name: 'swarmRestore',
+      title: 'Integration tests: restores of a swarm',
+      ...tests(mocha(swarmRestores, { env: newest })),
+    },
     {
       name: 'waiting',
       title: 'Tests that mostly wait',
@@ -178,8 +192,11 @@ export const rest = [
 
 /** All steps once, without the untyped lint, which `typedLint` includes. */
 export const all = [
-  ...quick.filter(({ name }) => name !== 'lint'),
-  ...rest.filter(({ name }) => name !== 'build'),
+  ...quick.filter(({ name }) => name !== 'lint' && name !== 'journeys'),
+  // After `parts`, this step would start last. Like `host` and `e2e`, it fetches the editor if that is still missing.
+  ...[{ ...journeys, after: ['build'] }, ...rest.filter(({ name }) => name !== 'build')].sort(
+    (a, b) => rank(a) - rank(b),
+  ),
 ];
 
 function rank({ name }) {
