@@ -35,6 +35,7 @@ import { createRehearsalOperations } from './operations/rehearsalOperations';
 import type { ResolvedCluster } from './config/resolvedCluster';
 import { createRuntime } from './operations/runtime';
 import type { ActivityParams } from './operations/runtime';
+import { createUndoOperations } from './operations/undoOperations';
 import { createVaultOperations } from './operations/vaultOperations';
 import { vaultOptions } from './vaultOptions';
 
@@ -88,6 +89,7 @@ export function createOperations(options: OperationsOptions) {
     ...createRehearsalOperations(runtime),
     ...createPassphraseOperations(),
     ...createPolicyOperations(runtime),
+    ...createUndoOperations(runtime),
 
     /** Returns what a backup would do to the cluster, if its system has anything to report. */
     planBackup: onCluster(planBackup),

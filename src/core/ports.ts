@@ -11,3 +11,4 @@ export * from './ports/inspect';
 export * from './ports/encryption';
 export * from './ports/vault';
 export * from './ports/copies';
+export * from './ports/undo';

@@ -1,4 +1,5 @@
 import { coreErrors } from '../errors';
+import type { BackupScope } from '../model';
 import type { ClusterParts } from '../operations/clusterParts';
 import type { Contents, RunContext, EncryptedTempFile } from '../ports';
 import { openContentsReader } from './openReader';
@@ -13,6 +14,7 @@ export async function readLiveContents(
   { adapter, definition, format }: Pick<ClusterParts, 'adapter' | 'definition' | 'format'>,
   openTempFile: () => EncryptedTempFile,
   context: RunContext,
+  scope?: BackupScope,
 ): Promise<Contents> {
   const mode = definition.capabilities.inside?.live;
   if (mode === undefined || adapter.backup === undefined) {
@@ -21,7 +23,7 @@ export async function readLiveContents(
       next: 'Make a new backup, and compare with it.',
     });
   }
-  const source = await adapter.backup({ mode }, context);
+  const source = await adapter.backup({ mode, scope }, context);
   const { stream } = source;
   const copy = openTempFile();
   const reader = await openContentsReader(format, openTempFile(), async (ranges) => {

@@ -15,6 +15,7 @@ import type { BackupPlan, BackupRequest, BackupSource } from './backup';
 import type { HostedBackups, HostedRetention } from './hosted';
 import type { RunContext } from './run';
 import type { SnapshotReport } from './snapshot';
+import type { Undoer } from './undo';
 
 export interface RestoreCheck {
   /** E.g. `KVS`. */
@@ -43,6 +44,8 @@ export interface AdapterBase {
   planBackup?(request: BackupRequest, context: RunContext): Promise<BackupPlan>;
   /** Capability `hosted`. Throws if the cluster's entry lacks a required setting. */
   hosted?(): HostedBackups;
+  /** Capability `undo`. It does not contact the cluster. */
+  undoer?(): Undoer;
   /** Capability `retention`. */
   retention?(): HostedRetention;
   /**

@@ -1,6 +1,6 @@
 import type * as z from 'zod';
 import type { PassphraseRule } from '../config/secrets';
-import type { RestoreChoices } from '../model';
+import type { BackupScope, RestoreChoices } from '../model';
 import type { Adapter } from './adapter';
 import type { Contents, EncryptedTempFile } from './contents';
 import type { RunContext } from './run';
@@ -54,6 +54,11 @@ export interface Capabilities {
    * that reads the cluster's current contents. `restores`: single objects can be restored.
    */
   inside?: { live?: string; restores?: boolean };
+  /**
+   * Set if the changes between two backups can be undone (`Adapter.undoer`), for objects of these kinds. `scope` limits
+   * what is read from the cluster, and what the safety backups contain.
+   */
+  undo?: { kinds: readonly string[]; scope?: BackupScope };
   /**
    * Texts that describe given answers, because a plan no longer shows a question that was answered. The key is
    * `PlanQuestion.answer`, or its beginning up to a colon.

@@ -43,7 +43,10 @@ export interface PlanOptions {
 type SourceReport = Pick<RestorePlan, 'content' | 'fingerprint'> & { damage?: RestorePlanItem };
 
 /** Returns warnings about the keys that the safety backup is encrypted for. */
-async function keyWarnings({ encryptor, encryption }: ClusterParts): Promise<RestorePlanItem[]> {
+export async function keyWarnings({
+  encryptor,
+  encryption,
+}: ClusterParts): Promise<RestorePlanItem[]> {
   if (encryption.kind !== 'openpgp') return [];
   const warnings = (await encryptor.warnings?.({ ...encryption, evenExpired: true })) ?? [];
   return warnings.map(({ code, message, next }) => warning(code, message, next));
@@ -168,7 +171,7 @@ async function runTogether<A, B>(
 }
 
 /** Returns a warning if the vault can't store a safety backup. This does not block the restore. */
-async function unwritableVaultWarning({
+export async function unwritableVaultWarning({
   vault,
 }: ClusterParts): Promise<RestorePlanItem | undefined> {
   try {

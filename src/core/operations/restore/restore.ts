@@ -113,7 +113,7 @@ async function prepareWholeRestore(
 }
 
 /** Makes the safety backup. Returns its ID, and a sentence that names it. */
-async function makeSafetyBackupOrFail(
+export async function makeSafetyBackupOrFail(
   parts: ClusterParts,
   choices: BackupChoices,
   context: RunContext,
@@ -186,7 +186,7 @@ export async function withRestoreRecorded<T>(
  * Backs up the cluster's current state. If no mode is given and the cluster refuses the first, the next mode is used: a
  * degraded cluster refuses a consistent backup, and a restore is often its fix.
  */
-async function backUpWithFallback(
+export async function backUpWithFallback(
   parts: ClusterParts,
   choices: BackupChoices,
   context: RunContext,

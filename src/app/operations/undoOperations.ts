@@ -1,0 +1,100 @@
+import { join } from 'node:path';
+import { readLiveContents } from '../../core/contents/liveContents';
+import { openContentsReader } from '../../core/contents/openReader';
+import { fromErrorInfo, throwIfCancelled } from '../../core/errors';
+import type { ClusterParts } from '../../core/operations/clusterParts';
+import { planUndo, undoerOf } from '../../core/operations/undo/planUndo';
+import type { OpenedBackup, UndoOptions, UndoSources } from '../../core/operations/undo/planUndo';
+import { undo } from '../../core/operations/undo/undo';
+import type { UndoPlan, UndoResult } from '../../core/operations/undo/undoPlan';
+import type { DecryptionSecrets, RunContext } from '../../core/ports';
+import type { ResolvedCluster } from '../config/resolvedCluster';
+import { formatOfSource, openSource } from '../createClusterParts';
+import type { SourceRef } from '../createClusterParts';
+import { createPlainBytesReader } from '../decryptedBytes';
+import { readToEnd } from '../readToEnd';
+import { createTempFileSet } from '../state/encryptedTempFile';
+import type { ActivityParams, Runtime } from './runtime';
+
+export interface UndoBackup {
+  source: SourceRef;
+  /** Default: that of the cluster. */
+  decryption?: DecryptionSecrets | undefined;
+}
+
+/** The two backups may be given in either order. */
+export interface UndoTarget {
+  cluster: ResolvedCluster;
+  from: UndoBackup;
+  to: UndoBackup;
+}
+
+/** Operations that revert what changed between two backups. */
+export function createUndoOperations({ options, onCluster, record, threaded }: Runtime) {
+  async function withSources<T>(
+    { cluster, from, to }: UndoTarget,
+    parts: ClusterParts,
+    context: RunContext,
+    work: (sources: UndoSources) => Promise<T>,
+  ): Promise<T> {
+    // Refuses other cluster types before anything is read.
+    undoerOf(parts);
+    const { openTempFile, close } = createTempFileSet(join(options.state, 'scratch'));
+    const open = async (backup: UndoBackup, c: RunContext): Promise<OpenedBackup> => {
+      const { source, decryption = cluster.decryption } = backup;
+      const stored = await openSource(source, c.log);
+      const plain = createPlainBytesReader(stored, source, decryption, openTempFile, c);
+      const reader = await openContentsReader(await formatOfSource(stored), openTempFile(), plain);
+      const { error } = await readToEnd(stored, decryption, reader, c);
+      if (error !== undefined) throw fromErrorInfo(error);
+      const manifest = stored.backup?.manifest ?? stored.manifest;
+      const report = await reader.partial();
+      return { name: stored.name, manifest, report, contents: reader.contents() };
+    };
+    try {
+      return await work({
+        backups: [await open(from, context), await open(to, context)],
+        readCluster: (c) =>
+          readLiveContents(parts, openTempFile, c, parts.definition.capabilities.undo?.scope),
+        async openBackup(id, c) {
+          const source = { kind: 'backup', vault: cluster.vault, id } as const;
+          const opened = await open({ source }, c).catch(() => {
+            throwIfCancelled(c.signal);
+            // A private key is not part of the configuration, but it was given for the other backups.
+            return open({ ...to, source }, c);
+          });
+          return opened.contents;
+        },
+      });
+    } finally {
+      close();
+    }
+  }
+
+  return {
+    /** @throws the damage of a backup, `core.unsupported`, and the errors of a backup */
+    planUndo: onCluster((parts, params: UndoTarget & UndoOptions, context): Promise<UndoPlan> =>
+      withSources(params, parts, context, (sources) => planUndo(sources, parts, params, context)),
+    ),
+
+    /** Carries out a confirmed plan. If some objects can't be written, the result has an `error`. */
+    undo(
+      params: ActivityParams & UndoTarget & { plan: UndoPlan },
+      context: RunContext,
+    ): Promise<UndoResult> {
+      const { activityId: id, cluster, plan } = params;
+      const subject = `undo from ${plan.from.name} to ${plan.to.name}`;
+      const run = onCluster((parts, _, c) =>
+        withSources(params, parts, c, (sources) => undo(sources, threaded(parts), plan, c)),
+      );
+      // Earlier releases read the same activity log, so an undo is recorded as a restore.
+      return record(
+        { kind: 'restore', id, cluster, subject },
+        context,
+        (c) => run(params, c),
+        ({ safetyBackup }) => safetyBackup,
+        ({ error }) => error,
+      );
+    },
+  };
+}

@@ -1,0 +1,135 @@
+import { isUtf8 } from 'node:buffer';
+import { compareContents } from '../../contents/compare';
+import type { Difference } from '../../contents/compare';
+import { throwIfCancelled } from '../../errors';
+import type { Contents, ContentsObject, Undoer, UndoRequest, UndoWrite } from '../../ports';
+import { defined } from '../../util/defined';
+import { chooser } from './selection';
+import type { UndoChange, UndoChoices, UndoVersion } from './undoPlan';
+
+/** These limits keep a plan small enough to send and to print. */
+const MAX_TEXT_LENGTH = 4096;
+const MAX_CONFLICTS_WITH_TEXT = 1000;
+
+type Trees = Omit<UndoRequest, 'writes'>;
+
+export interface Comparison extends Trees {
+  undoer: Undoer;
+  /** The kinds of objects that can be undone. */
+  kinds: readonly string[];
+  /** `to` is a backup of the cluster that `now` shows, so their indexes can be compared. */
+  isSameCluster: boolean;
+}
+
+/** Decides for each object that differs between the backups what an undo does with it. */
+export async function decideChanges(
+  comparison: Comparison,
+  choices: UndoChoices,
+  signal: AbortSignal,
+): Promise<UndoChange[]> {
+  const { from, to, undoer, kinds } = comparison;
+  const isChosen = chooser(choices);
+  const { overwrite = [] } = choices;
+  const isOverwritten = chooser(overwrite === 'all' ? {} : { only: overwrite });
+  const changes: UndoChange[] = [];
+  let conflicts = 0;
+  for (const difference of await allDifferences(from, to, signal)) {
+    throwIfCancelled(signal);
+    const common = { ...difference, chosen: isChosen(difference.path) };
+    const versions = versionsOf(difference, comparison);
+    const gap = coverageGap(versions, comparison);
+    if (gap !== undefined) {
+      changes.push({ ...common, action: 'cannot', code: 'notCovered', reason: gap });
+    } else if (!kinds.includes(difference.kind)) {
+      const reason = 'Undo does not support this type of object.';
+      changes.push({ ...common, action: 'cannot', code: 'otherKind', reason });
+    } else if (!(await areSame(undoer, versions.from, versions.to))) {
+      const change = { ...common, ...defined({ version: versionOf(undoer, versions.now) }) };
+      if (await areSame(undoer, versions.now, versions.from)) {
+        changes.push({ ...change, action: 'leave' });
+        continue;
+      }
+      const reason = await conflictReason(versions, comparison);
+      const write = versions.from ? (versions.now ? 'update' : 'create') : 'delete';
+      if (reason === undefined) changes.push({ ...change, action: write });
+      else {
+        const conflict = await showVersions(versions, ++conflicts <= MAX_CONFLICTS_WITH_TEXT);
+        const action = isOverwritten(change.path) ? write : 'conflict';
+        changes.push({ ...change, action, reason, conflict });
+      }
+    }
+  }
+  return changes;
+}
+
+/** Includes the objects that only one tree covers, so that they can be named. */
+export async function allDifferences(
+  before: Contents,
+  after: Contents,
+  signal: AbortSignal,
+): Promise<Difference[]> {
+  const whole = (contents: Contents): Contents => ({
+    list: (path, query) => contents.list(path, query),
+    find: (path) => contents.find(path),
+    walk: (from) => contents.walk(from),
+  });
+  const all = { limit: Infinity };
+  return (await compareContents(whole(before), whole(after), all, signal)).differences;
+}
+
+export function versionsOf(
+  { path, kind }: Pick<Difference, 'path' | 'kind'>,
+  { from, to, now }: Trees,
+): UndoWrite {
+  return { path, kind, from: from.find(path), to: to.find(path), now: now.find(path) };
+}
+
+export function versionOf(undoer: Undoer, now: ContentsObject | undefined): string | undefined {
+  return now && undoer.version(now);
+}
+
+export async function areSame(
+  undoer: Undoer,
+  one: ContentsObject | undefined,
+  other: ContentsObject | undefined,
+): Promise<boolean> {
+  if (one === undefined || other === undefined) return one === other;
+  return one.fingerprint === other.fingerprint || ((await undoer.same?.(one, other)) ?? false);
+}
+
+/** An object that is missing from a partial backup may have existed. */
+function coverageGap(versions: UndoWrite, trees: Trees): string | undefined {
+  const side = (['from', 'to'] as const).find(
+    (one) => versions[one] === undefined && trees[one].covers?.(versions.path) === false,
+  );
+  if (side === undefined) return undefined;
+  return `The ${side === 'from' ? 'earlier' : 'later'} backup is partial, and does not cover it.`;
+}
+
+async function conflictReason(
+  { to, now }: UndoWrite,
+  { undoer, isSameCluster }: Comparison,
+): Promise<string | undefined> {
+  if (!(await areSame(undoer, now, to))) {
+    const what = now === undefined ? 'deleted' : to === undefined ? 'created again' : 'changed';
+    return `It was ${what} after the later backup.`;
+  }
+  return isSameCluster && to && now && undoer.wasRewritten?.(to, now) === true
+    ? 'It was written again after the later backup, and has the same value as then.'
+    : undefined;
+}
+
+async function showVersions({ from, to, now }: UndoWrite, withText: boolean) {
+  const show = async (object: ContentsObject | undefined): Promise<UndoVersion | undefined> => {
+    if (object === undefined) return undefined;
+    const { size, facts } = object;
+    if (!withText) return { size, facts };
+    const { bytes, masked } = await object.content(false);
+    if (!isUtf8(bytes) || bytes.includes(0)) return { size, facts };
+    // Decoding only the beginning does not keep the whole value in memory.
+    const text = bytes.toString('utf8', 0, MAX_TEXT_LENGTH);
+    const truncated = bytes.length > MAX_TEXT_LENGTH;
+    return { size, facts, text, ...(truncated && { truncated }), ...(masked && { masked }) };
+  };
+  return defined({ from: await show(from), to: await show(to), now: await show(now) });
+}

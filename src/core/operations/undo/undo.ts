@@ -1,0 +1,188 @@
+import { counted, truncatedListText } from '../../../text/figures';
+import { coreErrors, throwIfCancelled, toErrorInfo } from '../../errors';
+import type { ErrorInfo } from '../../errors';
+import type { PreparedUndo, RunContext, UndoNote, UndoOutcome } from '../../ports';
+import { defined } from '../../util/defined';
+import type { ClusterParts } from '../clusterParts';
+import { withClusterLock } from '../interruptedRuns';
+import { backUpWithFallback, makeSafetyBackupOrFail } from '../restore/restore';
+import { compareWithCluster, prepareWrites, undoFingerprint } from './planUndo';
+import type { UndoSources } from './planUndo';
+import { selectExactly } from './selection';
+import { allDifferences, areSame, versionOf } from './threeVersions';
+import type { Comparison } from './threeVersions';
+import { isWritten } from './undoPlan';
+import type { UndoChange, UndoPlan, UndoResult } from './undoPlan';
+
+export const CHANGED_SINCE_PLAN = 'It was changed after the plan was made.';
+
+/**
+ * Carries out a confirmed plan under the cluster's lock. An object that was changed since the plan is reported as a
+ * conflict, and the rest is still undone.
+ *
+ * @throws `core.planChanged` if a backup has changed; `core.notRestorable` if the plan has blockers
+ */
+export async function undo(
+  sources: UndoSources,
+  parts: ClusterParts,
+  plan: UndoPlan,
+  context: RunContext,
+): Promise<UndoResult> {
+  if (undoFingerprint(sources, parts) !== plan.fingerprint) {
+    throw coreErrors.planChanged({
+      message: `The plan was made for other backups or another cluster than "${parts.name}". Nothing was changed.`,
+    });
+  }
+  assertNotBlocked(plan);
+  return withClusterLock(parts, 'restore', context, async (locked) => {
+    const comparison = await compareWithCluster(sources, parts, locked);
+    const planned = plan.changes.filter(isWritten);
+    const { prepared, conflicts } = await prepareUnchanged(planned, comparison, locked);
+    assertNotBlocked({ ...plan, items: prepared.items });
+    if (conflicts.length === planned.length) return { outcomes: inPlanOrder(planned, conflicts) };
+    const scope = parts.definition.capabilities.undo?.scope;
+    const safety = plan.safetyBackup
+      ? await makeSafetyBackupOrFail(parts, { scope }, locked)
+      : undefined;
+    const outcomes = await writeAll(prepared, planned, conflicts, locked);
+    const written = outcomes.flatMap(
+      (one) => one.written ?? (one.result === 'done' ? one.path : []),
+    );
+    const revert =
+      safety && written.length > 0
+        ? await recordRevert(safety.id, written, { sources, parts, comparison, prepared }, locked)
+        : undefined;
+    const error = incompleteError(plan, outcomes, safety?.previous);
+    return { outcomes, ...defined({ safetyBackup: safety?.id, revert, error }) };
+  });
+}
+
+/** @throws `core.notRestorable` */
+export function assertNotBlocked({ cluster, items }: UndoPlan): void {
+  const blocker = items.find(({ severity }) => severity === 'blocker');
+  if (blocker === undefined) return;
+  throw coreErrors.notRestorable({
+    message: `The changes can't be undone in "${cluster}": ${blocker.title}.`,
+    ...defined({ next: blocker.detail }),
+  });
+}
+
+/** Prepares the changes that would still be written exactly as the plan showed. The others are conflicts. */
+async function prepareUnchanged(
+  planned: readonly UndoChange[],
+  comparison: Comparison,
+  context: RunContext,
+): Promise<{ prepared: PreparedUndo; conflicts: UndoOutcome[] }> {
+  const { undoer, now } = comparison;
+  const effectOf = ({ cannot = false, target, affects }: UndoNote = {}) =>
+    JSON.stringify([cannot, target, affects]);
+  let changes = planned.filter(
+    ({ path, version }) => versionOf(undoer, now.find(path)) === version,
+  );
+  // Objects depend on each other, so leaving one out can affect the rest.
+  for (;;) {
+    const prepared = await prepareWrites(changes, comparison, context);
+    const same = changes.filter((one) => effectOf(prepared.notes.get(one.path)) === effectOf(one));
+    if (same.length === changes.length) {
+      const kept = new Set(same);
+      const conflicts = planned
+        .filter((one) => !kept.has(one))
+        .map(({ path }): UndoOutcome => ({ path, result: 'conflict' }));
+      return { prepared, conflicts };
+    }
+    changes = same;
+  }
+}
+
+/** Logs each write at once, so that the activity log shows what a cancelled undo has written. */
+async function writeAll(
+  prepared: PreparedUndo,
+  planned: readonly UndoChange[],
+  conflicts: readonly UndoOutcome[],
+  context: RunContext,
+): Promise<UndoOutcome[]> {
+  const outcomes: UndoOutcome[] = [];
+  const report = (outcome: UndoOutcome) => {
+    const { path, result, message } = outcome;
+    outcomes.push(outcome);
+    context.log.debug(`${path}: ${result}${message === undefined ? '' : `, ${message}`}`);
+    context.progress({ phase: 'Undoing', done: outcomes.length, total: planned.length });
+  };
+  conflicts.forEach(report);
+  try {
+    await prepared.write(report, context);
+    return inPlanOrder(planned, outcomes);
+  } catch (error) {
+    throwIfCancelled(context.signal);
+    return inPlanOrder(planned, outcomes, toErrorInfo(error).message);
+  }
+}
+
+/** @param message why objects without an outcome were not reached */
+function inPlanOrder(
+  planned: readonly UndoChange[],
+  outcomes: readonly UndoOutcome[],
+  message?: string,
+): UndoOutcome[] {
+  const byPath = new Map(outcomes.map((outcome) => [outcome.path, outcome]));
+  return planned.map(({ path }) => {
+    const outcome = byPath.get(path) ?? { path, result: 'notReached', ...defined({ message }) };
+    return outcome.result === 'conflict' ? { message: CHANGED_SINCE_PLAN, ...outcome } : outcome;
+  });
+}
+
+/**
+ * Backs up the cluster again. The two backups around the undo also differ in what others wrote meanwhile, so the
+ * choices leave that out. A failure does not fail the undo.
+ */
+async function recordRevert(
+  from: string,
+  written: readonly string[],
+  undone: {
+    sources: UndoSources;
+    parts: ClusterParts;
+    comparison: Comparison;
+    prepared: PreparedUndo;
+  },
+  context: RunContext,
+): Promise<UndoResult['revert']> {
+  const { sources, parts, comparison, prepared } = undone;
+  try {
+    const scope = parts.definition.capabilities.undo?.scope;
+    const { backup, hosted } = await backUpWithFallback(parts, { scope }, context);
+    const to = (hosted ?? backup.manifest).id;
+    const before = await sources.openBackup(from, context);
+    const after = await sources.openBackup(to, context);
+    const paths = new Set(written);
+    const [ours, others]: [string[], string[]] = [[], []];
+    for (const { path } of await allDifferences(before, after, context.signal)) {
+      const isOurs =
+        paths.has(path) &&
+        (await (prepared.isAsWritten?.(path, after.find(path)) ??
+          areSame(comparison.undoer, comparison.from.find(path), after.find(path))));
+      (isOurs ? ours : others).push(path);
+    }
+    return ours.length === 0 ? undefined : { from, to, ...selectExactly(ours, others) };
+  } catch (error) {
+    context.log.warn(
+      `The state after the undo could not be recorded. ${toErrorInfo(error).message} To get the previous values back, restore them from safety backup ${from}.`,
+    );
+    return undefined;
+  }
+}
+
+function incompleteError(
+  { cluster }: UndoPlan,
+  outcomes: readonly UndoOutcome[],
+  safetyHint = '',
+): ErrorInfo | undefined {
+  const failed = outcomes.filter(({ result }) => result === 'failed' || result === 'notReached');
+  if (failed.length === 0) return undefined;
+  const list = failed.map(({ path, message }) => `${path} (${message ?? 'not started'})`);
+  return toErrorInfo(
+    coreErrors.restoreIncomplete({
+      message: `The undo in "${cluster}" is not complete. ${counted(failed.length, 'object')} could not be written: ${truncatedListText(list, 3)}.`,
+      next: `Fix the problem in the message, then run the same undo again. It writes only what is missing. ${safetyHint}`.trim(),
+    }),
+  );
+}

@@ -1,0 +1,73 @@
+import type { PlanLine } from '../plan';
+import type { Contents, ContentsObject } from './contents';
+import type { RunContext } from './run';
+
+/** A cluster type's part of an undo. The core compares the versions, and decides what is a conflict. */
+export interface Undoer {
+  /**
+   * Identifies the state of an object in the cluster, e.g. its index. It is printed with the plan, so it must not be
+   * derived from a secret. An object is written only if it still has the version of the confirmed plan.
+   */
+  version(now: ContentsObject): string;
+  /** Whether two versions of an object are equal. Default: their fingerprints are. */
+  same?(one: ContentsObject, other: ContentsObject): Promise<boolean>;
+  /** Whether an object was written since a backup of the same cluster, although both are equal. Default: no. */
+  wasRewritten?(to: ContentsObject, now: ContentsObject): boolean;
+  /** Changes nothing. It is called for the plan, and again under the lock. */
+  prepare(request: UndoRequest, context: RunContext): Promise<PreparedUndo>;
+}
+
+export interface UndoRequest {
+  /** The objects to write, in path order: the chosen ones, without conflicts that are kept. */
+  writes: readonly UndoWrite[];
+  from: Contents;
+  to: Contents;
+  now: Contents;
+}
+
+/** An object that gets its version in `from`. A version is undefined if the object does not exist in it. */
+export interface UndoWrite {
+  path: string;
+  kind: string;
+  from: ContentsObject | undefined;
+  to: ContentsObject | undefined;
+  now: ContentsObject | undefined;
+}
+
+export interface PreparedUndo {
+  /** A blocker stops the whole undo. */
+  items: PlanLine[];
+  /** By path. */
+  notes: ReadonlyMap<string, UndoNote>;
+  /**
+   * Writes the objects that have no `cannot`, each only if it is still as in `now`, and reports each at once. One
+   * failure does not stop the others.
+   */
+  write(report: (outcome: UndoOutcome) => void, context: RunContext): Promise<void>;
+  /**
+   * After `write`: whether the object at a written path is still as it was written. Default: it equals the one in
+   * `from`.
+   */
+  isAsWritten?(path: string, after: ContentsObject | undefined): Promise<boolean>;
+}
+
+/** What a cluster type adds to one change of the plan. */
+export interface UndoNote {
+  /** A sentence about what will happen, or why it can't. */
+  reason?: string;
+  /** The object is not written. */
+  cannot?: boolean;
+  /** The previous value is added under this name. */
+  target?: string;
+  /** The paths of other objects that are written for this change. */
+  affects?: string[];
+}
+
+export interface UndoOutcome {
+  path: string;
+  /** `conflict`: the object was changed after the plan was made, and was not written. */
+  result: 'done' | 'conflict' | 'failed' | 'notReached';
+  message?: string;
+  /** The paths that were written for this change. Default: `path` if it is done, or else none. */
+  written?: string[];
+}
