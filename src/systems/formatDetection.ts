@@ -28,9 +28,11 @@ export function autoDetectingFormat(assumed: SnapshotFormat): SnapshotFormat {
     byBytes: true,
     borrows: false,
     checker: () => new DetectingChecker(assumed, (format) => format.checker()),
-    reader: (tempFile, plain) =>
+    reader: (tempFile, plain, files) =>
       Promise.resolve(
-        new DetectingReader(assumed, (format) => openContentsReader(format, tempFile, plain)),
+        new DetectingReader(assumed, (format) =>
+          openContentsReader(format, tempFile, plain, files),
+        ),
       ),
   };
 }

@@ -1,13 +1,20 @@
 import { coreErrors } from '../errors';
-import type { ContentsReader, ReadPlainRanges, EncryptedTempFile, SnapshotFormat } from '../ports';
+import type {
+  ContentsReader,
+  FileListener,
+  ReadPlainRanges,
+  EncryptedTempFile,
+  SnapshotFormat,
+} from '../ports';
 
 /** @throws `core.unsupported` if the contents of this format can't be listed */
 export function openContentsReader(
   format: SnapshotFormat,
   tempFile: EncryptedTempFile,
   plain: ReadPlainRanges,
+  files?: FileListener,
 ): Promise<ContentsReader> {
-  if (format.reader !== undefined) return format.reader(tempFile, plain);
+  if (format.reader !== undefined) return format.reader(tempFile, plain, files);
   throw coreErrors.unsupported({
     message: `This is a ${format.title}, whose contents can't be listed one by one.`,
     next: 'For a summary, run "cluster-backup inspect".',

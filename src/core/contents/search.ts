@@ -8,6 +8,12 @@ export interface SearchMatch {
   by: 'path' | 'value';
 }
 
+/** Why a value was not searched. `masked`: it has secrets, and the text is not in the rest of it. */
+export type SkipReason = 'binary' | 'large' | 'masked';
+
+/** The result of searching one value. */
+export type SearchOutcome = 'match' | 'noMatch' | SkipReason;
+
 export interface SearchQuery extends ContentsQuery {
   /** Searches only paths or only values. */
   by?: SearchMatch['by'] | undefined;

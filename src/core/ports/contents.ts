@@ -154,6 +154,24 @@ export interface ContentsReader extends SnapshotChecker {
   contents(): Contents;
 }
 
+/** Sees the files of a backup while it is indexed, so that they need not be read again. */
+export interface FileListener {
+  begin(file: StreamedFile): void;
+  /** The bytes are valid only during the call. */
+  data(bytes: Buffer): void;
+  end(): void;
+}
+
+export interface StreamedFile {
+  path: string;
+  /** Bytes. Absent if the size is only known at the end. */
+  size?: number;
+  /** Its bytes come without its holes. */
+  sparse?: boolean;
+  /** For a hard link: the path of the earlier file that has the content. */
+  sameAs?: string;
+}
+
 /** A buffer to fill with the backup's plain bytes, starting at `from`. */
 export interface ReadRange {
   from: number;

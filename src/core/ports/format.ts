@@ -1,4 +1,4 @@
-import type { ContentsReader, ReadPlainRanges, EncryptedTempFile } from './contents';
+import type { ContentsReader, FileListener, ReadPlainRanges, EncryptedTempFile } from './contents';
 import type { Inspector, KeysQuery, KnownFile, TextsReader } from './inspect';
 import type { SnapshotChecker } from './snapshot';
 
@@ -25,5 +25,9 @@ export interface SnapshotFormat {
    * Indexes a backup's contents, if the format allows that.
    * @param plain reads data that is not extracted from the backup
    */
-  reader?(tempFile: EncryptedTempFile, plain: ReadPlainRanges): Promise<ContentsReader>;
+  reader?(
+    tempFile: EncryptedTempFile,
+    plain: ReadPlainRanges,
+    files?: FileListener,
+  ): Promise<ContentsReader>;
 }

@@ -1,6 +1,7 @@
 import { createHash, type Hash } from 'node:crypto';
 import type { ObjectRecord } from '../../../core/contents/objectRecords';
 import { pathName } from '../../../core/contents/pathName';
+import type { FileListener } from '../../../core/ports';
 import type { TarEntry } from './tarHeaders';
 import { TarReader } from './tarReader';
 
@@ -22,6 +23,7 @@ export class TarFileIndexer {
     private readonly add: (path: string, note: ObjectRecord) => void,
     what: string,
     private readonly folder = '',
+    private readonly listener?: FileListener,
   ) {
     this.reader = new TarReader(
       {
@@ -29,6 +31,7 @@ export class TarFileIndexer {
         data: (buffer, start, end) => {
           this.contentOffset ??= this.pushedBytes + start;
           this.hash.update(buffer.subarray(start, end));
+          this.listener?.data(buffer.subarray(start, end));
         },
         entryEnd: () => this.end(),
       },
@@ -51,11 +54,18 @@ export class TarFileIndexer {
     this.contentOffset = undefined;
     this.hash = createHash('sha256');
     if (entry.type === 'directory') this.emptyFolder = entry;
+    this.listener?.begin({
+      path: this.pathOf(entry.rawPath),
+      size: entry.size,
+      sparse: entry.sparse === true,
+      ...(entry.type === 'hardlink' && { sameAs: this.pathOf(entry.rawLink) }),
+    });
   }
 
   private end(): void {
     const { entry } = this;
     this.entry = undefined;
+    this.listener?.end();
     if (entry !== undefined && entry.type !== 'directory') this.indexEntry(entry);
   }
 

@@ -4,6 +4,7 @@ import { maskSharePasswords } from '../../../core/util/redact';
 import type {
   Contents,
   ContentsReader,
+  FileListener,
   ReadPlainRanges,
   EncryptedTempFile,
   SnapshotReport,
@@ -48,6 +49,7 @@ export class SwarmContentsReader implements ContentsReader {
   constructor(
     tempFile: EncryptedTempFile,
     private readonly plain: ReadPlainRanges,
+    private readonly listener?: FileListener,
   ) {
     this.notes = new ObjectRecords(tempFile);
     this.checker = new SwarmChecker({
@@ -117,7 +119,9 @@ export class SwarmContentsReader implements ContentsReader {
           (path, note) => this.notes.add(path, note),
           `The tar of ${folder}`,
           `${name}/`,
+          this.listener,
         );
+    if (files === undefined) this.listener?.begin({ path: name });
     this.open = { name, files, pieces, bytes: 0 };
   }
 
@@ -128,6 +132,7 @@ export class SwarmContentsReader implements ContentsReader {
       open.files.finish();
       return;
     }
+    this.listener?.end();
     const fingerprint = Buffer.from(sha256, 'hex').toString('base64');
     this.notes.add(open.name, { kind: 'file', size, fingerprint, facts: {}, at: 0 });
   }
@@ -140,7 +145,8 @@ export class SwarmContentsReader implements ContentsReader {
       const isStored = slice.buffer === chunk.buffer;
       open.pieces.push(isStored ? this.bytes + slice.byteOffset - chunk.byteOffset : -1);
     }
-    open.files?.push(slice);
+    if (open.files === undefined) this.listener?.data(slice);
+    else open.files.push(slice);
     open.bytes += slice.length;
   }
 

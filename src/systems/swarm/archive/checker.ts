@@ -272,6 +272,6 @@ export const swarmFormat: SnapshotFormat = {
   unchangedChecker: () => new SwarmChecker({}, 'believed'),
   inspector: async () => (await import('../sheet')).openInspector(),
   texts: async () => new (await import('./textsReader')).SwarmTextsReader(),
-  reader: async (tempFile, plain) =>
-    new (await import('./browseReader')).SwarmContentsReader(tempFile, plain),
+  reader: async (tempFile, plain, files) =>
+    new (await import('./browseReader')).SwarmContentsReader(tempFile, plain, files),
 };

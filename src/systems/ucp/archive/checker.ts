@@ -126,6 +126,6 @@ export const ucpFormat: SnapshotFormat = {
   borrows: true,
   checker: () => new UcpChecker(),
   inspector: async () => (await import('./sheet')).createUcpInspector(),
-  reader: async (tempFile, plain) =>
-    new (await import('./contentsReader')).UcpContentsReader(tempFile, plain),
+  reader: async (tempFile, plain, files) =>
+    new (await import('./contentsReader')).UcpContentsReader(tempFile, plain, files),
 };

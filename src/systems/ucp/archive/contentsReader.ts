@@ -2,6 +2,7 @@ import { ObjectRecords } from '../../../core/contents/objectRecords';
 import type {
   Contents,
   ContentsReader,
+  FileListener,
   ReadPlainRanges,
   EncryptedTempFile,
   SnapshotReport,
@@ -21,9 +22,15 @@ export class UcpContentsReader implements ContentsReader {
   constructor(
     tempFile: EncryptedTempFile,
     private readonly plain: ReadPlainRanges,
+    listener?: FileListener,
   ) {
     this.notes = new ObjectRecords(tempFile);
-    this.files = new TarFileIndexer((path, note) => this.notes.add(path, note), 'The backup');
+    this.files = new TarFileIndexer(
+      (path, note) => this.notes.add(path, note),
+      'The backup',
+      '',
+      listener,
+    );
   }
 
   async push(chunk: Uint8Array): Promise<void> {

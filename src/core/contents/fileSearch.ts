@@ -1,0 +1,116 @@
+import type { FileListener, StreamedFile } from '../ports';
+import { MAX_FILE_BYTES, PRIVATE_KEY_MARK } from './objectRecords';
+import type { SearchOutcome } from './search';
+
+/** A zero byte within this many bytes marks a file as binary, as in git (xdiff-interface.c, buffer_is_binary). */
+const BINARY_PROBE_BYTES = 8000;
+/** More than the first or the last line of any private key. */
+const KEY_LINE_BYTES = 100;
+const KEY_BEGIN = /-----BEGIN [A-Z ]*$/;
+const KEY_END = /-----END [A-Z ]*$/;
+
+/** Searches one file while its bytes are streamed, in constant memory. */
+export class FileSearch {
+  private readonly overlap: number;
+  /** The end of the bytes so far, because a match can span two blocks. */
+  private tail: Buffer = Buffer.alloc(0);
+  private bytes = 0;
+  private skipped: 'binary' | 'large' | undefined;
+  private isFound = false;
+  private isInKey = false;
+  private hasKey = false;
+
+  /**
+   * @param needles the file matches if it contains one of them
+   * @param secrets also searches private keys
+   */
+  constructor(
+    { size = 0, sparse }: Pick<StreamedFile, 'size' | 'sparse'>,
+    private readonly needles: readonly Buffer[],
+    private readonly secrets: boolean,
+  ) {
+    this.overlap = Math.max(KEY_LINE_BYTES, ...needles.map(({ length }) => length));
+    if (size > MAX_FILE_BYTES) this.skipped = 'large';
+    else if (sparse === true) this.skipped = 'binary';
+  }
+
+  /** The rest of the file is not needed. */
+  get isDecided(): boolean {
+    return this.skipped !== undefined || (this.isFound && this.bytes >= BINARY_PROBE_BYTES);
+  }
+
+  get outcome(): SearchOutcome {
+    return this.skipped ?? (this.isFound ? 'match' : this.hasKey ? 'masked' : 'noMatch');
+  }
+
+  push(block: Buffer): void {
+    if (this.isDecided) return;
+    const probed = block.subarray(0, Math.max(0, BINARY_PROBE_BYTES - this.bytes));
+    this.bytes += block.length;
+    if (probed.includes(0)) this.skipped = 'binary';
+    else if (this.bytes > MAX_FILE_BYTES) this.skipped = 'large';
+    else this.search(Buffer.concat([this.tail, block]));
+  }
+
+  private search(window: Buffer): void {
+    let rest = window;
+    for (;;) {
+      const line = this.secrets ? undefined : findKeyLine(rest, this.isInKey ? KEY_END : KEY_BEGIN);
+      if (!this.isInKey) {
+        const shown = rest.subarray(0, line?.end);
+        this.isFound ||= this.needles.some((needle) => shown.includes(needle));
+      }
+      if (line === undefined) break;
+      // The first and the last line of a key are not masked.
+      rest = rest.subarray(this.isInKey ? line.start : line.end);
+      this.isInKey = !this.isInKey;
+      this.hasKey = true;
+    }
+    this.tail = rest.subarray(-this.overlap);
+  }
+}
+
+/** @param before matches the text before `PRIVATE_KEY_MARK` */
+function findKeyLine(bytes: Buffer, before: RegExp): { start: number; end: number } | undefined {
+  for (let at = -1; (at = bytes.indexOf(PRIVATE_KEY_MARK, at + 1)) >= 0;) {
+    const end = at + PRIVATE_KEY_MARK.length;
+    const from = Math.max(0, end - KEY_LINE_BYTES);
+    const found = before.exec(bytes.toString('latin1', from, at));
+    if (found !== null) return { start: from + found.index, end };
+  }
+  return undefined;
+}
+
+/** Searches all files of a backup while it is indexed. */
+export class StreamedFilesSearch implements FileListener {
+  /** Most files have no match, and are left out. */
+  private readonly outcomes = new Map<string, SearchOutcome>();
+  private current: { file: StreamedFile; search: FileSearch } | undefined;
+
+  constructor(
+    private readonly needles: readonly Buffer[],
+    private readonly secrets: boolean,
+  ) {}
+
+  begin(file: StreamedFile): void {
+    this.current = { file, search: new FileSearch(file, this.needles, this.secrets) };
+  }
+
+  data(bytes: Buffer): void {
+    this.current?.search.push(bytes);
+  }
+
+  end(): void {
+    if (this.current === undefined) return;
+    const { file, search } = this.current;
+    this.current = undefined;
+    const outcome = file.sameAs === undefined ? search.outcome : this.outcomeOf(file.sameAs);
+    // Of two files with the same path, the later one counts.
+    if (outcome === 'noMatch') this.outcomes.delete(file.path);
+    else this.outcomes.set(file.path, outcome);
+  }
+
+  outcomeOf(path: string): SearchOutcome {
+    return this.outcomes.get(path) ?? 'noMatch';
+  }
+}
