@@ -1,4 +1,5 @@
 import type { Operations } from '../app/operations';
+import type { Backup, HostedBackup } from '../core/model';
 import type { RunContext } from '../core/ports';
 import { untilCancelled } from '../core/util/untilCancelled';
 import { configurationFile, loadConfiguration } from './configuration';
@@ -15,6 +16,10 @@ export interface GlobalOptions {
   verbose?: boolean;
 }
 
+/** A backup in a vault, or on the platform of a cluster. */
+export type ChosenBackup =
+  { vault: string; backup: Backup } | { cluster: string; hosted: HostedBackup };
+
 /** Everything that one invocation of the command line works with. */
 export interface Cli {
   readonly terminal: Terminal;
@@ -25,6 +30,8 @@ export interface Cli {
   readonly interactive: boolean;
   /** The secrets that the user typed, by purpose, so that each is asked for only once. */
   readonly typedSecrets: Map<string, string>;
+  /** The backups that `--at` chose, by ID, so that a command finds exactly these. */
+  readonly chosenBackups: Map<string, ChosenBackup>;
   /** The exit code if nothing throws: `EXIT.done`, unless a command changes it. */
   readonly outcome: { exit: number };
   /** Returns the path of the configuration file, whether or not it exists. */
@@ -60,6 +67,7 @@ export function createCli(
     },
     interactive: terminal.isTerminal.stdin && terminal.isTerminal.stderr && !json,
     typedSecrets: new Map(),
+    chosenBackups: new Map(),
     outcome: { exit: EXIT.done },
     configurationFile: () => configurationFile(services, terminal, global.config),
     configuration: () =>

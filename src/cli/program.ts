@@ -33,6 +33,7 @@ import { sheetCommand } from './commands/restore/sheet';
 import { showCommand } from './commands/backup/show';
 import { verifyCommand } from './commands/backup/verify';
 import { withConfigWarnings } from './cli';
+import { addAtOptions, requiredArguments } from './options/atOption';
 
 export interface ProgramHooks {
   /** Creates the `Cli` for the actions, once the options are parsed. */
@@ -124,9 +125,13 @@ export function createProgram(hooks: ProgramHooks, argv: readonly string[] = [])
     async (...params) => {
       const command = params.at(-1) as Command;
       const cli = withConfigWarnings(hooks.cli(command.optsWithGlobals()));
-      await action(cli, command.processedArgs as string[], command.opts<object>() as never);
+      const args = requiredArguments.has(command)
+        ? await (await import('./lookup/backupsAtTimes')).argumentsAtTimes(cli, command)
+        : command.processedArgs;
+      await action(cli, args as string[], command.opts<object>() as never);
     };
   for (const add of commandsFor(argv)) add(program, withCli);
+  addAtOptions(program);
   for (const command of program.commands) {
     const lines = EXAMPLES[command.name()]?.map((line) => `  cluster-backup ${line}`);
     if (lines !== undefined) command.addHelpText('after', `\nExamples:\n${lines.join('\n')}`);
@@ -147,9 +152,13 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   show: ['show 7f3k2a'],
   inspect: ['inspect 7f3k2a', 'inspect backup.snap --json'],
   ls: ['ls 7f3k2a kv/config'],
-  cat: ['cat 7f3k2a kv/config/limits', 'cat 7f3k2a kv/config --all > config.txt'],
+  cat: [
+    'cat 7f3k2a kv/config/limits',
+    'cat prod kv/config/limits --at 2026-12-15T14:00',
+    'cat 7f3k2a kv/config --all > config.txt',
+  ],
   find: ['find 7f3k2a postgres://'],
-  diff: ['diff 7f3k2a', 'diff 7f3k2a 9k2m4c'],
+  diff: ['diff 7f3k2a', 'diff 7f3k2a 9k2m4c', 'diff prod --at 2026-12-14 --at 2026-12-15T14:00'],
   history: ['history prod kv/config/limits --patch'],
   verify: ['verify 7f3k2a'],
   restore: [

@@ -140,6 +140,9 @@ export async function findHostedInCluster(
   options: GroupOptions = {},
 ): Promise<FoundHosted> {
   const hostedCluster = await resolveHostedCluster(cli, name, options, capability);
+  const chosen = cli.chosenBackups.get(text);
+  if (chosen !== undefined && 'hosted' in chosen && chosen.cluster === name)
+    return { ...hostedCluster, hosted: chosen.hosted };
   const operations = await cli.operations();
   const listing = await operations.listHosted({ cluster: hostedCluster.cluster }, cli.context);
   return { ...hostedCluster, hosted: selectHostedBackup(listing, name, text, options) };
@@ -230,6 +233,9 @@ function platformTimeoutError({ name }: ClusterConfig) {
  * @throws `core.unknownBackup` if several match, or a platform could not be queried
  */
 export async function findHostedBackup(cli: Cli, text: string): Promise<FoundHosted | undefined> {
+  const chosen = cli.chosenBackups.get(text);
+  if (chosen !== undefined && 'hosted' in chosen)
+    return findHostedInCluster(cli, chosen.cluster, text);
   const lists = await listAllHostedBackups(cli);
   const found = lists.flatMap(({ config, system, cluster, backups = [], warnings = [] }) => {
     const capabilities = system.capabilities.hosted;

@@ -35,14 +35,16 @@ const MIN_PARTIAL_ID_LENGTH = 6;
 /**
  * Lists the backups of all configured vaults, newest first.
  *
+ * @param options.vault only the vault in this folder
  * @param options.adopt first imports files that were put into a vault by hand, and cleans up after crashes
  */
 export async function listBackups(
   cli: Cli,
-  options: { cluster?: string | undefined; adopt: boolean },
+  options: { cluster?: string | undefined; vault?: string; adopt: boolean },
 ): Promise<BackupList> {
   const result: BackupList = { found: [], failures: [], problems: [] };
   for (const configured of configuredVaults(await cli.configuration())) {
+    if (options.vault !== undefined && !samePath(configured.folder, options.vault)) continue;
     if (options.adopt) await cleanUpAndImport(cli, configured);
     let failure: unknown;
     try {
@@ -199,6 +201,8 @@ export async function tryFindBackup(
   text: string,
   options: { adopt: boolean },
 ): Promise<FoundBackup | undefined> {
+  const chosen = cli.chosenBackups.get(text);
+  if (chosen !== undefined) return 'backup' in chosen ? chosen : undefined;
   let unreadable: VaultProblem | undefined;
   for (const adopt of options.adopt ? [false, true] : [false]) {
     const { found, failures, problems } = await listBackups(cli, { adopt });

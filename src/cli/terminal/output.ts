@@ -25,6 +25,7 @@ export class Output {
   private readonly secrets = new Set<string>();
   private readonly progressBar: TerminalProgress | undefined;
   private readonly colour: boolean;
+  private members: object | undefined;
 
   constructor(
     private readonly terminal: Terminal,
@@ -79,7 +80,21 @@ export class Output {
 
   /** Prints a result as JSON. Does nothing without --json. */
   document(value: unknown): void {
-    if (this.options.json) this.write(this.terminal.stdout, `${this.maskedJson(value)}\n`);
+    if (!this.options.json) return;
+    const all = this.members === undefined ? value : Object.assign({}, value, this.members);
+    this.write(this.terminal.stdout, `${this.maskedJson(all)}\n`);
+  }
+
+  /** Adds members to the JSON document that the command prints later. */
+  addToDocument(members: object): void {
+    this.members = { ...this.members, ...members };
+  }
+
+  /** Prints to stderr what a result is based on, even with --quiet or --json. */
+  announce(message: string): void {
+    if (this.options.json)
+      this.writeJsonLine({ type: 'log', level: 'info', message: this.mask(message) });
+    else this.write(this.terminal.stderr, `${this.sanitize(message)}\n`);
   }
 
   private maskedJson(value: unknown): string {

@@ -68,6 +68,13 @@ export function fromWallTime(wall: number, name?: string): number {
   return after;
 }
 
+/** Returns how far a zone's clock is ahead of UTC at a time. */
+export function zoneOffset(time: number, name: string): number {
+  if (name === 'UTC') return 0;
+  const { offset, change } = dayOf(zoneOf(name), Math.floor(time / DAY));
+  return change === undefined || time < change.at ? offset : change.offset;
+}
+
 function zoneOf(name: string): Zone {
   const cached = zones.get(name);
   if (cached !== undefined) return cached;

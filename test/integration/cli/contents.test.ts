@@ -25,6 +25,7 @@ describe('Looking inside a backup from the command line', function () {
   let at: CliWorkspace;
   let id: string;
   let file: string;
+  let created: string;
 
   const put = async (key: string, value: string | Buffer) => {
     const Value = Buffer.from(value).toString('base64');
@@ -51,6 +52,7 @@ describe('Looking inside a backup from the command line', function () {
     const { backup } = outputSchemas.create.parse(await at.json(['create', 'prod']));
     id = backup.manifest.id;
     file = backup.path;
+    created = backup.manifest.created;
   });
   after(async () => {
     await consul.stop();
@@ -77,6 +79,16 @@ describe('Looking inside a backup from the command line', function () {
     const none = await at.run(['ls', id, 'kv/nope/']);
     assert.equal(none.code, 2);
     assert.match(none.err, /\[contents\.notThere\]/);
+  });
+
+  it('uses the backup of a time instead of an ID', async () => {
+    const { out, err } = await at.run(['cat', 'kv/app/limits', '--at', created]);
+    assert.equal(out, '{"burst":50}');
+    assert.match(err, new RegExp(`^Using backup ${id} of "prod" from `));
+    const { same, usedBackups } = z
+      .object({ same: z.boolean(), usedBackups: z.array(z.object({ id: z.string() })) })
+      .parse(await at.json(['diff', 'prod', '--at', created, '--at', created]));
+    assert.deepEqual([same, usedBackups], [true, [{ id }, { id }]]);
   });
 
   it('prints a value byte for byte, and a token without its secret', async () => {

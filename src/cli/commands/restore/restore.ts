@@ -133,6 +133,8 @@ export function restoreCommand(program: Command, withCli: WithCli): void {
 
 /** @throws `cli.usage` unless the source is a backup of a configured cluster */
 async function ownClusterName(cli: Cli, text: string): Promise<string> {
+  const chosen = cli.chosenBackups.get(text);
+  if (chosen !== undefined && 'hosted' in chosen) return chosen.cluster;
   const source = await resolveSource(cli, text);
   const cluster = source.backup && (await findClusterOfSource(cli, source));
   if (cluster !== undefined) return cluster.name;

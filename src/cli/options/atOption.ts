@@ -1,0 +1,49 @@
+import { Option } from 'commander';
+import type { Command } from 'commander';
+
+/** The names of the arguments that take a backup. They come before a command's other arguments. */
+const BACKUP_ARGUMENTS = ['backup', 'source', 'before', 'after', 'from', 'to'];
+
+/** The option with which a command works on many backups instead of one. */
+const MANY_BACKUPS: Readonly<Record<string, string>> = { verify: 'due', find: 'all' };
+
+/** The commands that were called with `--at`, and the names of the arguments that they require. */
+export const requiredArguments = new WeakMap<Command, string[]>();
+
+/** Whether a command belongs to `hosted`, where a cluster is followed by the ID of a backup. */
+export function isHostedCommand(command: Command): boolean {
+  return command.parent?.name() === 'hosted';
+}
+
+/** Returns how many backups a command takes. */
+export function backupArgumentCount(command: Command): number {
+  const names = isHostedCommand(command) ? ['id'] : BACKUP_ARGUMENTS;
+  const found = command.registeredArguments.filter((one) => names.includes(one.name()));
+  return found.some(({ variadic }) => variadic) ? Infinity : found.length;
+}
+
+/** Adds `--at` to every command below this one that takes a backup. */
+export function addAtOptions(parent: Command): void {
+  for (const command of parent.commands) {
+    addAtOptions(command);
+    const count = backupArgumentCount(command);
+    if (count === 0) continue;
+    const instead = isHostedCommand(command)
+      ? 'leave out the ID'
+      : 'name the cluster instead of the backup';
+    const help = `use the newest backup at or before this time, e.g. 2026-12-15T14:00; ${instead}`;
+    command.addOption(
+      new Option('--at <time>', count === 1 ? help : `${help}; once for each backup`)
+        .argParser((time, earlier: string[] | undefined) => [...(earlier ?? []), time])
+        .conflicts(MANY_BACKUPS[command.name()] ?? []),
+    );
+    // The cluster may be left out, so the arguments are counted after the backups are chosen.
+    const required = command.registeredArguments.filter((one) => one.required);
+    command.on('option:at', () => {
+      requiredArguments.set(
+        command,
+        required.map((one) => one.argOptional().name()),
+      );
+    });
+  }
+}

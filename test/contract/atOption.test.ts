@@ -1,0 +1,39 @@
+import assert from 'node:assert/strict';
+import type { Command } from 'commander';
+import { backupArgumentCount, isHostedCommand } from '../../src/cli/options/atOption';
+import { createProgram } from '../../src/cli/program';
+
+/** The arguments that are not backups. A new name has to be added here or to `BACKUP_ARGUMENTS`. */
+const OTHER_ARGUMENTS = /^(cluster|name|paths?|text|label|target|shell|words)$/;
+
+const allBelow = (parent: Command): Command[] =>
+  parent.commands.flatMap((command) => [command, ...allBelow(command)]);
+
+describe('--at and the commands', () => {
+  const commands = allBelow(
+    createProgram({ cli: () => assert.fail(), writeOut: () => 0, writeErr: () => 0 }),
+  );
+
+  it('is an option of every command that takes a backup', () => {
+    for (const command of commands) {
+      const names = command.registeredArguments.map((one) => one.name());
+      const isBackup = (name: string) =>
+        name === 'id' ? isHostedCommand(command) : !OTHER_ARGUMENTS.test(name);
+      const count = names.filter(isBackup).length;
+      const hasOption = command.options.some(({ flags }) => flags === '--at <time>');
+      assert.equal(hasOption, count > 0, command.name());
+      assert.equal(Math.min(backupArgumentCount(command), names.length), count, command.name());
+      const leading = names.slice(isHostedCommand(command) ? 1 : 0).slice(0, count);
+      assert.ok(leading.every(isBackup), `The backups of ${command.name()} come first.`);
+    }
+  });
+
+  it('keeps its other meanings', () => {
+    const others = commands.flatMap((command) =>
+      command.options
+        .filter(({ long, flags }) => long === '--at' && flags !== '--at <time>')
+        .map(({ flags }) => `${command.name()} ${flags}`),
+    );
+    assert.deepEqual(others, ['preview --at <date>', 'list --at <address>']);
+  });
+});

@@ -1,0 +1,141 @@
+import assert from 'node:assert/strict';
+import type { HostedBackup } from '../../../../src/core/model';
+import { ID, OTHER_ID, backup, cluster, paramsOfCall, run } from '../mocks';
+import type { CliScenario } from '../mocks';
+
+const DAMAGED = '01M7ZEBKDDDDDDDDDDDDDDDDDD';
+const STAGING = '01M7ZEBKSSSSSSSSSSSSSSSSSS';
+const backups = [
+  backup({ id: OTHER_ID, file: 'old.snap', created: '2026-11-18T12:00:00.000Z' }),
+  backup({
+    id: DAMAGED,
+    created: '2026-11-19T12:00:00.000Z',
+    verification: { at: '2026-11-20T12:00:00.000Z', by: '1', result: 'damaged' },
+  }),
+  backup(),
+  backup({ id: STAGING, cluster: 'staging', created: '2026-11-17T12:00:00.000Z' }),
+];
+const two = { config: { clusters: [cluster(), cluster({ name: 'staging' })] } };
+const call = (line: string, world: CliScenario = {}) => run(line.split(' '), { backups, ...world });
+
+/** Returns the IDs of the backups that a command pins or changes. */
+async function pinned(line: string, world?: CliScenario): Promise<string[]> {
+  const operations = { pin: () => Promise.resolve(backup()) };
+  const { calls, code, err } = await call(`pin ${line}`, { ...world, operations });
+  assert.equal(code, 0, err);
+  return calls.flatMap(({ name, p }) => (name === 'pin' ? (p as { id: string }).id : []));
+}
+
+describe('--at', () => {
+  it('says which backup is used and which was skipped, even with --quiet', async () => {
+    const { code, err } = await call('show prod --at 2026-11-19T14:00 --quiet');
+    assert.equal(code, 0);
+    assert.equal(
+      err,
+      `Warning: Skipped 1 backup: ${DAMAGED} (damaged).\n` +
+        `Using backup ${OTHER_ID} of "prod" from 2026-11-18 12:00:00, 1 day before 2026-11-19 14:00:00 (UTC). The next backup is from 2026-11-20 12:00:00.\n`,
+    );
+  });
+
+  it('uses the time zone of the policy, and adds the choice to the JSON', async () => {
+    const policy = { schedules: [], timeZone: 'Europe/Berlin' };
+    const config = { clusters: [cluster({ policy })] };
+    const { out, err } = await call('label prod good --at 2026-11-20T12:30 --json', { config });
+    for (const line of err.trim().split('\n')) JSON.parse(line);
+    const document = JSON.parse(out) as { backup: object; usedBackups: unknown };
+    assert.match(JSON.stringify(document.backup), new RegExp(`${OTHER_ID}.*"label":"good"`));
+    assert.deepEqual(document.usedBackups, [
+      {
+        cluster: 'prod',
+        at: '2026-11-20T11:30:00.000Z',
+        timeZone: 'Europe/Berlin',
+        id: OTHER_ID,
+        created: '2026-11-18T12:00:00.000Z',
+        olderBySeconds: 171_000,
+        skipped: [{ id: DAMAGED, created: '2026-11-19T12:00:00.000Z', reason: 'damaged' }],
+      },
+    ]);
+  });
+
+  it('pairs clusters and times in order', async () => {
+    const [early, late] = ['--at 2026-11-18', '--at 2026-11-20'];
+    assert.deepEqual(await pinned(`${late} ${early}`), [ID, OTHER_ID]);
+    assert.deepEqual(await pinned(`prod ${early} ${late}`, two), [OTHER_ID, ID]);
+    assert.deepEqual(await pinned(`staging prod ${late} ${early}`, two), [STAGING, OTHER_ID]);
+    assert.deepEqual(await pinned(`prod staging ${late}`, two), [ID, STAGING]);
+    assert.deepEqual(await pinned(`${STAGING} prod ${early}`, two), [STAGING, OTHER_ID]);
+  });
+
+  it('takes the cluster from --to, unless another one is named', async () => {
+    for (const [named, id] of [
+      ['', STAGING],
+      [' prod', ID],
+    ]) {
+      const outcome = await call(`restore${named} --to staging --at 2026-11-20 --dry-run`, two);
+      const { source } = paramsOfCall(outcome, 'planRestore') as { source: unknown };
+      assert.deepEqual(source, { kind: 'backup', vault: '/vault', id });
+    }
+  });
+
+  it('still shows what it deletes, and asks', async () => {
+    const { code, err, calls } = await call('delete prod --at 2026-11-18', { typed: 'no' });
+    assert.equal(code, 130);
+    assert.match(err, new RegExp(`Using backup ${OTHER_ID}[^]*Type YYYYYY to confirm`));
+    assert.ok(!calls.some(({ name }) => name === 'remove'));
+  });
+
+  it('refuses what is unclear, and says what to do', async () => {
+    const problems = [{ cluster: 'broken', offset: 0, line: 1, message: 'No address.' }];
+    const broken = { config: { problems } };
+    for (const [line, message, world] of [
+      ['show --at 2026-11-20', /needs a cluster.*\n.*has prod and staging/, two],
+      ['show --at 2026-11-20', /needs a cluster/, broken],
+      ['ls broken --at 2026-11-20', /No address/, broken],
+      ['delete prdo --yes --at 2026-11-20', /no cluster "prdo"/],
+      ['diff eaya38 --at 2026-11-20', /no cluster "eaya38"/],
+      ['show prod eaya38 --at 2026-11-20', /Too many arguments/],
+      ['show prod --at 2026-11-19 --at 2026-11-20', /more --at options than backups/],
+      ['label prod --at 2026-11-20', /Missing required argument 'label'/],
+      ['label', /Missing required argument 'backup'/],
+      ['verify prod --due --at 2026-11-20', /cannot be used with/],
+      ['show prod --at Tuesday', /not a valid time.*\nNext: Write it like/],
+      ['show prod --at 2062-11-20', /in the future.*\nNext: Use an earlier time/],
+      ['show prod --at 2026-11-01', /no backup of "prod".*\nNext: Use 2026-11-18 12:00:00 or/],
+    ] as const) {
+      const { code, err } = await call(line, world);
+      assert.equal(code, 2, line);
+      assert.match(err, message, line);
+    }
+  });
+
+  describe('on a platform', () => {
+    const hosted = (id: string, group: string, day: number): HostedBackup => ({
+      ...{ id, name: id, group, state: 'ready', stateText: 'CREATED', facts: [] },
+      created: `2026-11-${day}T12:00:00.000Z`,
+    });
+    const main = [hosted('new', 'main', 20), hosted('old', 'main', 18)];
+    const world = (list: HostedBackup[]): CliScenario => ({
+      config: { clusters: [cluster({ system: 'platform' })] },
+      operations: { listHosted: () => Promise.resolve({ backups: list, warnings: [] }) },
+    });
+
+    it('chooses among the backups there', async () => {
+      for (const line of ['show prod', 'hosted show prod', 'hosted show']) {
+        const { out, err } = await call(`${line} --at 2026-11-19 --json`, world(main));
+        assert.deepEqual((JSON.parse(out) as { hosted: unknown }).hosted, main[1], err);
+      }
+      const outcome = await call('restore prod --at 2026-11-19 --dry-run', world(main));
+      const { source } = paramsOfCall(outcome, 'planRestore') as { source: unknown };
+      assert.deepEqual(source, { kind: 'hosted', id: 'old', group: 'main' });
+    });
+
+    it('never chooses the environment', async () => {
+      const both = world([hosted('other', 'test', 19), ...main]);
+      const refused = await call('delete prod --at 2026-11-19 --yes', both);
+      assert.equal(refused.code, 2);
+      assert.match(refused.err, /several groups: test and main.*\n.*--group NAME/);
+      const { err } = await call('hosted show prod --group main --at 2026-11-19', both);
+      assert.match(err, /^Using backup old /);
+    });
+  });
+});

@@ -1,0 +1,102 @@
+import assert from 'node:assert/strict';
+import {
+  chooseBackupAtTime,
+  hostedCandidate,
+  vaultCandidate,
+} from '../../../../src/core/history/backupAtTime';
+import type { Candidate } from '../../../../src/core/history/backupAtTime';
+import type { HostedState, Manifest } from '../../../../src/core/model';
+import { backup } from '../../cli/mocks';
+
+const iso = (time: string) => `2026-12-15T${time}Z`;
+const made = (id: string, time: string, changes: Partial<Manifest> = {}) =>
+  backup({ id, created: iso(time), ...changes });
+const choose = (candidates: Candidate<unknown>[], time: string) =>
+  chooseBackupAtTime(candidates, {
+    cluster: 'prod',
+    time: Date.parse(iso(time)),
+    zone: 'Europe/Berlin',
+  });
+const damaged = { verification: { at: iso('20:00:00'), by: '1', result: 'damaged' } } as const;
+
+describe('The backup for a time', () => {
+  const good = [made('B', '12:00:05.400'), made('C', '14:00:00'), made('A', '10:00:00')].map(
+    vaultCandidate,
+  );
+
+  it('is the newest at or before that second, in any order of the list', () => {
+    for (const [time, id, seconds] of [
+      ['10:00:00', 'A', 0],
+      ['12:00:04', 'A', 7204],
+      ['12:00:05', 'B', 0],
+      ['23:00:00', 'C', 32_400],
+    ] as const) {
+      const choice = choose(good, time);
+      assert.ok('used' in choice);
+      assert.deepEqual([choice.used.id, choice.olderBySeconds], [id, seconds]);
+    }
+  });
+
+  it('is described with its age, and with the next backup if that is closer', () => {
+    const messages = ['10:30:00', '12:00:00'].map((time) => {
+      const choice = choose(good, time);
+      return 'used' in choice && choice.message;
+    });
+    assert.deepEqual(messages, [
+      'Using backup A of "prod" from 2026-12-15 11:00:00, 30 minutes before 2026-12-15 11:30:00 (Europe/Berlin).',
+      'Using backup A of "prod" from 2026-12-15 11:00:00, 2 hours before 2026-12-15 13:00:00 (Europe/Berlin). The next backup is from 2026-12-15 13:00:05.',
+    ]);
+  });
+
+  it('is never damaged, missing, partial or incomplete', () => {
+    const backups = [
+      made('older', '09:00:00', damaged),
+      made('A', '10:00:00', { scope: { parts: ['raft'], whole: true } }),
+      made('D', '10:01:00', damaged),
+      { ...made('M', '10:02:00'), state: 'missing' as const },
+      made('P', '10:03:00', { scope: { only: [{ kind: 'stack', name: 'web' }] } }),
+      made('I', '10:04:00', { incomplete: ['volume/node1/data'] }),
+    ];
+    const choice = choose(backups.map(vaultCandidate), '11:00:00');
+    assert.ok('used' in choice);
+    assert.equal(choice.used.id, 'A');
+    assert.equal(
+      choice.warning,
+      'Skipped 4 backups: I (incomplete), P (partial), M (missing), D (damaged).',
+    );
+  });
+
+  it('on a platform is finished and has a time', () => {
+    const hosted = (id: string, state: HostedState, time?: string) =>
+      hostedCandidate({
+        ...{ id, name: id, state, stateText: state, facts: [] },
+        ...(time !== undefined && { created: iso(time) }),
+      });
+    const choice = choose(
+      [
+        hosted('undated', 'ready'),
+        hosted('running', 'inProgress', '10:02:00'),
+        hosted('broken', 'failed', '10:01:00'),
+        hosted('A', 'ready', '10:00:00'),
+      ],
+      '11:00:00',
+    );
+    assert.ok('used' in choice);
+    assert.equal(choice.used.id, 'A');
+    assert.equal(choice.warning, 'Skipped 2 backups: running (unavailable), broken (failed).');
+  });
+
+  it('does not exist before the oldest usable backup', () => {
+    assert.deepEqual(
+      choose([...good, vaultCandidate(made('D', '08:00:00', damaged))], '09:00:00'),
+      {
+        problem: {
+          message:
+            'There is no usable backup of "prod" at or before 2026-12-15 10:00:00 (Europe/Berlin). Skipped 1 backup: D (damaged).',
+          next: 'Use 2026-12-15 11:00:00 or later: that is the time of the oldest usable backup.',
+        },
+      },
+    );
+    assert.match(JSON.stringify(choose([], '09:00:00')), /no backup of .*Make a backup/);
+  });
+});
