@@ -26,6 +26,7 @@ export const commands = {
   restoreBackup: 'clusterBackup.backup.restore',
   planRestore: 'clusterBackup.backup.planRestore',
   restoreThis: 'clusterBackup.object.restore',
+  undoChanges: 'clusterBackup.changes.undo',
   restoreFile: 'clusterBackup.file.restore',
   importFile: 'clusterBackup.file.take',
   rehearseRestore: 'clusterBackup.backup.rehearse',
@@ -74,6 +75,8 @@ export const contextKeys = {
   can: 'clusterBackup:can',
   /** The active tab shows an object of a backup that can be restored. */
   canRestoreThis: 'clusterBackup:canRestoreThis',
+  /** The active tab compares two backups, and their differences can be undone. */
+  canUndo: 'clusterBackup:canUndo',
   /** The step of the walkthrough that was just finished. */
   done: 'clusterBackup:done',
 } as const;

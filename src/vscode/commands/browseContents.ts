@@ -19,7 +19,7 @@ import {
   openReadOnlyText,
   withReadProgress,
 } from '../editors/definitionContent';
-import { registerDifferenceList } from '../editors/comparisonTabs';
+import { registerComparison } from '../editors/comparisonTabs';
 import type { ComparedDocument } from '../editors/comparisonTabs';
 import { definitionUri } from '../editors/definitionUris';
 import type { DefinitionQuery } from '../editors/definitionUris';
@@ -211,7 +211,7 @@ async function showDifferences(services: Services, [before, after]: [OpenContent
   const title = `${before.name} ↔ ${after.name}: ${changesText(totalDifferences(countByKind(differences)))}`;
   await vscode.commands.executeCommand(
     'vscode.changes',
-    registerDifferenceList(title, documents),
+    registerComparison(title, { files: [before.file, after.file], documents }),
     changes,
   );
   if (next !== undefined) {
@@ -245,6 +245,23 @@ export async function openObject(
     );
 }
 
+/** Compares an object in a backup with the object in the cluster. Either may be missing. */
+export async function compareBackupObjectWithLive(
+  services: Services,
+  { entry, backup }: { entry: ClusterEntry; backup: Backup },
+  decryption: DecryptionSecrets,
+  path: string,
+): Promise<void> {
+  const source = backupSourceOf(entry, backup.manifest.id);
+  const details = { file: backup.path, name: backupName(backup), decryption };
+  const contents = await openSource(services, source, details);
+  try {
+    await compareObjectWithLive(services, entry, contents, path);
+  } finally {
+    contents.close();
+  }
+}
+
 async function compareObjectWithLive(
   services: Services,
   entry: ClusterEntry,
@@ -257,17 +274,16 @@ async function compareObjectWithLive(
       await readObject(services, contents, path),
       await readObject(services, now, path),
     ];
-    if (before === undefined) return;
-    if (after?.isMasked && after.text === before.text) {
+    if (after?.isMasked && after.text === before?.text) {
       const plain = async (of: BrowsableContents) =>
         (await readObject(services, of, path, true))?.text;
       if ((await plain(contents)) !== (await plain(now))) after.text += MASKED_CHANGE;
     }
-    const left = await openReadOnlyText(before.title, before.query, before.text);
-    const right =
-      after === undefined
-        ? await openReadOnlyText(`${path} (not in ${now.name})`, { of: 'nothing' }, '')
-        : await openReadOnlyText(after.title, after.query, after.text);
+    const open = (object: typeof before, { name }: BrowsableContents) =>
+      object === undefined
+        ? openReadOnlyText(`${path} (not in ${name})`, { of: 'nothing' }, '')
+        : openReadOnlyText(object.title, object.query, object.text);
+    const [left, right] = [await open(before, contents), await open(after, now)];
     const title = `${path}: ${contents.name} ↔ ${now.name}`;
     await vscode.commands.executeCommand('vscode.diff', left, right, title);
   } finally {
@@ -326,12 +342,12 @@ async function showHistory(
     version.content?.masked === true &&
     before?.content !== undefined &&
     Buffer.compare(version.content.bytes, before.content.bytes) === 0;
+  const fileOf = (id?: string) => backups.find(({ manifest }) => manifest.id === id)?.path;
   const loadSide = async (one: ObjectVersion | undefined, note = '') => {
     if (one?.content === undefined)
       return openReadOnlyText(`${path} (does not exist)`, { of: 'nothing' }, '');
     const { text, form } = formatValue(Buffer.from(one.content.bytes));
-    const file = backups.find(({ manifest }) => manifest.id === one.id)?.path;
-    const query = { of: 'thing', path, form, ...defined({ file }) } as const;
+    const query = { of: 'thing', path, form, ...defined({ file: fileOf(one.id) }) } as const;
     return openReadOnlyText(
       `${path} (${shortTimeText(one.created, new Date())})`,
       query,
@@ -342,7 +358,10 @@ async function showHistory(
     'vscode.diff',
     await loadSide(before),
     await loadSide(version, isChangeMasked ? MASKED_CHANGE : ''),
-    `${path}: ${versionText(version)}, ${shortTimeText(version.created, new Date())}`,
+    registerComparison(
+      `${path}: ${versionText(version)}, ${shortTimeText(version.created, new Date())}`,
+      { files: [fileOf(version.after?.id), fileOf(version.id)], path },
+    ),
   );
 }
 

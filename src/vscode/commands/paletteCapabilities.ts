@@ -25,6 +25,7 @@ export const PALETTE_CAPABILITIES = {
   copies: (entry) => copyTargets(entry).length > 0,
   inside: ({ definition, backups }) =>
     definition.capabilities.inside !== undefined && backups.length > 0,
+  undo: ({ definition }) => definition.capabilities.undo !== undefined,
   vault: ({ backups }) => backups.length > 0,
 } satisfies Record<string, (entry: ClusterInfo) => boolean>;
 

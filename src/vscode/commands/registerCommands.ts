@@ -125,6 +125,9 @@ const HANDLERS: Record<CommandId, Handler> = {
     (await loadRestore()).restoreBackup(s, a, { dryRun: true }),
   ),
   [commands.restoreThis]: async (s) => (await import('../editors/restoreThis')).restoreThis(s),
+  [commands.undoChanges]: clusterCommand(async (s, a) =>
+    (await import('./history/undoChanges')).undoChanges(s, a),
+  ),
   [commands.restoreFile]: fileCommand(async (s, path) =>
     (await loadRestore()).restoreFile(s, path),
   ),

@@ -8,6 +8,7 @@ type RecordedMethod =
   | 'backup'
   | 'verify'
   | 'restore'
+  | 'undo'
   | 'exportBackup'
   | 'importFile'
   | 'recover'
@@ -23,6 +24,7 @@ type LongMethod =
   | 'encryptAgain'
   | 'encryptExisting'
   | 'planRestore'
+  | 'planUndo'
   | 'planHostedRehearsal'
   | 'planHostedRemove'
   | 'planPrune';

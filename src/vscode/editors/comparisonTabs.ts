@@ -1,6 +1,7 @@
 import * as vscode from 'vscode';
 import { parseSelector } from '../../core/model';
 import type { Backup, ItemSelector } from '../../core/model';
+import type { UndoChoices } from '../../core/operations/undo/undoPlan';
 import { contextKeys } from '../../ids';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
@@ -23,25 +24,56 @@ export interface RestorableObject extends ComparedDocument {
   selector: ItemSelector;
 }
 
-/** The documents of each list of differences, by its title. VS Code does not report what such a tab contains. */
-const lists = new Map<string, readonly ComparedDocument[]>();
+/** What a tab compares. VS Code does not report the documents of a list, and an empty side has no backup. */
+interface Comparison {
+  /** The files of the earlier and the later backup. A live cluster has none. */
+  files: readonly [string | undefined, string | undefined];
+  /** Set for a list of differences. */
+  documents?: readonly ComparedDocument[];
+  /** Set for the change of one object. */
+  path?: string;
+}
+
+/** The changes between two backups of one cluster. */
+export interface BackupChanges {
+  entry: ClusterEntry;
+  /** The IDs of the backups. */
+  from: string;
+  to: string;
+  choices: UndoChoices;
+}
+
+/** By the title of the tab. */
+const comparisons = new Map<string, Comparison>();
 
 /** VS Code appends the number of files to the title. */
 const hasTitle = ({ label }: vscode.Tab, title: string) =>
   label === title || label.startsWith(`${title} (`);
 
-/** Remembers the documents of a list of differences, and returns a title that no open list has. */
-export function registerDifferenceList(
-  title: string,
-  documents: readonly ComparedDocument[],
-): string {
+/** Remembers what a tab will compare, and returns a title that no open tab has. */
+export function registerComparison(title: string, comparison: Comparison): string {
   const tabs = vscode.window.tabGroups.all.flatMap((group) => group.tabs);
   const isOpen = (name: string) => tabs.some((tab) => hasTitle(tab, name));
-  for (const name of lists.keys()) if (!isOpen(name)) lists.delete(name);
+  for (const name of comparisons.keys()) if (!isOpen(name)) comparisons.delete(name);
   let unique = title;
   for (let number = 2; isOpen(unique); number++) unique = `${title} #${number}`;
-  lists.set(unique, documents);
+  comparisons.set(unique, comparison);
   return unique;
+}
+
+function comparisonOf(tab: vscode.Tab): Comparison | undefined {
+  return [...comparisons].find(([title]) => hasTitle(tab, title))?.[1];
+}
+
+/** Returns the changes that the active tab shows, if they can be undone. */
+export function undoableChanges({ store }: Services): BackupChanges | undefined {
+  const tab = vscode.window.tabGroups.activeTabGroup.activeTab;
+  const { files = [], path } = (tab && comparisonOf(tab)) ?? {};
+  const [from, to] = files.map((file) => (file ? findBackupByPath(store, file) : undefined));
+  if (from?.entry.definition.capabilities.undo === undefined || from.entry !== to?.entry)
+    return undefined;
+  const choices = path === undefined ? {} : { only: [path] };
+  return { entry: from.entry, from: from.backup.manifest.id, to: to.backup.manifest.id, choices };
 }
 
 /** Returns the objects that can be restored from the active tab: a document, a diff, or a list of differences. */
@@ -64,7 +96,7 @@ function documentsOf(tab: vscode.Tab): readonly ComparedDocument[] {
   if (input instanceof vscode.TabInputText) return [{ uri: input.uri }];
   if (input instanceof vscode.TabInputTextDiff)
     return [{ uri: input.original }, { uri: input.modified }];
-  return [...lists].find(([title]) => hasTitle(tab, title))?.[1] ?? [];
+  return comparisonOf(tab)?.documents ?? [];
 }
 
 /** Returns the object that a document shows, and the file of its backup unless it comes from a live cluster. */
@@ -76,19 +108,22 @@ export function locationOf(uri: vscode.Uri): { file?: string | undefined; path?:
 
 let isWatching = false;
 
-/** From now on, shows *Restore This…* in the title bar of tabs with an object that can be restored. */
+/** From now on, shows *Restore This…* and *Undo Changes…* in the title bar of the tabs that they apply to. */
 export function watchTabs(services: Services): void {
   if (isWatching) return;
   isWatching = true;
-  let wasOffered = false;
+  const offered = new Map<string, boolean>();
+  const offer = (key: string, isOffered: boolean) => {
+    if (offered.get(key) === isOffered) return;
+    offered.set(key, isOffered);
+    void vscode.commands.executeCommand('setContext', key, isOffered);
+  };
   const update = () => {
     // A page hides the button by its URI scheme. Keeping the value avoids a gap when the user returns to a comparison.
     const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
     if (input instanceof vscode.TabInputWebview || input instanceof vscode.TabInputCustom) return;
-    const isOffered = restorableObjects(services).length > 0;
-    if (isOffered === wasOffered) return;
-    wasOffered = isOffered;
-    void vscode.commands.executeCommand('setContext', contextKeys.canRestoreThis, isOffered);
+    offer(contextKeys.canRestoreThis, restorableObjects(services).length > 0);
+    offer(contextKeys.canUndo, undoableChanges(services) !== undefined);
   };
   const { tabGroups } = vscode.window;
   services.context.subscriptions.push(

@@ -1,0 +1,198 @@
+import type { ShownProblem } from '../../app/messages/shownProblem';
+import type { ErrorInfo } from '../../core/errors';
+import type {
+  UndoChange,
+  UndoChoices,
+  UndoPlan,
+  UndoResult,
+  UndoVersion,
+} from '../../core/operations/undo/undoPlan';
+import { applicableEntries, errorNotice } from '../../core/sheet';
+import type { Action, Fact, Notice, Row, Section, Sheet, Table } from '../../core/sheet';
+import {
+  UNDO_STATUSES,
+  UNDO_VERSIONS,
+  undoNotices,
+  undoResultSheet,
+  undoVerdict,
+  undoVersionLines,
+} from '../../sheets/undo';
+import { pageText } from '../../text/escape';
+import { counted, countText } from '../../text/figures';
+
+export interface UndoPageState {
+  plan: UndoPlan;
+  /** The earlier backup first. */
+  backupNames: readonly [string, string];
+  /** The latest choices. The plan has older ones while it is being updated. */
+  choices: UndoChoices;
+  busy?: 'planning' | 'asked' | 'running';
+  /** Why the plan could not be updated. */
+  problem?: ShownProblem;
+  /** Why the undo ended without a result. */
+  stopped?: ErrorInfo;
+  result?: UndoResult;
+}
+
+const MAX_CONFLICTS = 200;
+const MAX_PREVIEW_LINES = 6;
+const MAX_PREVIEW_LENGTH = 300;
+
+/** What needs attention comes first. */
+const STATUS_ORDER = ['failed', 'notReached', 'conflict', 'delete', 'update', 'create', 'done'];
+
+/** Whether the plan on the page is up to date, and has something to write. */
+export function canStartUndo({ plan, busy, problem, stopped, result }: UndoPageState): boolean {
+  return plan.possible && (busy ?? problem ?? stopped ?? result) === undefined;
+}
+
+/** Builds the page of an undo. Unlike a terminal, it has a table that can be filtered, and checkboxes. */
+export function undoPageSheet(state: UndoPageState): Sheet {
+  const { plan, backupNames, busy, stopped, result } = state;
+  const isOver = (stopped ?? result) !== undefined;
+  const status =
+    busy === 'planning'
+      ? 'Updating the plan…'
+      : !isOver && busy !== 'running' && 'Nothing has been changed yet.';
+  return {
+    title: `${result ? 'Undo result' : 'Undo plan'}: ${plan.cluster}`,
+    subtitle: applicableEntries([`Changes from ${backupNames.join(' to ')}.`, status]).join(' '),
+    verdict: verdictOf(state),
+    actions: actionsOf(state, isOver),
+    notices: isOver ? [result?.error && errorNotice(result.error)] : undoNotices(plan),
+    sections: [!isOver && conflictsSection(state)],
+    tables: [!stopped && changesTable(state)],
+  };
+}
+
+function verdictOf({ plan, busy, problem, stopped, result }: UndoPageState): Notice {
+  if (result) return undoResultSheet(plan, result).verdict;
+  if (stopped?.category === 'cancelled') {
+    const text = 'Some changes may already be undone. Plan again to see what is left.';
+    return { tone: 'warning', icon: 'circle-slash', title: 'Cancelled', text };
+  }
+  if (stopped) return { ...errorNotice(stopped), title: 'The undo failed', text: stopped.message };
+  if (problem)
+    return {
+      ...errorNotice(problem),
+      title: 'The plan could not be updated',
+      text: problem.message,
+    };
+  if (busy !== 'running') return undoVerdict(plan);
+  const text = 'You can follow the progress in the notification.';
+  return { tone: 'info', title: 'Undoing the changes', text };
+}
+
+function actionsOf(state: UndoPageState, isOver: boolean): Sheet['actions'] {
+  const { plan, busy, problem } = state;
+  if (busy === 'running') return [{ id: 'cancel', title: 'Cancel' }];
+  const isBusy = busy !== undefined;
+  return [
+    !isOver && {
+      id: 'undo',
+      title: 'Undo…',
+      icon: 'discard',
+      primary: plan.possible,
+      disabled: !plan.possible || problem !== undefined,
+      busy: isBusy,
+      hint: 'Asks you to confirm before anything is changed',
+    },
+    !isOver && plan.changes.length > 1 && { id: 'choose', title: 'Choose Changes…' },
+    {
+      id: 'replan',
+      title: 'Plan Again',
+      icon: 'refresh',
+      busy: isBusy,
+      hint: 'Reads the cluster again, and shows what is left to undo',
+    },
+  ];
+}
+
+function conflictsSection({ plan, choices, busy }: UndoPageState): Section | undefined {
+  const conflicts = plan.changes.filter(({ chosen, conflict }) => chosen && conflict);
+  if (conflicts.length === 0) return undefined;
+  const notice = ({ path, reason, conflict }: UndoChange): Notice => ({
+    ...UNDO_STATUSES.conflict,
+    title: pageText(path),
+    text: reason,
+    facts: UNDO_VERSIONS.map(([side, title]) => versionFact(title, conflict?.[side])),
+    questions: [
+      {
+        key: path,
+        title: conflict?.from
+          ? 'Overwrite with the version from before the change'
+          : 'Delete it anyway',
+        value: choices.overwrite?.includes(path) === true,
+        disabled: busy === 'running',
+      },
+    ],
+    actions: [compareAction('from', path), compareAction('to', path)],
+  });
+  const more =
+    conflicts.length > MAX_CONFLICTS
+      ? ` The first ${MAX_CONFLICTS} are shown here. To see others, choose fewer changes.`
+      : '';
+  return {
+    id: 'conflicts',
+    title: `Conflicts (${countText(conflicts.length)})`,
+    text: `These objects were changed again. Each is kept, unless you choose to overwrite it.${more}`,
+    notices: conflicts.slice(0, MAX_CONFLICTS).map(notice),
+  };
+}
+
+function compareAction(side: 'from' | 'to', on: string): Action {
+  const title = `Compare ${side === 'from' ? 'Before' : 'After'} with Now`;
+  return { id: side, on, title, icon: 'diff' };
+}
+
+function versionFact(title: string, version: UndoVersion | undefined): Fact {
+  const lines = undoVersionLines(version).map(pageText);
+  if (version?.text === undefined) return [title, lines.join(' ')];
+  const preview = lines.slice(0, MAX_PREVIEW_LINES).join('\n').slice(0, MAX_PREVIEW_LENGTH);
+  const isCut = preview !== lines.join('\n');
+  const remarks = applicableEntries([
+    isCut && 'Shortened. A comparison shows the whole value.',
+    version.masked && 'Secrets are masked.',
+  ]);
+  const detail = remarks.join(' ') || undefined;
+  return [title, isCut ? `${preview}…` : preview, { as: 'code', detail }];
+}
+
+function changesTable({ plan, result }: UndoPageState): Table | undefined {
+  const chosen = plan.changes.filter((change) => change.chosen);
+  if (chosen.length === 0) return undefined;
+  const outcomes = new Map(result?.outcomes.map((outcome) => [outcome.path, outcome]));
+  const row = ({ path, action, target, reason, affects = [] }: UndoChange): Row => {
+    const outcome = outcomes.get(path);
+    const status = outcome?.result ?? action;
+    const { badge, tone } = UNDO_STATUSES[status];
+    const isWritten = outcome === undefined || status === 'done';
+    const order = STATUS_ORDER.indexOf(status);
+    const lines = [target && `New name: ${target}`, ...affects.map((one) => `Also changes ${one}`)];
+    return {
+      cells: [
+        path,
+        { text: badge, tone, value: order < 0 ? STATUS_ORDER.length : order },
+        {
+          // The plan's reason says what will happen.
+          text: (outcome ? outcome.message : reason) ?? '',
+          lines: isWritten ? lines.filter((line) => line !== undefined) : [],
+        },
+      ],
+      actions: [{ ...compareAction('from', path), title: `Compare Before with Now: ${path}` }],
+    };
+  };
+  const others = plan.changes.length - chosen.length;
+  return {
+    id: 'changes',
+    title: result ? 'Result for each object' : 'What happens to each object',
+    noun: ['object', 'objects'],
+    about:
+      others > 0
+        ? `${counted(others, 'other change is', 'other changes are')} not chosen.`
+        : undefined,
+    columns: [{ title: 'Object' }, { title: result ? 'Result' : 'Action' }, { title: 'Details' }],
+    sortBy: 1,
+    rows: chosen.map(row),
+  };
+}
