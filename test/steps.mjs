@@ -5,6 +5,11 @@ import process from 'node:process';
 import { npm, root } from './install.mjs';
 
 const npmRun = (script) => npm('run', '--silent', script);
+/** With more room for new objects, TypeScript and ESLint need a tenth less CPU time. */
+const withLargeHeap = (command) => ({
+  ...command,
+  env: { NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --max-semi-space-size=128` },
+});
 const node = (...args) => ({ program: process.execPath, args });
 
 /**
@@ -117,7 +122,7 @@ export const quick = [
     title: 'Unit and contract tests',
     ...tests(mocha(['unit', 'contract'], { seconds: 60 })),
   },
-  { name: 'types', title: 'Type check', commands: [npmRun('typecheck')] },
+  { name: 'types', title: 'Type check', commands: [withLargeHeap(npmRun('typecheck'))] },
   { name: 'lint', title: 'Lint, without types', commands: [npmRun('lint:quick')] },
   {
     name: 'first',
@@ -137,7 +142,11 @@ const longest = [
 export const rest = [
   build,
   ...[
-    { name: 'typedLint', title: 'Lint with types, and layout', commands: [npmRun('lint')] },
+    {
+      name: 'typedLint',
+      title: 'Lint with types, and layout',
+      commands: [withLargeHeap(npmRun('lint'))],
+    },
     {
       name: 'older',
       title: 'Swarm tests on the engine of this Debian',

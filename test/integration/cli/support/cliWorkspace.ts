@@ -41,7 +41,7 @@ export interface RunningCli {
 export class CliWorkspace {
   readonly config: string;
   readonly vault: string;
-  /** Tests of the start itself set this to `[]`. */
+  /** Benchmarks and tests of the start itself set this to `[]`. */
   nodeArguments = ['--require', WARM_START];
 
   constructor(
