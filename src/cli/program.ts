@@ -31,6 +31,7 @@ import { restoreCommand } from './commands/restore/restore';
 import { retentionCommand } from './commands/policy/retention';
 import { sheetCommand } from './commands/restore/sheet';
 import { showCommand } from './commands/backup/show';
+import { undoCommand } from './commands/restore/undo';
 import { verifyCommand } from './commands/backup/verify';
 import { withConfigWarnings } from './cli';
 import { addAtOptions, requiredArguments } from './options/atOption';
@@ -63,6 +64,7 @@ export const COMMANDS = new Map(
     verify: () => verifyCommand,
     compare: () => compareCommand,
     restore: () => restoreCommand,
+    undo: () => undoCommand,
     rehearse: () => rehearseCommand,
     resume: () => resumeCommand,
     recover: () => recoverCommand,
@@ -165,6 +167,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'restore 7f3k2a --to prod --dry-run',
     'restore 7f3k2a --to prod --only kv/config/limits',
   ],
+  undo: ['undo 7f3k2a 9k2m4c --dry-run', 'undo 7f3k2a 9k2m4c --to prod --only kv/config/'],
   rehearse: ['rehearse prod'],
   sheet: ['sheet > recovery.md'],
   export: ['export 7f3k2a /mnt/usb', 'export 7f3k2a out --only volume/node1/data/etc'],

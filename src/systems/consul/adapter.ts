@@ -20,6 +20,7 @@ import { restorePlanItems, readTargetState } from './restore/restorePlan';
 import { readStatus } from './status';
 import { testSnapshotAccess } from './testAccess';
 import { ObjectRestore } from './restore/restoreObjects';
+import { createConsulUndoer } from './undo/undoer';
 
 /** Creates the adapter for Consul's HTTP API. It reads the same environment variables as the Consul CLI. */
 export const createConsulAdapter = (cluster: ConnectedCluster, env: Environment): WholeAdapter =>
@@ -87,6 +88,8 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
 
   readonly applyChanges: ItemisedAdapter['applyChanges'] = async (request, context) =>
     (await this.#getObjectRestore()).apply(request, context);
+
+  readonly undoer = () => createConsulUndoer(() => this.#defaultClient());
 
   readonly close: WholeAdapter['close'] = async () => {
     const clients = this.#clients.splice(0);

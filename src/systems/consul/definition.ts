@@ -203,6 +203,7 @@ export const consul: SystemDefinition = {
   pathFields: ['tokenFile', 'caFile', 'caPath', 'clientCert', 'clientKey'],
   capabilities: {
     inside: { live: 'consistent', restores: true },
+    undo: { kinds: ['key', 'config', 'intention'] },
     recovery: true,
     storage: 'vault',
     modes: [

@@ -255,7 +255,10 @@ function assertNoVaultOptions(system: string, options: Options): void {
  * With --yes, refuses a restore whose safety backup does not fit. Only --no-safety-backup agrees to losing the current
  * state.
  */
-function assertRoomForSafetyBackup({ cluster, items }: AnyPlan): void {
+export function assertRoomForSafetyBackup({
+  cluster,
+  items,
+}: Pick<AnyPlan, 'cluster' | 'items'>): void {
   const noRoom = items.find(({ code }) => code === NO_SAFETY_BACKUP_CODE);
   if (noRoom === undefined) return;
   throw coreErrors.notRestorable({

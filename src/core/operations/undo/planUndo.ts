@@ -47,7 +47,10 @@ export async function planUndo(
   const prepared = await prepareWrites(decided.filter(isWritten), comparison, context);
   const changes = decided.map((change): UndoChange => {
     const { cannot, ...note } = prepared.notes.get(change.path) ?? {};
-    return { ...change, ...note, ...(cannot === true && { action: 'cannot', code: 'refused' }) };
+    if (cannot === true) return { ...change, ...note, action: 'cannot', code: 'refused' };
+    // An overwritten conflict keeps its own reason.
+    const reason = [change.reason, note.reason].filter(Boolean).join(' ');
+    return { ...change, ...note, ...(reason !== '' && { reason }) };
   });
   const other = [from, to].map(clusterOf).find((name) => name !== undefined && name !== parts.name);
   const noRoom = safetyBackup ? await unwritableVaultWarning(parts) : undefined;

@@ -43,7 +43,10 @@ export async function decideChanges(
     } else if (!kinds.includes(difference.kind)) {
       const reason = 'Undo does not support this type of object.';
       changes.push({ ...common, action: 'cannot', code: 'otherKind', reason });
-    } else if (!(await areSame(undoer, versions.from, versions.to))) {
+    } else if (await areSame(undoer, versions.from, versions.to)) {
+      const reason = 'It differs only in what the cluster sets itself, such as IDs and times.';
+      changes.push({ ...common, action: 'leave', reason });
+    } else {
       const change = { ...common, ...defined({ version: versionOf(undoer, versions.now) }) };
       if (await areSame(undoer, versions.now, versions.from)) {
         changes.push({ ...change, action: 'leave' });

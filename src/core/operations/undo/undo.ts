@@ -1,5 +1,5 @@
 import { counted, truncatedListText } from '../../../text/figures';
-import { coreErrors, throwIfCancelled, toErrorInfo } from '../../errors';
+import { coreErrors, toErrorInfo } from '../../errors';
 import type { ErrorInfo } from '../../errors';
 import type { PreparedUndo, RunContext, UndoNote, UndoOutcome } from '../../ports';
 import { defined } from '../../util/defined';
@@ -14,7 +14,7 @@ import type { Comparison } from './threeVersions';
 import { isWritten } from './undoPlan';
 import type { UndoChange, UndoPlan, UndoResult } from './undoPlan';
 
-export const CHANGED_SINCE_PLAN = 'It was changed after the plan was made.';
+const CHANGED_SINCE_PLAN = 'It was changed after the plan was made.';
 
 /**
  * Carries out a confirmed plan under the cluster's lock. An object that was changed since the plan is reported as a
@@ -44,7 +44,7 @@ export async function undo(
     const safety = plan.safetyBackup
       ? await makeSafetyBackupOrFail(parts, { scope }, locked)
       : undefined;
-    const outcomes = await writeAll(prepared, planned, conflicts, locked);
+    const outcomes = await writeAll(prepared, planned, conflicts, locked, safety?.previous);
     const written = outcomes.flatMap(
       (one) => one.written ?? (one.result === 'done' ? one.path : []),
     );
@@ -100,6 +100,7 @@ async function writeAll(
   planned: readonly UndoChange[],
   conflicts: readonly UndoOutcome[],
   context: RunContext,
+  safetyHint = '',
 ): Promise<UndoOutcome[]> {
   const outcomes: UndoOutcome[] = [];
   const report = (outcome: UndoOutcome) => {
@@ -113,8 +114,12 @@ async function writeAll(
     await prepared.write(report, context);
     return inPlanOrder(planned, outcomes);
   } catch (error) {
-    throwIfCancelled(context.signal);
-    return inPlanOrder(planned, outcomes, toErrorInfo(error).message);
+    if (!context.signal.aborted) return inPlanOrder(planned, outcomes, toErrorInfo(error).message);
+    const { length } = outcomes.filter(({ result }) => result === 'done');
+    throw coreErrors.cancelled({
+      message: `The undo was cancelled after at least ${length} of ${counted(planned.length, 'change')}.`,
+      next: `To finish it, run the same undo again. ${safetyHint}`.trim(),
+    });
   }
 }
 

@@ -95,7 +95,7 @@ interface ConsulRequestOptions {
   accept?: readonly number[];
   headersTimeout?: number;
   /** The method for writes. The default is PUT. */
-  method?: 'POST';
+  method?: 'POST' | 'DELETE';
 }
 
 /** The length of a list, and the metadata in its response headers. */

@@ -55,7 +55,32 @@ export class IntentionRestore {
     const lookup = await this.#lookUp(intention, signal);
     // Compare the content, not the index: all intentions of an entry share one index.
     if (lookup === undefined || comparableIntentionJson(lookup.now) !== state) return false;
-    const { now, byName } = lookup;
+    await this.#send(intention, lookup, signal);
+    return true;
+  }
+
+  /**
+   * Like `write`, for a Consul before 1.9, in which each intention has its own index.
+   *
+   * @param index 0 if the intention must not exist
+   */
+  async writeAt(intention: Json, index: number, signal: AbortSignal): Promise<boolean> {
+    const lookup = await this.#lookUp(intention, signal);
+    if (lookup === undefined || (lookup.now?.ModifyIndex ?? 0) !== index) return false;
+    await this.#send(intention, lookup, signal);
+    return true;
+  }
+
+  /** For a Consul before 1.9. @returns false if the intention no longer has this index */
+  async delete(intention: Json, index: number, signal: AbortSignal): Promise<boolean> {
+    const { ID, ModifyIndex } = (await this.#lookUp(intention, signal))?.now ?? {};
+    if (!ID || ModifyIndex !== index) return false;
+    const options = { purpose: 'delete it', needs: 'intentions = "write"', signal };
+    await this.client.write(`${PATH}/${ID}`, Buffer.alloc(0), { ...options, method: 'DELETE' });
+    return true;
+  }
+
+  async #send(intention: Json, { now, byName }: IntentionLookup, signal: AbortSignal) {
     const options = { purpose: 'write it', needs: 'intentions = "write"', signal };
     const body = Buffer.from(JSON.stringify(writableFields(intention, byName)));
     if (byName) {
@@ -72,7 +97,6 @@ export class IntentionRestore {
       // Consul rejects this if the intention was created in the meantime.
       await this.client.write(PATH, body, { ...options, method: 'POST' });
     } else await this.client.write(`${PATH}/${now.ID ?? ''}`, body, options);
-    return true;
   }
 
   /** Returns undefined if the intention has a namespace and the cluster does not support namespaces. */
@@ -121,7 +145,7 @@ function hasSameDestination(one: Json, other: Json): boolean {
 }
 
 /** Returns the fields that users set. Writes by name accept no metadata, which belongs to the whole entry. */
-function writableFields(intention: Json, byName: boolean): Record<string, unknown> {
+export function writableFields(intention: Json, byName: boolean): Record<string, unknown> {
   const names = ['SourceName', 'SourceNS', 'DestinationName', 'DestinationNS'];
   const fields = [
     'SourceType',

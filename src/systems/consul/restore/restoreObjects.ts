@@ -13,7 +13,6 @@ import type {
   RunContext,
 } from '../../../core/ports';
 import { counted } from '../../../text/figures';
-import { HttpStatusError } from '../../shared/http/client';
 import { differingFields } from './differences';
 import type { LiveObjectState } from './differences';
 import { decodeRecord, isBrowsableType, scopePrefixOf } from '../contents/records';
@@ -27,7 +26,8 @@ import { withoutLegacyFields, IntentionRestore } from './intentions';
 import { SnapshotReader } from '../snapshot/checker';
 import { fieldTable, KVS } from '../snapshot/recordTypes';
 import type { RecordSink } from '../snapshot/recordTypes';
-import { keyValuesSchema } from '../api/apiSchemas';
+import { ObjectWriter } from './objectWriter';
+import type { KeyValue } from './objectWriter';
 
 /** Limited, because all selected objects are kept in memory. */
 const MAX_SELECTION_BYTES = 64 * 1024 * 1024;
@@ -35,13 +35,9 @@ const KEY = 1;
 const FIELDS = fieldTable({ Key: KEY });
 const KV_FOLDER = 'kv/';
 
-/** The parts of a key that are restored. */
-interface KeyEntry {
-  key: string;
+interface KeyEntry extends KeyValue {
   /** The raw bytes of the key in the backup. */
   name: Buffer;
-  value: Buffer;
-  flags: number | bigint;
 }
 
 /** Any record other than a key, as the JSON of Consul's API. */
@@ -60,9 +56,11 @@ type BackupObject = KeyEntry | RecordEntry;
 export class ObjectRestore {
   readonly #plannedStates = new Map<string, LiveObjectState>();
   readonly #intentions: IntentionRestore;
+  readonly #writer: ObjectWriter;
 
   constructor(private readonly client: ConsulClient) {
     this.#intentions = new IntentionRestore(client);
+    this.#writer = new ObjectWriter(client);
   }
 
   async plan(
@@ -199,8 +197,7 @@ export class ObjectRestore {
     { key, value: before, flags }: KeyEntry,
     signal: AbortSignal,
   ): Promise<LiveObjectState> {
-    const question = JSON.stringify({ Verb: 'get', Key: key });
-    const found = await this.#transaction(question, 'key = "read"', signal);
+    const found = await this.#writer.readKey(key, signal);
     if (found === undefined) return { index: 0, same: false, differences: [] };
     const value = Buffer.from(found.Value ?? '', 'base64');
     const isSame = value.equals(before);
@@ -219,7 +216,7 @@ export class ObjectRestore {
     if (isIntention(id)) return this.#intentions.live(json, signal);
     const now = isPolicy(id)
       ? await this.#readPolicy(json['Name'], signal)
-      : await this.#readRecord(configPath(json), signal);
+      : await this.#writer.readConfig(json, signal);
     const { entry, cut } = withoutLegacyFields(json);
     const details = cut === undefined ? {} : { reason: cut };
     if (now === undefined) return { index: 0, same: false, differences: [], ...details };
@@ -253,42 +250,12 @@ export class ObjectRestore {
     signal: AbortSignal,
   ): Promise<boolean> {
     const { index } = live;
-    if ('value' in object) return this.#writeKey(object, index, signal);
+    if ('value' in object) return this.#writer.writeKey(object, index, signal);
     // Later Consul versions compute the hash themselves.
     const { Hash: _, ...json } = object.json;
     if (isIntention(id)) return this.#intentions.write(json, live, signal);
-    if (!isPolicy(id)) {
-      const body = Buffer.from(JSON.stringify(withoutLegacyFields(json).entry));
-      return (await this.#put('/v1/config', body, signal, { cas: String(index) })) !== 'false';
-    }
+    if (!isPolicy(id)) return this.#writer.writeConfig(json, index, signal);
     return this.#writePolicy(json, index, signal);
-  }
-
-  /**
-   * A transaction takes any name, but values are a third larger in it. So a value that is too large for it is written by
-   * its path, if the name is safe there.
-   */
-  async #writeKey(
-    { key, value, flags }: KeyEntry,
-    index: number,
-    signal: AbortSignal,
-  ): Promise<boolean> {
-    const Value = value.toString('base64');
-    // Flags have 64 bits, too many for a number, so they are inserted as text.
-    const rest = JSON.stringify({ Verb: 'cas', Key: key, Value, Index: index }).slice(1);
-    const set = `{"Flags":${flags},${rest}`;
-    try {
-      return (await this.#transaction(set, 'key = "write"', signal)) !== undefined;
-    } catch (tooLarge) {
-      if (!hasCode(tooLarge, /^consul\.tooLarge/) || !isSafeInPath(key)) throw tooLarge;
-      const query = { cas: String(index), flags: String(flags) };
-      const path = `/v1/kv/${key.split('/').map(encodeURIComponent).join('/')}`;
-      const reply = await this.#put(path, value, signal, query).catch((error: unknown) => {
-        // Consul 1.21 rejects unusual names in a path. Then only a higher limit helps.
-        throw hasCode(error, 'consul.notConsul') ? tooLarge : error;
-      });
-      return reply === 'true';
-    }
   }
 
   /**
@@ -303,7 +270,11 @@ export class ObjectRestore {
     if (ModifyIndex !== index) return false;
     const { ID: _, ...rest } = json;
     const body = Buffer.from(JSON.stringify(id === undefined ? rest : { ...rest, ID: id }));
-    await this.#put(id === undefined ? '/v1/acl/policy' : `/v1/acl/policy/${id}`, body, signal);
+    await this.#writer.put(
+      id === undefined ? '/v1/acl/policy' : `/v1/acl/policy/${id}`,
+      body,
+      signal,
+    );
     return true;
   }
 
@@ -312,76 +283,11 @@ export class ObjectRestore {
     const question = { purpose: 'list the ACL policies', needs: 'acl = "read"', signal };
     const policies = await this.client.json('/v1/acl/policies', policiesSchema, question);
     const id = policies.find(({ Name }) => Name === name)?.ID;
-    return id === undefined ? undefined : this.#readRecord(`/v1/acl/policy/${id}`, signal);
-  }
-
-  async #readRecord(path: string, signal: AbortSignal): Promise<LiveRecord | undefined> {
-    const { status, text } = await this.client.getText(path, { purpose: 'show it', signal });
-    return status === 404 ? undefined : recordSchema.parse(JSON.parse(text));
-  }
-
-  async #put(
-    path: string,
-    body: Buffer,
-    signal: AbortSignal,
-    query: Record<string, string> = {},
-  ): Promise<string> {
-    const question = { purpose: 'write it', needs: 'write for it', signal, query };
-    return (await this.client.write(path, body, question)).text.trim();
-  }
-
-  /**
-   * Runs one KV operation as a transaction, which works for any key name. Returns undefined if the key is missing or
-   * its index has changed. Only the error text distinguishes these cases from a missing permission
-   * (agent/consul/state/txn.go, txnKVS).
-   */
-  async #transaction(step: string, needs: string, signal: AbortSignal) {
-    const purpose = 'read or write a key';
-    const question = { purpose, needs, signal, accept: [409] };
-    const body = Buffer.from(`[{"KV":${step}}]`);
-    const { status, text } = await this.client.write('/v1/txn', body, question);
-    const exact = text.replace(/"Flags":\s*(\d+)/g, '"Flags":"$1"');
-    const { Results, Errors } = transactionSchema.parse(JSON.parse(exact));
-    const found = Results?.[0]?.KV;
-    if (status !== 409 && found !== undefined) return found;
-    if (status !== 409) {
-      // The key exists, but Consul removed it from the response because the token may not read it.
-      throw consulErrors.denied({
-        message: `${this.client.target.where} refused to ${purpose}: the token lacks ${needs} for it.`,
-        next: `Use a token whose policy has ${needs} for it.`,
-      });
-    }
-    const errorText = (Errors ?? []).map(({ What }) => What).join('; ');
-    if (/doesn't exist|index is stale/.test(errorText)) return undefined;
-    throw this.client.toConsulError(new HttpStatusError(status, {}, errorText), purpose, needs);
+    return id === undefined ? undefined : this.#writer.readRecord(`/v1/acl/policy/${id}`, signal);
   }
 }
-
-const transactionSchema = z.object({
-  Results: z
-    .array(
-      z.object({
-        KV: keyValuesSchema.element.extend({ ModifyIndex: z.number(), Flags: z.string() }),
-      }),
-    )
-    .nullish(),
-  Errors: z.array(z.object({ What: z.string() })).nullish(),
-});
-
-const recordSchema = z.looseObject({ ModifyIndex: z.number(), ID: z.string().optional() });
-type LiveRecord = z.infer<typeof recordSchema>;
 
 const policiesSchema = z.array(z.object({ ID: z.string(), Name: z.string() }));
-
-/** Entry names may contain any character. */
-function configPath({ Kind, Name }: Record<string, unknown>): string {
-  return `/v1/config/${[Kind, Name].map((part) => encodeURIComponent(String(part))).join('/')}`;
-}
-
-/** In a URL, empty and dot segments are removed, so another key would be written. */
-function isSafeInPath(key: string): boolean {
-  return !/^\/|\/\/|(^|\/)\.\.?(\/|$)/.test(key);
-}
 
 function isIntention(id: string): boolean {
   return id.startsWith('intention/');

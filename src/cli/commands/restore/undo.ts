@@ -1,0 +1,191 @@
+import { resolve } from 'node:path';
+import type { Command } from 'commander';
+import { STDIN } from '../../../app/stdinSource';
+import { coreErrors, fromErrorInfo } from '../../../core/errors';
+import { selectorsOf } from '../../../core/operations/undo/selection';
+import { assertNotBlocked } from '../../../core/operations/undo/undo';
+import type { UndoAction, UndoChoices, UndoPlan } from '../../../core/operations/undo/undoPlan';
+import { defined } from '../../../core/util/defined';
+import { revertCommand, undoConfirmation, undoResultSheet, undoSheet } from '../../../sheets/undo';
+import { counted, truncatedListText } from '../../../text/figures';
+import type { Cli, GlobalOptions, WithCli } from '../../cli';
+import { cliErrors, EXIT } from '../../cliErrors';
+import { requireCluster } from '../../configuration';
+import { copyNewBackups } from '../../copyNewBackups';
+import {
+  findClusterOfSource,
+  resolveSource,
+  resolveSourceDecryption,
+  sourceDocument,
+  withDecryptionOptions,
+} from '../../lookup/source';
+import type { DecryptionOptions, ResolvedSource } from '../../lookup/source';
+import { collectValues } from '../../options/restoreChoices';
+import { resolveClusterSecrets } from '../../secrets';
+import { assertCanConfirm, confirmByTyping } from '../../terminal/prompt';
+import { assertRoomForSafetyBackup } from './restore';
+
+interface Options extends DecryptionOptions {
+  to?: string;
+  only?: string[];
+  except?: string[];
+  overwrite?: string[];
+  overwriteAll?: boolean;
+  dryRun?: boolean;
+  yes?: boolean;
+  safetyBackup: boolean;
+}
+
+export function undoCommand(program: Command, withCli: WithCli): void {
+  const command = program
+    .command('undo')
+    .description('revert what changed between two backups, and keep later changes')
+    .argument('<before>', 'the backup or file from before the change')
+    .argument('<after>', 'the backup or file from after the change')
+    .option('--to <cluster>', 'cluster to change (default: the cluster of the backups)')
+    .option(
+      '--only <path>',
+      'undo only this object, or this folder if it ends with /; repeatable',
+      collectValues,
+    )
+    .option('--except <path>', 'do not undo this object or folder; repeatable', collectValues)
+    .option(
+      '--overwrite <path>',
+      'undo this object or folder even if it was changed again; repeatable',
+      collectValues,
+    )
+    .option('--overwrite-all', 'the same for all conflicts in the plan')
+    .option('--dry-run', 'show the plan, then exit')
+    .option('--yes', 'do not ask for confirmation')
+    .option('--no-safety-backup', "make no safety backups; the undo then can't be undone");
+  withDecryptionOptions(command).action(
+    withCli<Options>((cli, [from = '', to = ''], options) =>
+      confirmAndUndo(cli, [from, to], { ...command.optsWithGlobals<GlobalOptions>(), ...options }),
+    ),
+  );
+}
+
+async function confirmAndUndo(
+  cli: Cli,
+  texts: [string, string],
+  options: Options & GlobalOptions,
+): Promise<void> {
+  const { out, context, services } = cli;
+  const { only, except, overwrite, overwriteAll, dryRun, yes, safetyBackup } = options;
+  if (!dryRun) assertCanConfirm(cli, yes, 'An undo');
+  if (texts.includes(STDIN)) {
+    throw cliErrors.usage({
+      message: "An undo can't read a backup from standard input.",
+      next: 'Save the backup to a file, and give its path.',
+    });
+  }
+  const [first, second] = [await resolveSource(cli, texts[0]), await resolveSource(cli, texts[1])];
+  const name = options.to ?? (await commonClusterName(cli, first, second));
+  const config = requireCluster(await cli.configuration(), name);
+  const backupOf = async (source: ResolvedSource) => ({
+    source: source.ref,
+    decryption: await resolveSourceDecryption(cli, source, options),
+  });
+  const target = {
+    from: await backupOf(first),
+    to: await backupOf(second),
+    cluster: await resolveClusterSecrets(cli, config),
+  };
+  const choices: UndoChoices = defined({
+    only,
+    except,
+    overwrite: overwriteAll ? ('all' as const) : overwrite,
+  });
+  const operations = await cli.operations();
+  const plan = await operations.planUndo({ ...target, choices, safetyBackup }, context);
+  assertPathsDiffer(
+    [only, except, overwrite].flatMap((paths) => paths ?? []),
+    plan,
+  );
+  out.sheet(undoSheet(plan), services.clock.now());
+  const [from, to] = (plan.swapped ? [second, first] : [first, second]).map(sourceDocument);
+  if (dryRun || !plan.possible) {
+    out.document({ from, to, plan, undone: false });
+    assertNotBlocked(plan);
+    assertNoneChosen(plan, plan.possible ? ['cannot'] : ['cannot', 'conflict']);
+    if (plan.possible) out.note('To undo, run the same command without --dry-run.');
+    return;
+  }
+  if (yes) assertRoomForSafetyBackup(plan);
+  const { question, losses } = undoConfirmation(plan);
+  const prompt = `${losses.join(' ')} ${question} Type the cluster's name to confirm: `;
+  await confirmByTyping(cli, yes, prompt, plan.cluster);
+  const result = await operations.undo({ ...target, plan }, context);
+  const { error, revert, ...rest } = result;
+  const repeated = repeatedOptions(cli, options);
+  const command = revert && {
+    revert: { ...revert, command: revertCommand(plan, revert, repeated) },
+  };
+  out.document({ from, to, plan, undone: error === undefined, ...rest, ...command });
+  out.text('\n');
+  out.sheet(undoResultSheet(plan, result, repeated));
+  const id = revert?.to ?? result.safetyBackup;
+  if (id !== undefined)
+    await copyNewBackups(cli, [{ config, id, isHosted: false, isSafety: true }]);
+  if (error !== undefined) throw fromErrorInfo(error);
+  const isPartial =
+    chosenPaths(plan, ['cannot', 'conflict']).length > 0 ||
+    result.outcomes.some((one) => one.result === 'conflict');
+  if (isPartial) cli.outcome.exit = EXIT.incomplete;
+}
+
+/** @throws `cli.usage` unless both are backups of one configured cluster */
+async function commonClusterName(cli: Cli, ...sources: ResolvedSource[]): Promise<string> {
+  const names = new Set<string | undefined>();
+  for (const source of sources)
+    names.add(source.backup && (await findClusterOfSource(cli, source))?.name);
+  const [name] = names;
+  if (name !== undefined && names.size === 1) return name;
+  throw cliErrors.usage({
+    message:
+      'The cluster to change is not known: these are not two backups of one configured cluster.',
+    next: 'Add --to with the name of the cluster.',
+  });
+}
+
+/** A path that matches nothing is probably mistyped, and the user would believe that it took effect. */
+function assertPathsDiffer(paths: readonly string[], { changes }: UndoPlan): void {
+  const known = new Set(changes.flatMap(({ path }) => selectorsOf(path)));
+  const unknown = paths.find((path) => !known.has(path));
+  if (unknown === undefined) return;
+  throw cliErrors.unknownItem({
+    message: `No object at "${unknown}" differs between the two backups.`,
+    next: known.has(`${unknown}/`)
+      ? `For the folder, write "${unknown}/".`
+      : 'Remove the option and add --dry-run: the plan lists the path of each change.',
+  });
+}
+
+function chosenPaths({ changes }: UndoPlan, actions: readonly UndoAction[]): string[] {
+  return changes.flatMap(({ path, chosen, action }) =>
+    chosen && actions.includes(action) ? path : [],
+  );
+}
+
+/** @throws `core.notRestorable` if a chosen change has one of these actions */
+function assertNoneChosen(plan: UndoPlan, actions: readonly UndoAction[]): void {
+  const paths = chosenPaths(plan, actions);
+  if (paths.length === 0) return;
+  throw coreErrors.notRestorable({
+    message: `${counted(paths.length, 'chosen change')} can't be undone in "${plan.cluster}": ${truncatedListText(paths)}.`,
+    next: 'The plan shows the reason for each. Choose objects with --only or --except, and overwrite a conflict with --overwrite.',
+  });
+}
+
+/** The options that the command for undoing this undo needs too. It may be run in another folder. */
+function repeatedOptions(
+  { terminal }: Cli,
+  { config, privateKey, passphraseEnv }: Options & GlobalOptions,
+): string[] {
+  return [
+    ...(config === undefined ? [] : ['--config', resolve(terminal.cwd, config)]),
+    ...(privateKey === undefined ? [] : ['--private-key', resolve(terminal.cwd, privateKey)]),
+    // Without a key, the safety backups have the cluster's own passphrase.
+    ...(privateKey && passphraseEnv ? ['--passphrase-env', passphraseEnv] : []),
+  ];
+}

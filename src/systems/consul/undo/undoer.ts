@@ -1,0 +1,197 @@
+import { isUtf8 } from 'node:buffer';
+import { hasCode, throwIfCancelled } from '../../../core/errors';
+import { applicableLines, blocker, info, warning } from '../../../core/planLines';
+import type {
+  Contents,
+  ContentsObject,
+  PreparedUndo,
+  Undoer,
+  UndoNote,
+  UndoOutcome,
+  UndoRequest,
+  UndoWrite,
+} from '../../../core/ports';
+import type { ConsulClient } from '../api/client';
+import { IntentionRestore, withoutLegacyFields, writableFields } from '../restore/intentions';
+import { ObjectWriter, writableConfig } from '../restore/objectWriter';
+import { findUnwritableKey } from '../testAccess';
+import {
+  failureOf,
+  indexOf,
+  isUnreachable,
+  keyNameOf,
+  KV_FOLDER,
+  outcomeOf,
+  undoKeys,
+} from './undoKeys';
+
+const INTENTION_FOLDER = 'intention/';
+/** Since Consul 1.9, intentions are stored in configuration entries. */
+const INTENTION_ENTRY_FOLDER = 'config/service-intentions/';
+
+/** Consul accepts an entry only after those that it depends on. Other kinds come last. */
+const CONFIG_ORDER = [
+  'proxy-defaults',
+  'service-defaults',
+  'service-resolver',
+  'service-splitter',
+  'service-router',
+];
+
+/** Undoes changes to keys, configuration entries and intentions. */
+export function createConsulUndoer(openClient: () => Promise<ConsulClient>): Undoer {
+  return {
+    version: (now) => String(indexOf(now)),
+    same: async (one, other) =>
+      one.kind !== 'key' && (await writableText(one)) === (await writableText(other)),
+    wasRewritten: (to, now) => indexOf(to) !== indexOf(now),
+    prepare: async (request, { signal }) => prepare(await openClient(), request, signal),
+  };
+}
+
+async function prepare(
+  client: ConsulClient,
+  { writes: all, from, to, now }: UndoRequest,
+  signal: AbortSignal,
+): Promise<PreparedUndo> {
+  const someHave = (folder: string) => [from, to, now].some((one) => hasObjects(one, folder));
+  const isMigrated = someHave(INTENTION_FOLDER) && someHave(INTENTION_ENTRY_FOLDER);
+  const notes = new Map<string, UndoNote>();
+  for (const write of all) {
+    const obstacle = obstacleOf(write, isMigrated);
+    const reason = obstacle ?? (await remarkOf(write));
+    if (reason !== undefined)
+      notes.set(write.path, { reason, ...(obstacle !== undefined && { cannot: true }) });
+  }
+  const writes = all.filter(({ path }) => notes.get(path)?.cannot !== true);
+  const keys = writes.filter(({ kind }) => kind === 'key');
+  const records = writes.filter(({ kind }) => kind !== 'key');
+  const names = keys.map(({ path }) => keyNameOf(path).toString());
+  const unwritable = await findUnwritableKey(client, names, signal);
+  return {
+    notes,
+    items: applicableLines(
+      unwritable !== undefined &&
+        blocker(
+          'consul.denied',
+          `The token may not write the key "${unwritable}"`,
+          'Use a token whose policy has key = "write" for the chosen keys.',
+        ),
+      isMigrated &&
+        warning(
+          'consul.intentionsMigrated',
+          "Changes to intentions can't be compared or undone",
+          'Consul has changed how it stores intentions. To get one back, restore it from the earlier backup.',
+        ),
+      records.some(({ kind }) => kind === 'intention') &&
+        readAgainLine('consul.intentionsReadAgain', 'Intentions have no check-and-set', 'written'),
+      records.some((one) => one.kind === 'config' && one.from === undefined) &&
+        readAgainLine(
+          'consul.entriesReadAgain',
+          'Consul 1.8 ignores check-and-set when it deletes a configuration entry',
+          'deleted',
+        ),
+    ),
+    async write(report, context) {
+      await undoKeys(new ObjectWriter(client), keys, report, context.signal);
+      await undoRecords(client, records, report, context.signal);
+    },
+  };
+}
+
+function readAgainLine(code: string, title: string, verb: string) {
+  const detail = `Each is read again just before it is ${verb}. A change between these two requests would be lost.`;
+  return info(code, title, detail);
+}
+
+function hasObjects(contents: Contents, folder: string): boolean {
+  return contents.list(folder, { limit: 1 }).entries.length > 0;
+}
+
+/** Returns why an object can't be written. */
+function obstacleOf({ path, kind, now }: UndoWrite, isMigrated: boolean): string | undefined {
+  if (![KV_FOLDER, 'config/', INTENTION_FOLDER].some((folder) => path.startsWith(folder)))
+    return 'Undo does not support objects in a namespace or partition.';
+  if (isMigrated && (kind === 'intention' || path.startsWith(INTENTION_ENTRY_FOLDER)))
+    return 'Consul has changed how it stores intentions.';
+  if (kind !== 'key') return undefined;
+  if (!isUtf8(keyNameOf(path)))
+    return 'Its name is not valid UTF-8. Consul accepts that only in a complete snapshot.';
+  // Consul would accept the write, but the owner of the lock relies on the key.
+  return now?.facts['Session'] === undefined
+    ? undefined
+    : 'A session has locked it. Undo it after the lock is released.';
+}
+
+async function remarkOf({ kind, from, now }: UndoWrite): Promise<string | undefined> {
+  if (from === undefined) return undefined;
+  if (kind === 'config') return withoutLegacyFields(await jsonOf(from)).cut;
+  if (kind === 'intention') return now === undefined ? 'It gets a new ID.' : undefined;
+  return from.facts['Session'] === undefined ? undefined : 'Its lock is not restored.';
+}
+
+/**
+ * Entries also depend on each other through their content, e.g. a router on the subset of a resolver. So a rejected
+ * entry is tried again, as long as others could be written in the meantime.
+ */
+async function undoRecords(
+  client: ConsulClient,
+  records: readonly UndoWrite[],
+  report: (outcome: UndoOutcome) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  let pending = records.toSorted((a, b) => rankOf(a) - rankOf(b));
+  while (pending.length > 0) {
+    const rejected = new Map<UndoWrite, unknown>();
+    for (const write of pending) {
+      try {
+        report(outcomeOf(write.path, await writeRecord(client, write, signal)));
+      } catch (error) {
+        throwIfCancelled(signal);
+        if (hasCode(error, /^consul\.(serverError|notConsul)$/)) rejected.set(write, error);
+        else report(failureOf(write.path, error));
+        if (isUnreachable(error)) throw error;
+      }
+    }
+    if (rejected.size === pending.length) {
+      for (const [{ path }, error] of rejected) report(failureOf(path, error));
+      return;
+    }
+    pending = [...rejected.keys()];
+  }
+}
+
+/** Deletions come first, in reverse order. */
+function rankOf({ path, from }: UndoWrite): number {
+  const at = CONFIG_ORDER.findIndex((kind) => path.startsWith(`config/${kind}/`));
+  const rank = 1 + (at < 0 ? CONFIG_ORDER.length : at);
+  return from === undefined ? -rank : rank;
+}
+
+/** @returns false if the object has changed since it was read */
+async function writeRecord(
+  client: ConsulClient,
+  { kind, from, now }: UndoWrite,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const [json, index] = [await jsonOf(from ?? now), indexOf(now)];
+  if (kind === 'intention') {
+    const intentions = new IntentionRestore(client);
+    return from ? intentions.writeAt(json, index, signal) : intentions.delete(json, index, signal);
+  }
+  const writer = new ObjectWriter(client);
+  return from ? writer.writeConfig(json, index, signal) : writer.deleteConfig(json, index, signal);
+}
+
+async function jsonOf(object: ContentsObject | undefined): Promise<Record<string, unknown>> {
+  const text = (await object?.content(true))?.bytes.toString() ?? '{}';
+  return JSON.parse(text) as Record<string, unknown>;
+}
+
+/** Leaves out the IDs, times and hashes that Consul sets itself. */
+async function writableText(object: ContentsObject): Promise<string> {
+  const json = await jsonOf(object);
+  return JSON.stringify(
+    object.kind === 'intention' ? writableFields(json, false) : writableConfig(json),
+  );
+}
