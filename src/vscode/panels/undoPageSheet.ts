@@ -46,6 +46,21 @@ export function canStartUndo({ plan, busy, problem, stopped, result }: UndoPageS
   return plan.possible && (busy ?? problem ?? stopped ?? result) === undefined;
 }
 
+/** Returns the choices after a conflict's checkbox was changed. They overwrite nothing else. */
+export function withOverwrite(
+  { plan, choices }: UndoPageState,
+  path: string,
+  isOn: boolean,
+): UndoChoices {
+  const others = [...(choices.overwrite ?? [])].filter((one) => one !== path);
+  const overwrite = isOn ? [...others, path] : others;
+  const folders = overwrite.filter((one) => one.endsWith('/'));
+  const keep = plan.changes
+    .map((change) => change.path)
+    .filter((one) => folders.some((folder) => one.startsWith(folder)) && !overwrite.includes(one));
+  return { ...choices, overwrite, keep };
+}
+
 /** Builds the page of an undo. Unlike a terminal, it has a table that can be filtered, and checkboxes. */
 export function undoPageSheet(state: UndoPageState): Sheet {
   const { plan, backupNames, busy, stopped, result } = state;
@@ -68,8 +83,8 @@ export function undoPageSheet(state: UndoPageState): Sheet {
 function verdictOf({ plan, busy, problem, stopped, result }: UndoPageState): Notice {
   if (result) return undoResultSheet(plan, result).verdict;
   if (stopped?.category === 'cancelled') {
-    const text = 'Some changes may already be undone. Plan again to see what is left.';
-    return { tone: 'warning', icon: 'circle-slash', title: 'Cancelled', text };
+    const next = 'Some changes may already be undone. Plan again to see what is left.';
+    return { ...errorNotice(stopped), title: 'Cancelled', next };
   }
   if (stopped) return { ...errorNotice(stopped), title: 'The undo failed', text: stopped.message };
   if (problem)

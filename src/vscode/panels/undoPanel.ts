@@ -14,7 +14,7 @@ import { isSafetyBackupEnabled } from '../settings';
 import type { ClusterEntry } from '../store/clusterStore';
 import { StatefulPage } from './statefulPage';
 import type { SheetRequest } from './statefulPage';
-import { canStartUndo, undoPageSheet } from './undoPageSheet';
+import { canStartUndo, undoPageSheet, withOverwrite } from './undoPageSheet';
 import type { UndoPageState } from './undoPageSheet';
 
 interface PlannedUndo extends Pick<UndoPageState, 'plan' | 'backupNames'> {
@@ -63,11 +63,10 @@ export class UndoPanel {
     else if (busy === 'asked' || busy === 'running') page.post();
     else if (type === 'choose') await this.#choose();
     // The conflicts may have other values by now, so the user decides again.
-    else if (type === 'replan') await this.#plan({ ...choices, overwrite: [] });
+    else if (type === 'replan') await this.#plan({ ...choices, overwrite: [], keep: [] });
     else if (type === 'undo' && canStartUndo(page.shown)) await this.#confirmAndUndo();
     else if (type === 'answer') {
-      const others = [...(choices.overwrite ?? [])].filter((path) => path !== on);
-      await this.#plan({ ...choices, overwrite: value === true ? [...others, on] : others });
+      await this.#plan(withOverwrite(page.shown, on, value === true));
     } else if (type === 'revert' && result?.revert) {
       const { from, to, ...selection } = result.revert;
       await planned.planOther({ entry: planned.entry, from, to, choices: selection });

@@ -30,7 +30,9 @@ export async function decideChanges(
   const { from, to, undoer, kinds } = comparison;
   const isChosen = chooser(choices);
   const { overwrite = [] } = choices;
-  const isOverwritten = chooser(overwrite === 'all' ? {} : { only: overwrite });
+  const isOverwritten = chooser(
+    overwrite === 'all' ? {} : { only: overwrite, except: choices.keep },
+  );
   const changes: UndoChange[] = [];
   let conflicts = 0;
   for (const difference of await allDifferences(from, to, signal)) {

@@ -10,6 +10,8 @@ export interface UndoChoices {
   except?: readonly string[] | undefined;
   /** The conflicts to overwrite. */
   overwrite?: readonly string[] | 'all' | undefined;
+  /** Exceptions to `overwrite`. A key can have the path of a folder, and be overwritten without the keys below it. */
+  keep?: readonly string[] | undefined;
 }
 
 /**
