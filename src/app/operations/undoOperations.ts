@@ -7,7 +7,7 @@ import { planUndo, undoerOf } from '../../core/operations/undo/planUndo';
 import type { OpenedBackup, UndoOptions, UndoSources } from '../../core/operations/undo/planUndo';
 import { undo } from '../../core/operations/undo/undo';
 import type { UndoPlan, UndoResult } from '../../core/operations/undo/undoPlan';
-import type { DecryptionSecrets, RunContext } from '../../core/ports';
+import type { DecryptionSecrets, RunContext, SnapshotFormat } from '../../core/ports';
 import type { ResolvedCluster } from '../config/resolvedCluster';
 import { formatOfSource, openSource } from '../createClusterParts';
 import type { SourceRef } from '../createClusterParts';
@@ -38,13 +38,16 @@ export function createUndoOperations({ options, onCluster, record, threaded }: R
     work: (sources: UndoSources) => Promise<T>,
   ): Promise<T> {
     // Refuses other cluster types before anything is read.
-    undoerOf(parts);
+    const { reader: own } = undoerOf(parts);
+    const forUndo = (format: SnapshotFormat): SnapshotFormat =>
+      own !== undefined && format.id === parts.format.id ? { ...format, reader: own } : format;
     const { openTempFile, close } = createTempFileSet(join(options.state, 'scratch'));
     const open = async (backup: UndoBackup, c: RunContext): Promise<OpenedBackup> => {
       const { source, decryption = cluster.decryption } = backup;
       const stored = await openSource(source, c.log);
       const plain = createPlainBytesReader(stored, source, decryption, openTempFile, c);
-      const reader = await openContentsReader(await formatOfSource(stored), openTempFile(), plain);
+      const format = forUndo(await formatOfSource(stored));
+      const reader = await openContentsReader(format, openTempFile(), plain);
       const { error } = await readToEnd(stored, decryption, reader, c);
       if (error !== undefined) throw fromErrorInfo(error);
       const manifest = stored.backup?.manifest ?? stored.manifest;
@@ -55,7 +58,12 @@ export function createUndoOperations({ options, onCluster, record, threaded }: R
       return await work({
         backups: [await open(from, context), await open(to, context)],
         readCluster: (c) =>
-          readLiveContents(parts, openTempFile, c, parts.definition.capabilities.undo?.scope),
+          readLiveContents(
+            { ...parts, format: forUndo(parts.format) },
+            openTempFile,
+            c,
+            parts.definition.capabilities.undo?.scope,
+          ),
         async openBackup(id, c) {
           const source = { kind: 'backup', vault: cluster.vault, id } as const;
           const opened = await open({ source }, c).catch(() => {
