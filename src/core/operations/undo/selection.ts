@@ -22,18 +22,24 @@ export function selectExactly(
 ): { only: string[]; except: string[] } {
   const isWanted = new Map(others.map((path) => [path, false]));
   for (const path of wanted) isWanted.set(path, true);
-  /** By folder: how many more objects are wanted than not. */
-  const majority = new Map<string, number>();
+  /** By folder. `lead`: how many more of its objects are wanted than not. */
+  const counts = new Map<string, { total: number; lead: number }>();
+  const countOf = (folder = '') => counts.get(folder) ?? { total: 0, lead: 0 };
   for (const [path, want] of isWanted) {
-    for (const one of selectorsOf(path))
-      majority.set(one, (majority.get(one) ?? 0) + (want ? 1 : -1));
+    for (const one of selectorsOf(path)) {
+      const { total, lead } = countOf(one);
+      counts.set(one, { total: total + 1, lead: lead + (want ? 1 : -1) });
+    }
   }
   const rules = new Map<string, boolean>();
   for (const path of isWanted.keys()) {
     let chosen = false;
-    for (const one of selectorsOf(path)) {
-      const lead = majority.get(one) ?? 0;
-      const want: boolean = isWanted.get(one) ?? (Math.abs(lead) > 1 ? lead > 0 : chosen);
+    const selectors = selectorsOf(path);
+    for (const [at, one] of selectors.entries()) {
+      const { total, lead } = countOf(one);
+      // A folder is named only if that shortens the lists, and no folder below it has the same objects.
+      const isNamed = Math.abs(lead) > 1 && countOf(selectors[at + 1]).total < total;
+      const want: boolean = isWanted.get(one) ?? (isNamed ? lead > 0 : chosen);
       if (want !== chosen) rules.set(one, want);
       chosen = want;
     }

@@ -14,16 +14,14 @@ export interface KeyValue {
   value: Buffer;
   /** Flags have 64 bits, too many for a number. */
   flags: number | bigint | string;
-  /** How often the key was locked. A write resets the count unless it is given. */
-  lockIndex?: number | undefined;
 }
 
 const PURPOSE = 'read or write a key';
 
 /** Returns the step of a transaction that writes a key if it has this index. 0 means that it does not exist. */
-export function setKeyStep({ key, value, flags, lockIndex }: KeyValue, index: number): string {
+export function setKeyStep({ key, value, flags }: KeyValue, index: number): string {
   const Value = value.toString('base64');
-  const rest = JSON.stringify({ Verb: 'cas', Key: key, Value, Index: index, LockIndex: lockIndex });
+  const rest = JSON.stringify({ Verb: 'cas', Key: key, Value, Index: index });
   return `{"Flags":${flags},${rest.slice(1)}`;
 }
 

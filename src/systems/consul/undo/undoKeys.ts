@@ -49,7 +49,7 @@ export async function undoKeys(
     let rest: (readonly UndoWrite[])[] = [];
     try {
       if (batch.length === 1 && first.from !== undefined) {
-        const entry = await previousValue(first, first.from);
+        const entry = await previousValue(first.path, first.from);
         report(outcomeOf(first.path, await writer.writeKey(entry, indexOf(first.now), signal)));
       } else rest = [await transact(writer, batch, report, signal)];
     } catch (error) {
@@ -109,17 +109,17 @@ async function transact(
 
 async function stepsOf(write: UndoWrite): Promise<string[]> {
   const Index = indexOf(write.now);
-  if (write.from !== undefined) return [setKeyStep(await previousValue(write, write.from), Index)];
+  if (write.from !== undefined)
+    return [setKeyStep(await previousValue(write.path, write.from), Index)];
   // `delete-cas` would also succeed for a key that somebody else has just deleted.
   const Key = keyNameOf(write.path).toString();
   return ['check-index', 'delete'].map((Verb) => JSON.stringify({ Verb, Key, Index }));
 }
 
-async function previousValue({ path, now }: UndoWrite, from: ContentsObject): Promise<KeyValue> {
+async function previousValue(path: string, from: ContentsObject): Promise<KeyValue> {
   return {
     key: keyNameOf(path).toString(),
     value: (await from.content(true)).bytes,
     flags: from.facts['Flags'] ?? 0,
-    lockIndex: Number(now?.facts['LockIndex'] ?? 0),
   };
 }
