@@ -35,6 +35,8 @@ import {
 import { planBackupNotices } from './backup/planNotices';
 import { applyChanges } from './restore/apply/restoreRun';
 import { planChanges } from './restore/plan/planChanges';
+import { interruptedConfigs, resumeConfigs } from './undo/replaceConfig';
+import { createUndoer } from './undo/undoer';
 
 /** Creates the adapter for Docker Swarm, which uses the Engine API and Docker's own environment variables. */
 export function createSwarmAdapter(
@@ -55,14 +57,17 @@ export function createSwarmAdapter(
     interrupted: async () => [
       ...(await interruptedRuns(swarm)),
       ...(await interruptedReplacements(swarm)),
+      ...(await interruptedConfigs(swarm)),
     ],
     resume: async (context) => [
       ...(await resumeRuns(swarm, context)),
       ...(await resumeReplacements(swarm, context)),
+      ...(await resumeConfigs(swarm, context)),
     ],
     planChanges: (request, context) => planChanges(swarm, request, context),
     comparesContent: true,
     applyChanges: (request, context) => applyChanges(swarm, request, context),
+    undoer: () => createUndoer(swarm),
     recovery: (context) => readRecovery(swarm, context),
     recover: (step, answers, context) => runRecoveryStep(swarm, step, answers, context),
     close: () => swarm.close(),

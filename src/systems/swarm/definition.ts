@@ -104,6 +104,7 @@ export const swarm: SystemDefinition = {
       pinPorts: 'The same ports are published',
     },
     inside: { live: 'live', restores: true },
+    undo: { kinds: ['service', 'config'], scope: { parts: ['definitions'] } },
     storage: 'vault',
     modes: [
       {

@@ -27,6 +27,11 @@ export function objectVersion(value: unknown): string {
   return typeof index === 'number' || typeof index === 'bigint' ? String(index) : '';
 }
 
+/** Whether the engine refused an update because the object has a newer version. */
+export function isStaleVersion(error: unknown): boolean {
+  return error instanceof EngineStatusError && /out of sequence/.test(error.message);
+}
+
 /** Reads an object, changes it and writes it back. Retries if it was changed meanwhile. */
 export async function updateObject(
   { manager, context: { signal } }: Pick<ChangeTask, 'manager' | 'context'>,
@@ -42,8 +47,7 @@ export async function updateObject(
       await manager.json(`${path}/update`, { method: 'POST', query, purpose, signal, body });
       return;
     } catch (error) {
-      const isStale = error instanceof EngineStatusError && /out of sequence/.test(error.message);
-      if (!isStale || attempt >= MAX_UPDATE_ATTEMPTS) throw error;
+      if (!isStaleVersion(error) || attempt >= MAX_UPDATE_ATTEMPTS) throw error;
       await sleep(100 * attempt, undefined, { signal });
     }
   }

@@ -141,7 +141,7 @@ export function serviceImage(
 }
 
 /** Lists the ports published through the ingress network, as `8080/tcp`. */
-function publishedPorts(spec: unknown): string[] {
+export function publishedPorts(spec: unknown): string[] {
   return listAt(spec, 'EndpointSpec', 'Ports').flatMap((port) => {
     const number = valueAt(port, 'PublishedPort');
     if (typeof number !== 'number' || number === 0) return [];
@@ -169,7 +169,7 @@ const MODES = [
   ['Global', 'global'],
 ] as const;
 
-function modeText(definition: Definition): string {
+export function modeText(definition: Definition): string {
   const mode = objectAt(definition.value, 'Spec', 'Mode');
   return MODES.find(([key]) => mode[key] !== undefined && mode[key] !== null)?.[1] ?? 'replicated';
 }
