@@ -1,0 +1,346 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { IncomingMessage, Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { delimiter, join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { promisify } from 'node:util';
+import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
+import { createOperations } from '../../../src/app/operations';
+import type { Operations } from '../../../src/app/operations';
+import type { UndoPlan } from '../../../src/core/operations/undo/undoPlan';
+import { startConsul } from '../../programs/consul/server';
+import type { RunningConsul } from '../../programs/consul/server';
+import { expectStored } from '../../support/expectResult';
+import { seedsOf } from '../../support/random/rounds';
+import { emptyTally, playHistory } from '../../support/random/undoHistory';
+import type { HistoryCluster, Turns } from '../../support/random/undoHistory';
+import { CLI, CliWorkspace } from '../cli/support/cliWorkspace';
+import { clusterAt, createTestFolders } from '../operations/support';
+import type { TestFolders } from '../operations/support';
+import { context, MASTER_TOKEN, requestOk } from './support';
+
+/** By path. */
+const KEYS: Record<string, string> = {
+  'kv/h/': 'h/',
+  'kv/h/a': 'h/a',
+  'kv/h/a//../b?c#d': 'h/a//../b?c#d',
+  'kv/h/größe %2541%0A': 'h/größe %41\n',
+  'kv//h': '/h',
+};
+/** Two of the values differ only in their flags. */
+const KEY_VALUES = ['', '0 AP8=', '7 AP8=', '0 '];
+const PATHS = [
+  'config/service-defaults/h1',
+  'config/service-defaults/h2',
+  'config/service-resolver/h3',
+  'intention/h1/h2',
+  'intention/*/h2',
+  'intention/h2/h1',
+  ...Object.keys(KEYS),
+] as const;
+
+type Json = Record<string, unknown>;
+const INTENTIONS = '/v1/connect/intentions';
+
+describe('Consul: undo', function () {
+  this.timeout(120_000);
+  let consul: RunningConsul;
+  let proxy: Server;
+  let folders: TestFolders;
+  let cluster: ResolvedCluster;
+  let operations: Operations;
+  let cli: CliWorkspace;
+  /** An undo reads three snapshots: the current state, and the two safety backups. */
+  let secondWriter: Partial<Turns> & { snapshots: number } = { snapshots: 0 };
+
+  const send = (method: string, path: string, body?: unknown) =>
+    requestOk(consul, method, path, body);
+  const transact = (...steps: Json[]) =>
+    send(
+      'PUT',
+      '/v1/txn',
+      steps.map((KV) => ({ KV })),
+    );
+  const set = (Key: string, value: string) => transact({ Verb: 'set', Key, Value: btoa(value) });
+  const keysBelow = async (Key: string) =>
+    (
+      ((await transact({ Verb: 'get-tree', Key })) as { Results: { KV: Json }[] | null }).Results ??
+      []
+    ).map(({ KV }) => KV as { Key: string; Value: string | null; Flags: number });
+  const valuesBelow = async (folder: string) =>
+    Object.fromEntries((await keysBelow(folder)).map(({ Key, Value }) => [Key, atob(Value ?? '')]));
+  const backUp = async () =>
+    (await expectStored(operations.backup({ cluster }, context()))).manifest.id;
+  const targetOf = ([from, to]: [string, string]) => {
+    const backup = (id: string) => ({
+      source: { kind: 'backup', vault: cluster.vault, id } as const,
+    });
+    return { cluster, from: backup(from), to: backup(to) };
+  };
+
+  async function findRecord(path: string): Promise<Json | undefined> {
+    const [folder, first, second] = path.split('/');
+    if (folder === 'intention') {
+      const all = (await send('GET', INTENTIONS)) as Json[];
+      return all.find((one) => one['SourceName'] === first && one['DestinationName'] === second);
+    }
+    const { status, body } = await consul.request('GET', `/v1/${path}`);
+    return status === 404 ? undefined : (JSON.parse(body.toString()) as Json);
+  }
+
+  const history: HistoryCluster = {
+    paths: PATHS,
+    backUp,
+    async write(path, value) {
+      const [folder, first, second] = path.split('/');
+      if (folder === 'kv') {
+        const [flags, Value] = (KEY_VALUES[value] ?? '').split(' ');
+        await transact({
+          Verb: value ? 'set' : 'delete',
+          Key: KEYS[path],
+          Flags: Number(flags),
+          Value,
+        });
+      } else if (folder === 'intention') {
+        const id = (await findRecord(path))?.['ID'] as string | undefined;
+        const ends = { SourceName: first, DestinationName: second };
+        const body = { ...ends, Action: value === 1 ? 'allow' : 'deny', Meta: { v: `${value}` } };
+        if (id === undefined) await send('POST', INTENTIONS, body);
+        else await send(value ? 'PUT' : 'DELETE', `${INTENTIONS}/${id}`, value ? body : undefined);
+      } else if (value === 0) await send('DELETE', `/v1/${path}`);
+      else {
+        const field = first === 'service-resolver' ? 'ConnectTimeout' : 'ExternalSNI';
+        await send('PUT', '/v1/config', { Kind: first, Name: second, [field]: `${value}s` });
+      }
+    },
+    async read() {
+      const keys = [...(await keysBelow('h/')), ...(await keysBelow('/h'))];
+      const valueOf = async (path: string) => {
+        if (path in KEYS) {
+          const key = keys.find(({ Key }) => Key === KEYS[path]);
+          return KEY_VALUES.indexOf(key ? `${key.Flags} ${key.Value ?? ''}` : '');
+        }
+        const { ConnectTimeout, ExternalSNI, Meta } = (await findRecord(path)) ?? {};
+        const text = ConnectTimeout ?? ExternalSNI ?? (Meta as Json | undefined)?.['v'] ?? '0';
+        return parseInt(text as string);
+      };
+      const values = PATHS.map(async (path) => [path, await valueOf(path)] as const);
+      return Object.fromEntries(await Promise.all(values));
+    },
+    plan: (backups, choices) =>
+      operations.planUndo({ ...targetOf(backups), choices, safetyBackup: true }, context()),
+    undo(backups, plan, turns) {
+      secondWriter = { ...turns, snapshots: 0 };
+      return operations.undo({ ...targetOf(backups), plan }, context()).finally(() => {
+        secondWriter = { snapshots: 0 };
+      });
+    },
+  };
+
+  /** Forwards a request, and gives the second writer its turns. */
+  async function forward(request: IncomingMessage) {
+    const { method = 'GET', url = '' } = request;
+    const snapshot = url.startsWith('/v1/snapshot') && ++secondWriter.snapshots;
+    if (snapshot === 3) await secondWriter.afterWriting?.();
+    const body = await buffer(request);
+    const token = String(request.headers['x-consul-token']);
+    const reply = await consul.request(method, url, { token, ...(body.length > 0 && { body }) });
+    if (snapshot === 2) await secondWriter.beforeWriting?.();
+    return reply;
+  }
+
+  before(async () => {
+    consul = await startConsul({
+      acl: { masterToken: MASTER_TOKEN },
+      config: { connect: { enabled: true } },
+    });
+    proxy = createServer((request, response) => {
+      forward(request).then(
+        ({ status, headers, body }) => response.writeHead(status, headers).end(body),
+        (error: unknown) => response.writeHead(500).end(String(error)),
+      );
+    });
+    await once(proxy.listen(0, '127.0.0.1'), 'listening');
+    const address = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+    folders = await createTestFolders();
+    cluster = await clusterAt(
+      folders,
+      address,
+      { token: { secret: 't' } },
+      { token: MASTER_TOKEN },
+    );
+    const { activities, folder } = folders;
+    const state = join(folder, 'state');
+    operations = createOperations({ activities, state, by: 'test', env: {} });
+    cli = new CliWorkspace(join(folder, 'cli'), { TOKEN: MASTER_TOKEN });
+    await cli.configure({
+      prod: { system: 'consul', address, token: { env: 'TOKEN' }, vault: cluster.vault },
+    });
+  });
+
+  after(async () => {
+    proxy.closeAllConnections();
+    proxy.close();
+    await consul.stop();
+    await folders.remove();
+  });
+
+  it('matches a model in random histories with a second writer', async function () {
+    const seeds = seedsOf(10);
+    this.timeout(seeds.length * 30_000);
+    const tally = emptyTally();
+    for (const seed of seeds) await playHistory(history, seed, tally);
+    if (process.env['CLUSTER_BACKUP_TEST_ROUNDS'] !== undefined) console.log(tally);
+    if (seeds.length >= 10) assert.ok(tally.written > 0 && tally.lateConflicts > 0);
+  });
+
+  /** Backs up around a change, and undoes it. */
+  async function undoChange(
+    change: () => Promise<unknown>,
+    only: string[],
+    later = async () => {},
+  ) {
+    const from = await backUp();
+    await change();
+    const backups: [string, string] = [from, await backUp()];
+    await later();
+    const plan = await history.plan(backups, { only });
+    return { plan, ...(await operations.undo({ ...targetOf(backups), plan }, context())) };
+  }
+
+  it('writes and deletes configuration entries in an order that Consul accepts', async () => {
+    const entry = (Kind: string, Name: string, fields: Json) =>
+      send('PUT', '/v1/config', { Kind: `service-${Kind}`, Name, ...fields });
+    const routeTo = (Name: string, ServiceSubset: string) =>
+      entry('router', Name, { Routes: [{ Destination: { ServiceSubset } }] });
+    const create = async (Name: string) => {
+      await entry('defaults', Name, { Protocol: 'http' });
+      await entry('resolver', Name, { Subsets: { v1: {} } });
+      await entry('splitter', Name, { Splits: [{ Weight: 100 }] });
+      await routeTo(Name, 'v1');
+    };
+    const kinds = ['router', 'splitter', 'resolver', 'defaults'];
+    const read = async () =>
+      JSON.stringify(
+        await Promise.all(kinds.map((kind) => send('GET', `/v1/config/service-${kind}`))),
+        (name, value: unknown) => (name.endsWith('Index') ? undefined : value),
+      );
+    await create('deleted');
+    await create('changed');
+    const before = await read();
+    const { plan, error } = await undoChange(async () => {
+      for (const kind of kinds) await send('DELETE', `/v1/config/service-${kind}/deleted`);
+      await create('added');
+      // To revert this, the router must be written before the resolver.
+      await entry('resolver', 'changed', { Subsets: { v1: {}, v2: {} } });
+      await routeTo('changed', 'v2');
+    }, ['config/']);
+    assert.equal(error, undefined);
+    assert.equal(await read(), before);
+    assert.ok(plan.items.some(({ code }) => code === 'consul.entriesReadAgain'));
+
+    const blocked = await undoChange(
+      async () => {
+        await entry('defaults', 'needed', { Protocol: 'http' });
+        await set('rest', 'added');
+      },
+      ['config/', 'kv/'],
+      async () => void (await routeTo('needed', '')),
+    );
+    assert.deepEqual(
+      blocked.outcomes.map(({ result }) => result),
+      ['failed', 'done'],
+    );
+    assert.match(blocked.error?.message ?? '', /service-defaults\/needed .*protocol/);
+    assert.deepEqual(blocked.revert?.only, ['kv/rest']);
+  });
+
+  it('restores thousands of keys, large values and flags, and keeps locked keys', async () => {
+    for (let start = 0; start < 2000; start += 50) {
+      const keys = Array.from({ length: 50 }, (_, at) => `big/${start + at}`);
+      await transact(...keys.map((Key) => ({ Verb: 'set', Key, Value: btoa(Key) })));
+    }
+    await send('PUT', '/v1/kv/big/large?flags=18446744073709551615', Buffer.alloc(500_000, 'x'));
+    const before = await valuesBelow('big/');
+    const { plan, error, revert } = await undoChange(async () => {
+      await send('DELETE', '/v1/kv/big/?recurse');
+      const { ID } = (await send('PUT', '/v1/session/create', { Checks: [] })) as { ID: string };
+      await send('PUT', `/v1/kv/big/leader?acquire=${ID}`, Buffer.from('me'));
+    }, ['kv/big/']);
+    assert.equal(error, undefined);
+    assert.deepEqual(await valuesBelow('big/'), { ...before, 'big/leader': 'me' });
+    const { body } = await consul.request('GET', '/v1/kv/big/large');
+    assert.match(body.toString(), /"Flags":\s*18446744073709551615/);
+    assert.match(plan.changes.find(({ path }) => path === 'kv/big/leader')?.reason ?? '', /locked/);
+    assert.deepEqual([revert?.only, revert?.except], [['kv/big/'], []]);
+    await send('DELETE', '/v1/kv/big/?recurse');
+  });
+
+  it('shows conflicts on the command line, and prints the command that undoes the undo', async () => {
+    const setAll = async (value: string, ...keys: string[]) => {
+      for (const key of keys) await set(`app/${key}`, value);
+    };
+    await setAll('value-one', "it's $HOME", 'limit', 'password', 'overtaken');
+    const from = await backUp();
+    await setAll('value-two', "it's $HOME", 'limit', 'password', 'overtaken', 'added');
+    const to = await backUp();
+    await setAll('value-three', 'limit');
+    await setAll('hunter2', 'password');
+    const args = ['undo', from, to, '--only', 'kv/app/'];
+
+    const dry = await cli.run([...args, '--dry-run']);
+    assert.equal(dry.code, 0, dry.err);
+    assert.match(
+      dry.out,
+      /CONFLICT: kv\/app\/limit\n[^]*value-one\n.*\n.*value-two\n.*\n.*value-three/,
+    );
+    const json = (await cli.json([...args, '--dry-run'])) as { plan: UndoPlan };
+    assert.equal(json.plan.changes.at(-1)?.conflict?.now?.masked, true);
+    assert.doesNotMatch(dry.out + JSON.stringify(json), /hunter2/);
+    assert.equal((await cli.run(args)).code, 2);
+    assert.match(
+      (await cli.run([...args, '--except', 'kv/app', '--yes'])).err,
+      /write "kv\/app\/"/,
+    );
+    const damaged = join(cli.folder, 'damaged.snap');
+    const { backup } = (await cli.json(['show', from])) as { backup: { path: string } };
+    await writeFile(damaged, (await readFile(backup.path)).subarray(0, -100));
+    assert.equal((await cli.run(['undo', damaged, to, '--to', 'prod', '--yes'])).code, 3);
+
+    secondWriter = {
+      // The plan reads one more snapshot.
+      snapshots: -1,
+      beforeWriting: () => setAll('theirs', 'new'),
+      afterWriting: () => setAll('theirs', 'overtaken'),
+    };
+    const overwrite = ['--overwrite', 'kv/app/limit', '--config', 'clusters.jsonc'];
+    const done = await cli.run([...args, ...overwrite, '--yes']);
+    assert.equal(done.code, 4, done.err);
+    const kept = { 'app/password': 'hunter2', 'app/new': 'theirs', 'app/overtaken': 'theirs' };
+    assert.deepEqual(await valuesBelow('app/'), {
+      ...kept,
+      "app/it's $HOME": 'value-one',
+      'app/limit': 'value-one',
+    });
+
+    const bin = join(cli.folder, 'bin');
+    await mkdir(bin);
+    // The command asks for a confirmation, which a test without a terminal can't type.
+    const script = `#!/bin/sh\nexec "${process.execPath}" "${CLI}" "$@" --yes\n`;
+    await writeFile(join(bin, 'cluster-backup'), script, { mode: 0o755 });
+    const [command = ''] = /cluster-backup undo .*/.exec(done.out) ?? [];
+    const PATH = `${bin}${delimiter}${process.env['PATH'] ?? ''}`;
+    const env = cli.environment({ PATH, CLUSTER_BACKUP_CONFIG: '' });
+    await promisify(execFile)('sh', ['-c', command], { cwd: bin, env });
+    assert.deepEqual(await valuesBelow('app/'), {
+      ...kept,
+      "app/it's $HOME": 'value-two',
+      'app/limit': 'value-three',
+      'app/added': 'value-two',
+    });
+  });
+});

@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { chooser, selectExactly } from '../../../../../src/core/operations/undo/selection';
+import { consulErrors } from '../../../../../src/systems/consul/errors';
+import { seedsOf } from '../../../../support/random/rounds';
+import { emptyTally, playHistory } from '../../../../support/random/undoHistory';
+import { assertFails, coreContext } from '../../mocks';
+import { MockConsul } from './mockConsul';
+
+describe('an undo', () => {
+  /** Returns a cluster in which these objects were added between two backups. */
+  async function withAdded(paths: readonly string[]) {
+    const cluster = new MockConsul();
+    const from = await cluster.backUp();
+    for (const path of paths) await cluster.write(path, 1);
+    const backups: [string, string] = [from, await cluster.backUp()];
+    return { cluster, backups };
+  }
+  const manyKeys = Array.from({ length: 100 }, (_, at) => `kv/many/${at}`);
+
+  it('matches a model in 1,000 random histories with a second writer', async function () {
+    this.timeout(120_000);
+    const tally = emptyTally();
+    const seeds = seedsOf(1000);
+    for (const seed of seeds) await playHistory(new MockConsul(), seed, tally);
+    if (seeds.length < 1000) return;
+    for (const [name, count] of Object.entries(tally)) assert.ok(count > 50, `${name}: ${count}`);
+  });
+
+  it('names objects of other kinds, and what a partial backup does not cover', async () => {
+    const cluster = new MockConsul();
+    const from = await cluster.backUp((path) => path !== 'kv/e');
+    for (const path of ['kv/a', 'kv/e', 'node/one']) await cluster.write(path, 1);
+    const backups: [string, string] = [from, await cluster.backUp()];
+    const plan = await cluster.plan(backups);
+    assert.deepEqual(
+      plan.changes.map(({ path, action, code }) => [path, action, code]),
+      [
+        ['kv/a', 'delete', undefined],
+        ['kv/e', 'cannot', 'notCovered'],
+        ['node/one', 'cannot', 'otherKind'],
+      ],
+    );
+    await cluster.undo(backups, plan);
+    const state = await cluster.read();
+    assert.deepEqual([state['kv/a'], state['kv/e']], [0, 1]);
+  });
+
+  it('refuses a plan that was made for other backups', async () => {
+    const { cluster, backups } = await withAdded(['kv/a']);
+    const plan = await cluster.plan(backups);
+    await assertFails(cluster.undo([backups[0], await cluster.backUp()], plan), 'core.planChanged');
+  });
+
+  it('stops when the cluster has no leader, and can revert what it has written', async () => {
+    const { cluster, backups } = await withAdded(manyKeys);
+    let transactions = 0;
+    cluster.onTransaction = () => {
+      if (++transactions === 2) throw consulErrors.noLeader({ message: 'No leader.' });
+    };
+    const { outcomes, error, revert } = await cluster.undo(backups, await cluster.plan(backups));
+    const count = (wanted: string) => outcomes.filter(({ result }) => result === wanted).length;
+    assert.deepEqual(['done', 'failed', 'notReached'].map(count), [32, 32, 36]);
+    assert.equal(error?.code, 'core.restoreIncomplete');
+    assert.deepEqual(revert?.only, ['kv/many/']);
+  });
+
+  it('says how far it got when it is cancelled', async () => {
+    const { cluster, backups } = await withAdded(manyKeys);
+    const stop = new AbortController();
+    cluster.context = coreContext(stop.signal);
+    cluster.onTransaction = () => stop.abort();
+    const undoing = cluster.undo(backups, await cluster.plan(backups));
+    const { next } = await assertFails(undoing, 'core.cancelled', /at least 32 of 100 changes/);
+    assert.match(next, /safety backup/);
+  });
+
+  it('selects many objects by their folder', () => {
+    const others = ['kv/many/theirs', 'node/one'];
+    const choices = selectExactly(manyKeys, others);
+    assert.deepEqual(choices, { only: ['kv/many/'], except: ['kv/many/theirs'] });
+    assert.deepEqual([...others, ...manyKeys].filter(chooser(choices)), manyKeys);
+  });
+});
