@@ -5,6 +5,7 @@ import { paletteCapabilitiesOf } from './vscode/commands/paletteCapabilities';
 import { activityOwnerLabel } from './app/state/activityOwnerLabel';
 import { lazyActivityLog } from './app/state/lazyActivityLog';
 import { registerActivityLogs } from './vscode/editors/activityLogDocuments';
+import { registerClusterFolders } from './vscode/editors/clusterFolders';
 import { registerCommands } from './vscode/commands/registerCommands';
 import { registerDefinitionDocuments } from './vscode/editors/definitionDocuments';
 import { registerEditors } from './vscode/editors/registerEditors';
@@ -131,6 +132,7 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
     registerEditors(services),
     registerActivityLogs(activityLog),
     registerDefinitionDocuments(services),
+    registerClusterFolders(services),
     startHealthChecks(services, view),
     resumeInterruptedRuns(services),
     store.onDidChange(() => updateContextKeys(store)),

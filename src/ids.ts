@@ -21,6 +21,8 @@ export const commands = {
   openBackup: 'clusterBackup.backup.open',
   lookInside: 'clusterBackup.backup.lookInside',
   compareBackup: 'clusterBackup.backup.compare',
+  openAtTime: 'clusterBackup.cluster.openAtTime',
+  closeAtTime: 'clusterBackup.cluster.closeAtTime',
   verifyBackup: 'clusterBackup.backup.verify',
   verifyFile: 'clusterBackup.file.verify',
   restoreBackup: 'clusterBackup.backup.restore',

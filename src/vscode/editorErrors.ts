@@ -14,6 +14,8 @@ export const editorErrors = errorTable('editor', {
     category: 'refused',
     next: 'Run “Back Up Now…” for this cluster once, and choose “Allow”.',
   },
+  /** The folder of a cluster at a time can't be added to the window or removed from it now. */
+  folderNotChanged: { category: 'refused', next: 'Wait a moment, then try again.' },
   /** There is nothing to choose from. */
   noItems: {
     category: 'usage',

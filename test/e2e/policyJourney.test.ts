@@ -10,6 +10,7 @@ import { isolatedEnvironment } from '../support/machines/isolation';
 import { type Workbench, openWorkbench } from '../support/editor/workbench';
 
 const VIEW = 'Clusters';
+const EXPLORER = 'Files Explorer';
 const CONFIG = 'cluster-backup.jsonc';
 const SCHEDULED = /schedule 2s/;
 
@@ -38,6 +39,8 @@ describe('A person with a policy', function () {
 
   before(async () => {
     consul = await startConsul();
+    for (const [name, body] of Object.entries({ limits: 'burst=50', password: 'hunter2' }))
+      await consul.request('PUT', `/v1/kv/${name}`, { body });
     workbench = await openWorkbench({ files: { [CONFIG]: configurationText(consul.address) } });
     await workbench.openView('Cluster Backup');
   });
@@ -190,5 +193,45 @@ describe('A person with a policy', function () {
     await workbench.notification(/Deleted \d+ backups? of cluster "prod" \(/);
     await workbench.row('Activity', /^Prune prod.*done/);
     assert.deepEqual(await backups(), [pinned, others.at(-1)], 'the newest stays, and the pinned');
+  });
+
+  it('opens the cluster at a time as a folder, and compares and copies its files', async () => {
+    const { page: window, workspace } = workbench;
+    await workbench.hideNotifications();
+    const question = window.locator('.quick-input-box input:visible');
+    await workbench.contextMenu(VIEW, /^prod/, 'History > Open Cluster at a Time…', question);
+    const now = await question.inputValue();
+    await question.fill('2001-01-01');
+    await workbench.questionMessage(/no backup of "prod" at or before 2001-01-01 23:59:59/);
+    await question.fill(now);
+    await workbench.questionMessage(/^Using backup \w+ of "prod" from /);
+    await workbench.screenshotsInThemes('cluster-at-a-time-question');
+    await key('Enter');
+
+    // The window becomes a workspace and reloads, so the folder is read from its URI alone.
+    await workbench.row(EXPLORER, /^prod at .*\(UTC\)/);
+    await workbench.expand(EXPLORER, /^kv$/);
+    const text = window.locator('.monaco-editor .view-lines');
+    await (await workbench.row(EXPLORER, /^limits$/)).click();
+    await text.getByText('burst=50').waitFor();
+
+    const explorer = window.getByRole('tree', { name: EXPLORER });
+    await workbench.contextMenu(EXPLORER, /^limits$/, 'Select for Compare', explorer);
+    const comparison = window.locator('.monaco-diff-editor');
+    await workbench.contextMenu(EXPLORER, CONFIG, 'Compare with Selected', comparison);
+    await comparison.getByText('burst=50').first().waitFor();
+    await workbench.screenshotsInThemes('cluster-at-a-time-folder');
+
+    await workbench.contextMenu(EXPLORER, /^kv$/, 'Copy', explorer);
+    await (await workbench.row(EXPLORER, CONFIG)).click();
+    await key('ControlOrMeta+V');
+    assert.match(await workbench.dialogText(), /kv\/password contains secrets/);
+    await workbench.answerDialog('Allow Secrets');
+    const copied = async () =>
+      (await readFile(join(workspace, 'kv', 'password'), 'utf8')) || undefined;
+    assert.equal(await waitFor('the copy', copied, { timeoutMs: 60_000 }), 'hunter2');
+
+    await workbench.contextMenu(EXPLORER, /^prod at /, 'Close Cluster Folder', explorer);
+    await explorer.getByText(/^prod at /).waitFor({ state: 'detached' });
   });
 });

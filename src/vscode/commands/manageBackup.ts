@@ -99,7 +99,8 @@ export async function exportBackup(services: Services, argument?: ClusterArgumen
   const chosen = await chooseBackup(services, argument, 'Select a backup to export');
   if (chosen === undefined) return;
   const { entry, backup } = chosen;
-  const folder = vscode.workspace.workspaceFolders?.[0]?.uri.fsPath ?? homedir();
+  const onDisk = vscode.workspace.workspaceFolders?.find(({ uri }) => uri.scheme === 'file');
+  const folder = onDisk?.uri.fsPath ?? homedir();
   const target = await services.ui.saveFile({
     title: 'Export Backup',
     saveLabel: 'Export',

@@ -112,6 +112,10 @@ const HANDLERS: Record<CommandId, Handler> = {
     const [first = a, second] = selected as ClusterArgument[];
     await (await loadBrowse()).compareBackup(s, first as ClusterArgument | undefined, second);
   },
+  [commands.openAtTime]: clusterCommand(async (s, a) =>
+    (await import('./history/openAtTime')).openAtTime(s, a),
+  ),
+  [commands.closeAtTime]: async (s, a) => (await import('./history/openAtTime')).closeAtTime(s, a),
   [commands.verifyBackup]: async (s, a, selected) => {
     const { verifyBackup, verifyBackups } = await loadVerify();
     if (selected.length > 1) await verifyBackups(s, selected as ClusterArgument[]);

@@ -85,6 +85,11 @@ export class ActivityTree extends Observable<undefined> {
     if (phaseChanged) this.changed.fire(undefined);
   }
 
+  /** Whether any activity runs in this window. */
+  get isBusy(): boolean {
+    return this.#local.size > 0;
+  }
+
   /** Whether the activity runs in this window. */
   isLocal(id: string): boolean {
     return this.#local.has(id);

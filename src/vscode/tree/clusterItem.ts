@@ -29,6 +29,7 @@ export function clusterItem(
       prunes: PALETTE_CAPABILITIES.prune(entry),
       copies: PALETTE_CAPABILITIES.copies(entry),
       restores: PALETTE_CAPABILITIES.restore(entry),
+      inside: PALETTE_CAPABILITIES.inside(entry),
     }),
   });
 }

@@ -35,6 +35,8 @@ export interface Step {
 /** Options of an input box. `validateInput` returns an error message. */
 export type InputOptions = Omit<vscode.InputBoxOptions, 'validateInput'> & {
   validateInput?: (value: string) => string | undefined;
+  /** Returns what a valid value means, which is shown while the user types. */
+  describeInput?: (value: string) => string | undefined;
 };
 
 /** The result of a step when the user selects Back. */
@@ -104,12 +106,17 @@ const KEEP_OPEN = { ignoreFocusOut: true };
 export const editorUi: Ui = {
   pick: pickOne,
   pickMany,
-  input: async ({ prompt = '', validateInput, ...options }) =>
+  input: async ({ prompt = '', validateInput, describeInput, ...options }) =>
     vscode.window.showInputBox({
       ...options,
       ...KEEP_OPEN,
       prompt: editorText(prompt),
-      validateInput: (value) => escapeOptional(validateInput?.(value)),
+      validateInput: (value) => {
+        const problem = escapeOptional(validateInput?.(value));
+        const message = escapeOptional(describeInput?.(value));
+        if (problem !== undefined || message === undefined) return problem;
+        return { message, severity: vscode.InputBoxValidationSeverity.Info };
+      },
     }),
   pickStep,
   pickManyStep,
