@@ -1,0 +1,298 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import type { UndoPlan, UndoResult } from '../../../src/core/operations/undo/undoPlan';
+import { startEngine } from '../../programs/docker/engine';
+import type { RunningEngine } from '../../programs/docker/engine';
+import { temporaryFolder } from '../../programs/folders';
+import { waitFor } from '../../programs/wait';
+import { repeatText, seedsOf } from '../../support/random/rounds';
+import { SeededRandom } from '../../support/random/seededRandom';
+import { untilRunning } from '../../support/swarm/services';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
+import { outputSchemas } from '../cli/support/outputSchemas';
+import { SimpleSwarm, startEngineProxy } from './support/simpleSwarm';
+import type { EngineProxy, SimpleState } from './support/simpleSwarm';
+import { changeRandomly, modelUndo } from './support/undoModel';
+
+type UndoDocument = Partial<UndoResult> & { plan: UndoPlan; revert?: { command: string } };
+
+const EMPTY: SimpleState = { configs: {}, services: {} };
+
+describe('Docker Swarm: undo', function () {
+  this.timeout(120_000);
+  let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+  let engine: RunningEngine;
+  let proxy: EngineProxy;
+  let swarm: SimpleSwarm;
+  let at: CliWorkspace;
+
+  before(async () => {
+    folder = await temporaryFolder('swarm-undo');
+    engine = await startEngine();
+    await engine.importBusybox('shell:1');
+    await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
+    swarm = new SimpleSwarm(engine.socket);
+    const socket = join(folder.path, 'proxy.sock');
+    proxy = await startEngineProxy(socket, engine.socket);
+    at = new CliWorkspace(folder.path);
+    await at.configure({ prod: { system: 'swarm', host: `unix://${socket}` } });
+  });
+  afterEach(async () => {
+    proxy.before = undefined;
+    await swarm.write(EMPTY);
+  });
+  after(async () => {
+    proxy.close();
+    await engine.stop();
+    await folder.remove();
+  });
+
+  async function backUp(state?: SimpleState, ...options: string[]): Promise<string> {
+    if (state !== undefined) await swarm.write(state);
+    const created = await at.json(['create', 'prod', '--no-part', 'volumes', ...options]);
+    return outputSchemas.create.parse(created).backup.manifest.id;
+  }
+
+  async function undo(...args: string[]) {
+    const { code, out, err } = await at.run(['undo', ...args, '--yes', '--json']);
+    const document = JSON.parse(out) as Partial<UndoDocument>;
+    const { plan, outcomes = [] } = document;
+    assert.ok(plan, `${out}${err}`);
+    const results = Object.fromEntries(outcomes.map(({ path, result }) => [path, result]));
+    const having = (wanted: string) =>
+      plan.changes.flatMap(({ path, action }) => (action === wanted ? path : []));
+    const change = (path: string) => plan.changes.find((one) => one.path === path);
+    return { ...document, code, plan, outcomes, results, having, change };
+  }
+
+  /** Runs a command that an undo has printed. */
+  const undoAgain = (command = '') => undo(...command.split(' ').slice(2));
+
+  async function fileOfTask(service: string, file: string, wanted: string): Promise<void> {
+    const hasIt = async () => {
+      const [id = ''] = (await engine.docker('ps', '-qf', `name=${service}.`)).split('\n');
+      const text = await engine.docker('exec', id, 'cat', file).catch(() => undefined);
+      return text === wanted || undefined;
+    };
+    await waitFor(`"${wanted}" in ${file}`, hasIt, { timeoutMs: 60_000, everyMs: 100 });
+  }
+
+  it('reverts a change, keeps the later ones, and can be undone', async () => {
+    const web = { value: '1', configs: { site: 'site' }, replicas: 1 };
+    const from = await backUp({
+      configs: {
+        site: { data: 'listen 80' },
+        motd: { data: 'hello', label: 'x' },
+        lost: { data: 'lost' },
+        tagged: { data: 'same', label: 'x' },
+      },
+      services: {
+        web: { ...web, replicas: 0 },
+        api: { value: '1', configs: { tagged: 'tagged' } },
+        old: { value: '1', configs: { lost: 'lost' } },
+        both: { value: '1' },
+      },
+    });
+    const after: SimpleState = {
+      configs: {
+        site: { data: 'listen 81' },
+        motd: { data: 'bye' },
+        tagged: { data: 'same', label: 'y' },
+        extra: { data: 'extra' },
+        shared: { data: 'shared' },
+      },
+      services: {
+        web: { ...web, replicas: 0 },
+        api: { value: '2', configs: { tagged: 'tagged', extra: 'extra' } },
+        fresh: { value: '1' },
+        both: { value: '2' },
+      },
+    };
+    const to = await backUp(after);
+    const later = { both: { value: '3' }, late: { value: '1', configs: { shared: 'shared' } } };
+    const now = { ...after, services: { ...after.services, ...later, web } };
+    await swarm.write(now);
+
+    const plan = await at.run(['undo', from, to, '--dry-run']);
+    const text = plan.out.replace(/\s+/g, ' ');
+    const [, site = ''] = /config\/site as (site-[0-9a-f]{8})/.exec(text) ?? [];
+    assert.ok(text.includes(`The service web restarts and uses ${site}.`), plan.out);
+    assert.match(text, /config\/shared.*it is used by the service late/);
+    assert.match(text, /service\/both.*VALUE=1.*VALUE=2.*VALUE=3/);
+    assert.match(text, /read again just before it is deleted/);
+    assert.deepEqual(await swarm.read(), now);
+
+    const calls: string[] = [];
+    proxy.before = (call) => Promise.resolve(void calls.push(call));
+    const done = await undo(from, to);
+    assert.equal(done.code, 4);
+    assert.deepEqual(await swarm.read(), {
+      configs: {
+        site: { data: 'listen 81' },
+        [site]: { data: 'listen 80' },
+        motd: { data: 'hello', label: 'x' },
+        lost: { data: 'lost' },
+        tagged: { data: 'same', label: 'x' },
+        shared: { data: 'shared' },
+      },
+      services: {
+        web: { ...web, configs: { site } },
+        api: { value: '1', configs: { tagged: 'tagged' } },
+        old: { value: '1', configs: { lost: 'lost' } },
+        ...later,
+      },
+    });
+    const { message = '' } = done.outcomes.find(({ path }) => path === 'config/site') ?? {};
+    assert.ok(message.includes(`The service web restarts and uses ${site}.`), message);
+    const touchesTasks = (call: string) => call.startsWith('POST /containers');
+    assert.deepEqual(calls.filter(touchesTasks), [], 'the safety backups pause and read nothing');
+    await fileOfTask('web', '/site', 'listen 80');
+
+    assert.equal((await undoAgain(done.revert?.command)).code, 0);
+    assert.deepEqual(await swarm.read(), now);
+
+    await undo(from, to, '--only', 'service/both', '--overwrite-all', '--no-safety-backup');
+    assert.deepEqual(await swarm.read(), {
+      ...now,
+      services: { ...now.services, both: { value: '1' } },
+    });
+  });
+
+  it('keeps what a second writer changes at the last moment, and ignores a rolling update', async () => {
+    const state = (value: string): SimpleState['services'] => ({
+      raced: { value },
+      rolling: { value, replicas: 1 },
+    });
+    const from = await backUp({ configs: {}, services: { ...state('1'), taken: { value: '1' } } });
+    await untilRunning(engine, 'rolling', 1);
+    const added = { value: '2' };
+    const to = await backUp({
+      configs: { wanted: { data: 'a' } },
+      services: { ...state('2'), added },
+    });
+    const idOf = async (name: string) => (await swarm.service(name))?.ID ?? '';
+    const mine = { value: 'mine' };
+    const user = { ...mine, configs: { wanted: 'wanted' } };
+    const roll = async () => {
+      await swarm.restart('rolling');
+      const isRolling = async () => (await swarm.service('rolling'))?.UpdateStatus?.State;
+      await waitFor('the rolling update', isRolling, { timeoutMs: 60_000, everyMs: 20 });
+    };
+    const actions = new Map([
+      // The first list is that of the plan.
+      ['GET /services', [() => Promise.resolve(), roll]],
+      [`POST /services/${await idOf('rolling')}/update`, [roll]],
+      [`POST /services/${await idOf('raced')}/update`, [() => swarm.writeService('raced', mine)]],
+      [`GET /services/${await idOf('added')}`, [() => swarm.writeService('added', mine)]],
+      ['POST /services/create', [() => swarm.writeService('taken', user)]],
+    ]);
+    proxy.before = async (call) => void (await actions.get(call)?.shift()?.());
+
+    const { code, results, revert } = await undo(from, to);
+    assert.deepEqual([...actions.values()].flat(), []);
+    assert.deepEqual(results, {
+      'config/wanted': 'conflict',
+      'service/added': 'conflict',
+      'service/raced': 'conflict',
+      'service/rolling': 'done',
+      'service/taken': 'conflict',
+    });
+    assert.equal(code, 4);
+    const kept = { raced: mine, added: mine, taken: user };
+    assert.deepEqual((await swarm.read()).services, { ...state('1'), ...kept });
+    assert.equal((await undoAgain(revert?.command)).code, 0);
+    assert.deepEqual((await swarm.read()).services, { ...state('2'), ...kept });
+  });
+
+  it('loses no config if it fails or is killed while the config is replaced', async () => {
+    const state = (data: string) => ({ configs: { motd: { data, label: 'x' } }, services: {} });
+    const [from, to] = [await backUp(state('hello')), await backUp(state('bye'))];
+    const args = ['undo', from, to, '--yes', '--no-safety-backup'];
+    const interruptOnce = (act?: () => void) => {
+      proxy.before = async (call) => {
+        if (call !== 'POST /configs/create' || 'motd' in (await swarm.read()).configs) return;
+        proxy.before = undefined;
+        act?.();
+        return 'drop';
+      };
+    };
+    interruptOnce();
+    assert.match((await at.run(args)).err, /not complete.*config\/motd/s);
+    assert.deepEqual(await swarm.read(), state('bye'));
+
+    const { child, result } = at.start(args);
+    interruptOnce(() => child.kill('SIGKILL'));
+    assert.equal((await result).code, null);
+    assert.deepEqual(Object.values((await swarm.read()).configs), [{ data: 'bye', label: 'x' }]);
+    const plan = await at.run(['undo', from, to, '--dry-run']);
+    assert.match(plan.out, /An undo was interrupted while it replaced the config motd/);
+
+    await backUp();
+    assert.deepEqual(await swarm.read(), state('bye'));
+    assert.equal((await at.run(args)).code, 0);
+    assert.deepEqual(await swarm.read(), state('hello'));
+  });
+
+  it('undoes what a partial backup covers, and reports a missing network', async () => {
+    const [node = ''] = (await engine.docker('node', 'ls', '-q')).split('\n');
+    const create = ['service', 'create', '-d', '--no-resolve-image', '--replicas=0', '-e=VALUE=1'];
+    const service = (name: string, option: string) =>
+      engine.docker(...create, `--name=${name}`, option, 'shell:1');
+    const network = (name: string) => engine.docker('network', 'create', '-d', 'overlay', name);
+    await Promise.all([network('back'), network('front')]);
+    await Promise.all([
+      service('db', '--network=back'),
+      service('web', '--network=front'),
+      service('placed', `--constraint=node.id==${node}`),
+    ]);
+    const only = ['db', 'web', 'placed'].flatMap((name) => ['--only', `service:${name}`]);
+    const from = await backUp(undefined, ...only);
+    await engine.docker('service', 'rm', 'db', 'web');
+    await engine.docker('network', 'rm', 'back', 'front');
+    const front = await network('front');
+    await swarm.writeService('other', { value: '1' });
+
+    const { results, change } = await undo(from, await backUp(), '--no-safety-backup');
+    assert.deepEqual(results, { 'service/web': 'done' });
+    assert.match(await engine.docker('service', 'inspect', 'web'), new RegExp(front.trim()));
+    assert.match(change('service/db')?.reason ?? '', /needs the network back.*--only network:back/);
+    assert.equal(change('service/other')?.code, 'notCovered');
+    assert.equal(change('service/placed'), undefined);
+  });
+
+  for (const seed of seedsOf(1)) {
+    it(`leaves what the model expects, with a second writer (seed ${seed})`, async () => {
+      const draw = new SeededRandom(seed);
+      const before = changeRandomly(EMPTY, draw, 0.9);
+      const after = changeRandomly(before, draw, 0.7);
+      const now = changeRandomly(after, draw, 0.2);
+      const [from, to] = [await backUp(before), await backUp(after)];
+      await swarm.write(now);
+      let writes = 0;
+      const write = () => swarm.writeService('busy', { value: String(++writes) });
+      await write();
+      proxy.before = async (call) => (call.startsWith('GET') ? undefined : void (await write()));
+      const assertState = async ({ configs, services }: SimpleState) => {
+        const busy = { value: String(writes) };
+        const expected = { configs, services: { ...services, busy } };
+        assert.deepEqual(await swarm.read(), expected, repeatText(seed));
+      };
+
+      const { plan, having, revert } = await undo(from, to);
+      const newNames = Object.fromEntries(
+        plan.changes.flatMap(({ path, target }) =>
+          target === undefined ? [] : [[path.slice('config/'.length), target] as const],
+        ),
+      );
+      const { state, ...reported } = modelUndo([before, after, now], newNames);
+      await assertState(state);
+      assert.deepEqual(
+        { conflicts: having('conflict'), cannot: having('cannot'), renamed: Object.keys(newNames) },
+        reported,
+        repeatText(seed),
+      );
+      if (revert !== undefined) assert.equal((await undoAgain(revert.command)).code, 0);
+      await assertState(now);
+    });
+  }
+});
