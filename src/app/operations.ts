@@ -1,4 +1,3 @@
-import { join } from 'node:path';
 import { isRemote } from '../core/copies/copyAddress';
 import { throwIfCancelled } from '../core/errors';
 import type { HostedRef } from '../core/model';
@@ -17,18 +16,20 @@ import { verifySource } from '../core/operations/verify/verifySource';
 import { isHostedPlan } from '../core/plan';
 import type { AnyPlan, RemovePlan } from '../core/plan';
 import { isHostedMode } from '../core/policy/hostedPolicy';
-import type { DecryptionSecrets, RunContext, EncryptedTempFile } from '../core/ports';
+import type { DecryptionSecrets, RunContext } from '../core/ports';
 import { openFolderVault } from '../vault/folderVault';
 import { openVault } from './openVault';
 import { createClusterOperations } from './operations/clusterOperations';
 import { createContentsOperations } from './operations/contentsOperations';
+import { createNotesOperations } from './operations/notesOperations';
+import { forgetDeletedBackups } from '../core/notes/takeNotes';
+import { verifyWithNotes } from './notes/verifyWithNotes';
 import { createCopyOperations } from './operations/copyOperations';
 import { inspectOperations } from './operations/inspectOperations';
 import type { OperationsOptions } from './messages/workerMessages';
 import { loadEncryptor, formatOfSource, openSource, withClusterParts } from './createClusterParts';
 import type { SourceRef } from './createClusterParts';
 import { createPassphraseOperations } from './operations/passphraseOperations';
-import { createPlainBytesReader } from './decryptedBytes';
 import { planWithDifferences } from './operations/planWithDifferences';
 import { createPolicyOperations } from './operations/policyOperations';
 import { createRehearsalOperations } from './operations/rehearsalOperations';
@@ -85,6 +86,7 @@ export function createOperations(options: OperationsOptions) {
     ...createVaultOperations(runtime),
     ...inspectOperations,
     ...createContentsOperations(runtime),
+    ...createNotesOperations(runtime),
     ...createCopyOperations(runtime),
     ...createRehearsalOperations(runtime),
     ...createPassphraseOperations(),
@@ -147,7 +149,9 @@ export function createOperations(options: OperationsOptions) {
         context,
         (c) => {
           const vault = openFolderVault(vaultOptions(source.vault, c.log));
-          return verifyBackup({ ...stored, backup }, { ...parts, vault }, c);
+          return verifyWithNotes(backup, { ...parts, vault }, c.log, (noting) =>
+            verifyBackup({ ...stored, backup }, noting, c),
+          );
         },
         () => backup.manifest.id,
         ({ error }) => error,
@@ -165,17 +169,8 @@ export function createOperations(options: OperationsOptions) {
       }
       const plan = { ...planOptions, known: known && !isHostedPlan(known) ? known : undefined };
       const stored = await openSource(source, context.log);
-      const createByteReader = (openTempFile: () => EncryptedTempFile) =>
-        createPlainBytesReader(stored, source, decryption, openTempFile, context);
-      const folder = join(options.state, 'scratch');
       return withClusterParts(cluster, options, context.log, (parts) =>
-        planWithDifferences(
-          stored,
-          threaded(parts, decryption),
-          plan,
-          { reads: createByteReader, folder },
-          context,
-        ),
+        planWithDifferences(stored, threaded(parts, decryption), plan, options, context),
       );
     },
 
@@ -202,6 +197,12 @@ export function createOperations(options: OperationsOptions) {
         const id = done === 0 ? params.activityId : undefined;
         await record({ kind: 'delete', id, cluster: of, subject }, context, run, () => backupId);
       }
+      const names = plans.flatMap(({ backup }) =>
+        isInVault(backup) ? backup.manifest.cluster : [],
+      );
+      const parts = { vault, encryptor: await loadEncryptor(), decryption: {} };
+      for (const name of new Set(names))
+        await forgetDeletedBackups({ ...parts, name }, context.log);
     },
 
     async restore({ source, decryption, ...restoreOptions }: RestoreParams, context: RunContext) {

@@ -56,11 +56,16 @@ export function createEncryptor(options: EncryptorOptions = {}): Encryptor {
     decrypt: async (input, secrets) => {
       deferErrors(input);
       try {
-        return streamOf(await decryptMessage(input, secrets), input);
+        return streamOf((await openMessage(input, secrets)).content, input);
       } catch (error) {
         input.destroy();
         throw error;
       }
+    },
+    sessionKey: async (input, secrets) => {
+      deferErrors(input);
+      const { keys } = await openMessage(input, secrets).finally(() => input.destroy());
+      return Buffer.concat(keys.map(({ data }) => data));
     },
     detect: detectEncryption,
     warnings: async (request) => (request.kind === 'openpgp' ? keyWarnings(request, now()) : []),
@@ -98,10 +103,10 @@ async function encryptSessionKey(
   return encryptSessionKeyForRecipients(data, request, date);
 }
 
-async function decryptMessage(
+async function openMessage(
   input: Readable,
   secrets: DecryptionSecrets,
-): Promise<AsyncIterable<Buffer>> {
+): Promise<{ keys: SessionKey[]; content: AsyncIterable<Buffer> }> {
   const raw = new ByteSource(chunksOf(input));
   const source = isArmored(await raw.peek(64)) ? new ByteSource(dearmor(raw.readRest())) : raw;
   const head = await readMessageHead(source);
@@ -111,7 +116,8 @@ async function decryptMessage(
     throw noProtectionError(data.tag);
   const keys = await findSessionKeys(head, secrets);
   const body = new ByteSource(data.body);
-  return rejectTrailingData(readContent(await decryptBody(body, data.tag, keys)), source);
+  const content = rejectTrailingData(readContent(await decryptBody(body, data.tag, keys)), source);
+  return { keys: keys.keys, content };
 }
 
 /** @throws `openpgp.wrongPassphrase`, `openpgp.damaged`, `openpgp.unsupported` */

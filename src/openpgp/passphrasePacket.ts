@@ -139,12 +139,24 @@ function decodeS2kCount(coded: number): number {
   return (16 + (coded & 15)) * 2 ** ((coded >> 4) + 6);
 }
 
+/** The last keys that were derived. A backup and its notes need the same one, and each derivation takes 120 ms. */
+const derivedKeys = new Map<string, Buffer>();
+const MAX_DERIVED_KEYS = 4;
+
+function deriveKey(s2k: S2k, passphrase: string, length: number): Buffer {
+  const id = JSON.stringify([s2k.hash, [...s2k.salt], s2k.count, passphrase, length]);
+  const key = derivedKeys.get(id) ?? hashPassphrase(s2k, passphrase, length);
+  derivedKeys.set(id, key);
+  for (const old of [...derivedKeys.keys()].slice(0, -MAX_DERIVED_KEYS)) derivedKeys.delete(old);
+  return key;
+}
+
 /**
  * Hashes the salt and the passphrase repeatedly, up to 65 MB, in little memory.
  *
  * @throws `openpgp.unsupported`
  */
-function deriveKey({ hash, salt, count }: S2k, passphrase: string, length: number): Buffer {
+function hashPassphrase({ hash, salt, count }: S2k, passphrase: string, length: number): Buffer {
   const algorithm = hashes.get(hash);
   if (algorithm === undefined) throw unknownHashError();
   const once = Buffer.concat([salt, Buffer.from(passphrase, 'utf8')]);

@@ -25,6 +25,7 @@ const HEAD_BYTES = 8192;
 export function autoDetectingFormat(assumed: SnapshotFormat): SnapshotFormat {
   return {
     ...assumed,
+    lister: undefined,
     byBytes: true,
     borrows: false,
     checker: () => new DetectingChecker(assumed, (format) => format.checker()),

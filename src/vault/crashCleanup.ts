@@ -13,6 +13,7 @@ import {
   DELETING_SUFFIX,
   LOCK_HOLDER,
   MANIFEST_SUFFIX,
+  NOTES_FILE,
   PARTIAL_SUFFIX,
   LAST_SCHEDULED_FILE,
   TEMP_SUFFIX,
@@ -66,7 +67,13 @@ async function cleanUpDeletions(context: CleanupContext, names: string[]): Promi
 }
 
 /** Files that belong to the folder and not to a backup. They are written again when needed. */
-const FOLDER_FILE_PREFIXES = [LOCK_HOLDER, CHECK_LOCK_HOLDER, COPY_LOCK, LAST_SCHEDULED_FILE];
+const FOLDER_FILE_PREFIXES = [
+  LOCK_HOLDER,
+  CHECK_LOCK_HOLDER,
+  COPY_LOCK,
+  LAST_SCHEDULED_FILE,
+  NOTES_FILE,
+];
 
 /**
  * Renames new manifests that lacked only that step, and deletes other temporary ones. Then deletes dead owner files.

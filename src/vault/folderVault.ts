@@ -19,6 +19,7 @@ import { STALE_MS } from './locks/heartbeat';
 import { withManifestLock, ownerFileState } from './locks/ownerFile';
 import { writeLastScheduled, readLastScheduled } from './lastSchedule';
 import { backupPath, assertValidClusterName, DELETING_SUFFIX, MANIFEST_SUFFIX } from './names';
+import { readNotesFile, removeUnusedNotes, writeNotesFile } from './notesFile';
 import { readBackupFile } from './reader';
 import { cleanUpVault } from './crashCleanup';
 import { deleteFile, removeBackup } from './remove';
@@ -108,6 +109,11 @@ export function openFolderVault(options: FolderVaultOptions): FolderVault {
     return scanned.found;
   }
 
+  function clusterFolder(cluster: string): string {
+    assertValidClusterName(cluster);
+    return join(root, cluster);
+  }
+
   async function find(id: string): Promise<FoundBackup | undefined> {
     const cached = await findAtLastLocation(root, id, reader);
     return cached ?? (await listFound()).find(({ backup }) => backup.manifest.id === id);
@@ -177,6 +183,8 @@ export function openFolderVault(options: FolderVaultOptions): FolderVault {
       } catch (error) {
         throw vaultError(error, 'Deleting the backup', path, 'write');
       }
+      // Without a backup, nobody can open the notes.
+      await removeUnusedNotes(dirname(path)).catch(() => undefined);
     },
     lock: async (cluster, purpose, kind, to) => {
       assertValidClusterName(cluster);
@@ -188,13 +196,11 @@ export function openFolderVault(options: FolderVaultOptions): FolderVault {
       await identity.assertMounted();
       await assertFolderWritable(root);
     },
-    readLastScheduled: async (cluster) => {
-      assertValidClusterName(cluster);
-      return readLastScheduled(join(root, cluster));
-    },
-    writeLastScheduled: async (cluster, served) => {
-      assertValidClusterName(cluster);
-      await writeLastScheduled(join(root, cluster), served);
+    readLastScheduled: async (cluster) => readLastScheduled(clusterFolder(cluster)),
+    writeLastScheduled: async (cluster, last) => writeLastScheduled(clusterFolder(cluster), last),
+    notes: {
+      read: async (cluster) => readNotesFile(clusterFolder(cluster)),
+      write: async (cluster, bytes) => writeNotesFile(clusterFolder(cluster), bytes),
     },
     findUnmanagedFiles: () => findUnmanagedFiles(root, { endings, settleMs, staleMs }, reader),
     importFile: (path, manifest, former) =>

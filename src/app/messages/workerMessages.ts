@@ -1,5 +1,6 @@
 import type { ErrorInfo } from '../../core/errors';
-import type { ProgressUpdate, SnapshotReport } from '../../core/ports';
+import type { ListerPurpose } from '../../core/operations/clusterParts';
+import type { Listing, ProgressUpdate, SnapshotReport } from '../../core/ports';
 
 /** From the caller to the operations process. */
 export type WorkerRequest =
@@ -34,7 +35,8 @@ export type CheckerRequest =
 export type CheckerReply =
   /** `chunk` is returned if its memory can be reused. */
   | { type: 'taken'; bytes: number; chunk?: Uint8Array }
-  | { type: 'report'; report: SnapshotReport }
+  /** `listing`: if one was requested, it or the reason why there is none. */
+  | { type: 'report'; report: SnapshotReport; listing?: Listing | ErrorInfo | undefined }
   /** What could be read so far. */
   | { type: 'partial'; partial: SnapshotReport }
   /** No more chunks are accepted after this. */
@@ -46,6 +48,8 @@ export interface CheckerData {
   format: string;
   /** The format is detected from the bytes, and `format` is only the fallback. */
   byBytes: boolean;
+  /** Set to list the objects as well. `scratch` is the folder for temporary files. */
+  list?: { scratch: string; purpose: ListerPurpose } | undefined;
 }
 
 /** The environment that operations run in. It is plain data, because it is sent between processes. */

@@ -1,8 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { join } from 'node:path';
-import { compareContents, countDifferences, totalDifferences } from '../../core/contents/compare';
-import { contentsErrors, pathNotFoundError } from '../../core/contents/errors';
-import { ObjectHistory } from '../../core/contents/history';
+import { compareContents } from '../../core/contents/compare';
+import { pathNotFoundError } from '../../core/contents/errors';
 import { readLiveContents } from '../../core/contents/liveContents';
 import { openContentsReader } from '../../core/contents/openReader';
 import { searchContents } from '../../core/contents/search';
@@ -10,10 +9,7 @@ import type { SearchQuery } from '../../core/contents/search';
 import { searchFiles } from '../../core/contents/searchFiles';
 import { shareContents } from '../../core/contents/share';
 import { defined } from '../../core/util/defined';
-import { coreErrors, fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
-import type { ErrorInfo } from '../../core/errors';
-import type { Differences } from '../../core/model';
-import { toPolicyBackup } from '../../core/policy/policyBackup';
+import { coreErrors, fromErrorInfo, throwIfCancelled } from '../../core/errors';
 import type {
   Contents,
   ContentsListQuery,
@@ -22,8 +18,6 @@ import type {
   RunContext,
   EncryptedTempFile,
 } from '../../core/ports';
-import { isCompleteBackup } from '../../core/retention/guards';
-import { openFolderVault } from '../../vault/folderVault';
 import { formatOfSource, openSource } from '../createClusterParts';
 import type { SourceRef } from '../createClusterParts';
 import { createPlainBytesReader } from '../decryptedBytes';
@@ -31,10 +25,7 @@ import { readToEnd } from '../readToEnd';
 import type { Runtime } from './runtime';
 import { saveObjects } from './saveObjects';
 import { createTempFileSet } from '../state/encryptedTempFile';
-import { vaultOptions } from '../vaultOptions';
-
-/** The history includes no content of objects larger than this. */
-const MAX_TEXT_BYTES = 1 << 20;
+import type { OperationsOptions } from '../messages/workerMessages';
 
 interface PathParams {
   session: number;
@@ -46,6 +37,39 @@ type SearchParams = SearchQuery & { session: number; text: string };
 interface Session {
   contents: Contents;
   close: () => void;
+}
+
+type Folders = Pick<OperationsOptions, 'state'>;
+
+async function openSession(
+  { state }: Folders,
+  read: (openTempFile: () => EncryptedTempFile) => Promise<Contents>,
+): Promise<Session> {
+  const { openTempFile, close } = createTempFileSet(join(state, 'scratch'));
+  try {
+    return { contents: await read(openTempFile), close };
+  } catch (error) {
+    close();
+    throw error;
+  }
+}
+
+/** Reads a backup to its end. The caller closes the contents. @param damaged also opens a damaged backup */
+export function openBackupContents(
+  source: SourceRef,
+  decryption: DecryptionSecrets,
+  folders: Folders,
+  context: RunContext,
+  damaged = false,
+): Promise<Session> {
+  return openSession(folders, async (openTempFile) => {
+    const stored = await openSource(source, context.log);
+    const plain = createPlainBytesReader(stored, source, decryption, openTempFile, context);
+    const reader = await openContentsReader(await formatOfSource(stored), openTempFile(), plain);
+    const { error } = await readToEnd(stored, decryption, reader, context);
+    if (error !== undefined && !damaged) throw fromErrorInfo(error);
+    return reader.contents();
+  });
 }
 
 /**
@@ -64,31 +88,6 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
       next: 'Open them again.',
     });
   };
-  const openSession = async (
-    read: (openTempFile: () => EncryptedTempFile) => Promise<Contents>,
-  ): Promise<Session> => {
-    const { openTempFile, close } = createTempFileSet(join(options.state, 'scratch'));
-    try {
-      return { contents: await read(openTempFile), close };
-    } catch (error) {
-      close();
-      throw error;
-    }
-  };
-  const openBackup = (
-    source: SourceRef,
-    decryption: DecryptionSecrets,
-    context: RunContext,
-    damaged = false,
-  ) =>
-    openSession(async (openTempFile) => {
-      const stored = await openSource(source, context.log);
-      const plain = createPlainBytesReader(stored, source, decryption, openTempFile, context);
-      const reader = await openContentsReader(await formatOfSource(stored), openTempFile(), plain);
-      const { error } = await readToEnd(stored, decryption, reader, context);
-      if (error !== undefined && !damaged) throw fromErrorInfo(error);
-      return reader.contents();
-    });
   const registerSession = (session: Session): number => {
     sessions.set(++lastSession, session);
     return lastSession;
@@ -106,12 +105,14 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
         damaged,
       }: { source: SourceRef; decryption: DecryptionSecrets; damaged?: boolean },
       context: RunContext,
-    ) => registerSession(await openBackup(source, decryption, context, damaged)),
+    ) => registerSession(await openBackupContents(source, decryption, options, context, damaged)),
 
     /** Opens a session for the current contents of a cluster. */
     contentsOpenLive: onCluster(async (parts, _, context) =>
       registerSession(
-        await openSession((openTempFile) => readLiveContents(parts, openTempFile, context)),
+        await openSession(options, (openTempFile) =>
+          readLiveContents(parts, openTempFile, context),
+        ),
       ),
     ),
 
@@ -192,104 +193,6 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
         exported.push(object.exported());
       }
       return { exported };
-    },
-
-    /**
-     * Returns the versions of one object across all backups of a cluster in a vault, oldest first.
-     *
-     * @param p.cluster the name of the cluster's folder in the vault
-     * @param p.texts includes the content of each version
-     * @returns `unread`: the IDs of backups that could not be read, with their errors
-     */
-    async contentsHistory(
-      p: {
-        vault: string;
-        cluster: string;
-        path: string;
-        texts: boolean;
-        decryption: DecryptionSecrets;
-      },
-      context: RunContext,
-    ) {
-      const { vault, cluster, path, texts, decryption } = p;
-      const folder = openFolderVault(vaultOptions(vault, context.log));
-      const present = (await folder.list(cluster)).filter(({ state }) => state === 'present');
-      const backups = present.sort((a, b) => (a.manifest.created < b.manifest.created ? -1 : 1));
-      const history = new ObjectHistory();
-      const unread: { id: string; error: ErrorInfo }[] = [];
-      for (const [done, backup] of backups.entries()) {
-        const { id, created, file } = backup.manifest;
-        context.progress({ phase: `Reading ${file}`, done, total: backups.length });
-        const quiet = { ...context, progress: () => undefined };
-        try {
-          const source = { kind: 'backup', vault, id } as const;
-          const { contents, close } = await openBackup(source, decryption, quiet);
-          try {
-            const object = contents.find(path);
-            const occurrence = {
-              id,
-              created,
-              isComplete: isCompleteBackup(toPolicyBackup(backup)),
-              object,
-            };
-            const version = history.add(occurrence);
-            if (texts && version && object && object.size <= MAX_TEXT_BYTES) {
-              version.content = await object.content(false);
-            }
-          } finally {
-            close();
-          }
-        } catch (error) {
-          throwIfCancelled(context.signal);
-          unread.push({ id, error: toErrorInfo(error) });
-        }
-      }
-      if (history.versions.length > 0) return { versions: history.versions, unread };
-      // The cause may be that no backup could be read, for example with a wrong passphrase.
-      const [first] = unread;
-      if (first !== undefined) throw fromErrorInfo(first.error);
-      throw contentsErrors.notThere({
-        message: `No backup of "${cluster}" contains ${JSON.stringify(path)}.`,
-        next: 'To find the path, run "cluster-backup find".',
-      });
-    },
-
-    /**
-     * Counts the differences between each backup and the next in the list. Each backup is read once.
-     *
-     * @param p.ids newest first
-     * @returns one entry fewer than `ids`; undefined if one of the two backups could not be read
-     */
-    async contentsChanges(
-      p: { vault: string; ids: readonly string[]; decryption: DecryptionSecrets },
-      context: RunContext,
-    ) {
-      const { vault, ids, decryption } = p;
-      const changes: (Differences | undefined)[] = [];
-      let after: Session | undefined;
-      try {
-        for (const [at, id] of ids.entries()) {
-          const source = { kind: 'backup', vault, id } as const;
-          const before = await openBackup(source, decryption, context).catch((error: unknown) => {
-            throwIfCancelled(context.signal);
-            context.log.debug(`${id} was not compared: ${toErrorInfo(error).message}`);
-          });
-          if (at > 0) {
-            changes.push(
-              before && after
-                ? totalDifferences(
-                    await countDifferences(before.contents, after.contents, context.signal),
-                  )
-                : undefined,
-            );
-          }
-          after?.close();
-          after = before ?? undefined;
-        }
-      } finally {
-        after?.close();
-      }
-      return changes;
     },
 
     contentsClose({ session }: { session: number }, _: RunContext) {

@@ -27,6 +27,7 @@ import { openFolderVault } from '../../vault/folderVault';
 import { loadEncryptor, formatOfSource, openSource, withClusterParts } from '../createClusterParts';
 import type { ResolvedCluster } from '../config/resolvedCluster';
 import type { Runtime, ActivityParams } from './runtime';
+import { verifyWithNotes } from '../notes/verifyWithNotes';
 import { vaultOptions } from '../vaultOptions';
 
 /** A cluster's folder in a vault. Using it needs no connection and no secret. */
@@ -169,7 +170,9 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
               decryption,
               format: await formatOfSource(unthrottled),
             };
-            return verifyUnattended({ ...stored, backup }, { ...threaded(parts), vault }, inner);
+            return verifyWithNotes(backup, { ...threaded(parts), vault }, inner.log, (noting) =>
+              verifyUnattended({ ...stored, backup }, noting, inner),
+            );
           },
           () => p.id,
           ({ error }) => error,

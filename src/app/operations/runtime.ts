@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { defined } from '../../core/util/defined';
 import type { ErrorInfo } from '../../core/errors';
 import { recordActivity } from '../../core/operations/activity';
@@ -5,11 +6,11 @@ import type { Activity } from '../../core/operations/activity';
 import type { ClusterParts } from '../../core/operations/clusterParts';
 import type { RunContext, SnapshotFormat, DecryptionSecrets } from '../../core/ports';
 import type { OperationsOptions } from '../messages/workerMessages';
-import { withClusterParts } from '../createClusterParts';
+import { listerOf, withClusterParts } from '../createClusterParts';
 import { secretValues } from '../config/resolvedCluster';
 import type { ResolvedCluster } from '../config/resolvedCluster';
 import { openActivityFolder } from '../state/activityFolder';
-import { threadedFormat } from '../workers/threadedFormat';
+import { threadedParts } from '../workers/threadedFormat';
 
 /** A caller that wants to cancel a recorded operation passes the ID for its activity. */
 export interface ActivityParams {
@@ -77,9 +78,13 @@ export function createRuntime(options: OperationsOptions) {
   function threaded<P extends { format: SnapshotFormat }>(
     parts: P,
     decryption?: DecryptionSecrets,
-  ): P {
-    const format = workers === undefined ? parts.format : threadedFormat(parts.format, workers);
-    return { ...parts, format, ...defined({ decryption }) };
+  ): P & Pick<ClusterParts, 'openLister'> {
+    const { state } = options;
+    const verifying =
+      workers === undefined
+        ? { openLister: listerOf(parts.format, state) }
+        : threadedParts(parts.format, workers, join(state, 'scratch'));
+    return { ...parts, ...verifying, ...defined({ decryption }) };
   }
 
   return { options, record, onCluster, asActivity, threaded };

@@ -1,5 +1,6 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { toErrorInfo } from '../../core/errors';
+import type { Lister } from '../../core/ports';
 import type { CheckerData, CheckerReply, CheckerRequest } from '../messages/workerMessages';
 import { formatById } from '../../systems/formats';
 import { autoDetectingFormat } from '../../systems/formatDetection';
@@ -9,10 +10,13 @@ import { autoDetectingFormat } from '../../systems/formatDetection';
 const port = parentPort;
 if (port === null) throw new Error('This file runs as a worker thread.');
 const send = (reply: CheckerReply) => port.postMessage(reply);
-const { format: id, byBytes } = workerData as CheckerData;
-const opened = formatById(id).then((named) => {
+const { format: id, byBytes, list } = workerData as CheckerData;
+const opened = formatById(id).then(async (named) => {
   const format = byBytes ? autoDetectingFormat(named) : named;
-  return { checker: format.checker(), borrows: format.borrows === true };
+  const lister =
+    list &&
+    (await (await import('../notes/lister')).openLister(format, list.scratch, list.purpose));
+  return { checker: lister ?? format.checker(), lister, borrows: format.borrows === true };
 });
 // Messages are handled in order, even if a push has to wait.
 let queue: Promise<unknown> = opened;
@@ -20,7 +24,7 @@ let failed = false;
 
 async function handleRequest(message: CheckerRequest): Promise<void> {
   if (failed) return;
-  const { checker, borrows } = await opened;
+  const { checker, lister, borrows } = await opened;
   try {
     if (message.type === 'push') {
       const { chunk } = message;
@@ -32,11 +36,23 @@ async function handleRequest(message: CheckerRequest): Promise<void> {
     } else if (message.type === 'partial') {
       send({ type: 'partial', partial: await checker.partial() });
     } else {
-      send({ type: 'report', report: await checker.finish() });
+      send({
+        type: 'report',
+        report: await checker.finish(),
+        listing: lister && listingOrError(lister),
+      });
     }
   } catch (error) {
     failed = true;
     send({ type: 'failed', error: toErrorInfo(error), partial: await checker.partial() });
+  }
+}
+
+function listingOrError(lister: Lister) {
+  try {
+    return lister.listing();
+  } catch (error) {
+    return toErrorInfo(error);
   }
 }
 

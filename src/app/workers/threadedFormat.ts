@@ -1,9 +1,12 @@
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { coreErrors, fromErrorInfo } from '../../core/errors';
-import type { SnapshotChecker, SnapshotFormat, SnapshotReport } from '../../core/ports';
+import type { ErrorInfo } from '../../core/errors';
+import type { ClusterParts, ListerPurpose } from '../../core/operations/clusterParts';
+import type { Lister, Listing, SnapshotFormat, SnapshotReport } from '../../core/ports';
 import type { CheckerData, CheckerReply, CheckerRequest } from '../messages/workerMessages';
 
+const WORKER_FILE = 'checker.worker.js';
 /** Bytes are sent to the thread in batches, because a message costs more than copying a small chunk. */
 const BATCH_BYTES = 1 << 20;
 /** The sender waits while more bytes than this are unacknowledged. */
@@ -15,15 +18,31 @@ const MAX_IN_FLIGHT_BYTES = 4 << 20;
  * @param workerFolder the folder that contains `checker.worker.js`
  */
 export function threadedFormat(format: SnapshotFormat, workerFolder: string): SnapshotFormat {
-  const file = join(workerFolder, 'checker.worker.js');
+  const file = join(workerFolder, WORKER_FILE);
   return { ...format, checker: () => new ThreadedChecker(file, format) };
+}
+
+/**
+ * Returns the parts of a cluster that verify and list in a separate thread.
+ *
+ * @param scratch the folder for temporary files
+ */
+export function threadedParts(
+  format: SnapshotFormat,
+  workerFolder: string,
+  scratch: string,
+): Pick<ClusterParts, 'format' | 'openLister'> {
+  const file = join(workerFolder, WORKER_FILE);
+  const openLister = (purpose: ListerPurpose) =>
+    Promise.resolve(new ThreadedChecker(file, format, { scratch, purpose }));
+  return { format: threadedFormat(format, workerFolder), openLister: format.reader && openLister };
 }
 
 function checkerData({ id, byBytes = false }: SnapshotFormat): CheckerData {
   return { format: id, byBytes };
 }
 
-class ThreadedChecker implements SnapshotChecker {
+class ThreadedChecker implements Lister {
   readonly #worker: Worker;
   readonly #waiting = new Set<() => void>();
   #inFlightBytes = 0;
@@ -34,12 +53,14 @@ class ThreadedChecker implements SnapshotChecker {
   #report: SnapshotReport | undefined;
   #partial: SnapshotReport | undefined;
   #failure: Error | undefined;
+  #listing: Listing | ErrorInfo | undefined;
 
   constructor(
     file: string,
     private readonly format: SnapshotFormat,
+    list?: CheckerData['list'],
   ) {
-    this.#worker = new Worker(file, { workerData: checkerData(format) });
+    this.#worker = new Worker(file, { workerData: { ...checkerData(format), list } });
     this.#worker.on('message', (reply: CheckerReply) => this.#receive(reply));
     this.#worker.on('error', (error) => this.#fail(error));
     this.#worker.on('exit', () =>
@@ -77,6 +98,13 @@ class ThreadedChecker implements SnapshotChecker {
     return this.#report ?? this.#partial ?? this.format.checker().partial();
   }
 
+  listing(): Listing {
+    const listing = this.#listing;
+    if (listing === undefined) throw this.#failure ?? new Error('Nothing was listed.');
+    if ('code' in listing) throw fromErrorInfo(listing);
+    return listing;
+  }
+
   destroy(): void {
     void this.#worker.terminate();
   }
@@ -109,8 +137,10 @@ class ThreadedChecker implements SnapshotChecker {
       if (reply.chunk !== undefined) {
         this.#spare.push(new Uint8Array(reply.chunk.buffer as ArrayBuffer));
       }
-    } else if (reply.type === 'report') this.#report = reply.report;
-    else if (reply.type === 'partial') this.#partial = reply.partial;
+    } else if (reply.type === 'report') {
+      this.#report = reply.report;
+      this.#listing = reply.listing;
+    } else if (reply.type === 'partial') this.#partial = reply.partial;
     else {
       this.#partial = reply.partial;
       this.#failure ??= fromErrorInfo(reply.error);

@@ -1,5 +1,5 @@
 import { throwIfCancelled } from '../errors';
-import type { Contents, ContentsQuery, ContentsObject } from '../ports';
+import type { Contents, ContentsQuery, ContentsObject, CoverageRule } from '../ports';
 import { comparePaths } from './pathIndex';
 import type { Differences, DifferenceCounts } from '../model';
 
@@ -39,7 +39,7 @@ async function* differencesFrom(
   before: Contents,
   after: Contents,
   signal: AbortSignal,
-  onNotCompared: () => void = () => undefined,
+  onNotCompared: () => void,
 ): AsyncGenerator<Difference, undefined> {
   const old = before.walk(from)[Symbol.asyncIterator]();
   const now = after.walk(from)[Symbol.asyncIterator]();
@@ -52,30 +52,18 @@ async function* differencesFrom(
     const change = order < 0 ? 'removed' : order > 0 ? 'added' : 'changed';
     const { path, kind } = (order > 0 ? is : was) as ContentsObject;
     const other = order < 0 ? after : before;
-    if (order !== 0 && other.covers?.(path) === false) onNotCompared();
+    if (order !== 0 && !isCovered(other.coverage, path)) onNotCompared();
     else if (order !== 0 || was?.fingerprint !== is?.fingerprint) yield { change, path, kind };
     if (order <= 0) was = await step(old);
     if (order >= 0) is = await step(now);
   }
 }
 
-/**
- * Compares two trees, and counts the differences by kind.
- *
- * @param onDifference is called for each difference, in path order
- */
-export async function countDifferences(
-  before: Contents,
-  after: Contents,
-  signal: AbortSignal,
-  onDifference?: (difference: Difference) => void,
-): Promise<DifferenceCounts> {
-  const counts = new Map<string, Differences>();
-  for await (const one of differencesFrom(undefined, before, after, signal)) {
-    addDifference(counts, one);
-    onDifference?.(one);
-  }
-  return sortedByKind(counts);
+/** Whether a backup would contain the object at this path, if the cluster had it. */
+export function isCovered(coverage: readonly CoverageRule[] | undefined, path: string): boolean {
+  const applies = ({ prefix, depth }: CoverageRule) =>
+    path.startsWith(prefix) && path.split('/').length >= depth;
+  return coverage?.find(applies)?.isCovered ?? true;
 }
 
 export function countByKind(differences: readonly Difference[]): DifferenceCounts {

@@ -10,6 +10,11 @@ export const contentsErrors = errorTable('contents', {
     category: 'refused',
     next: 'Extract it by hand. The documentation of the archive format explains how.',
   },
+  /** The notes next to the backups were changed by another program. */
+  badNotes: {
+    category: 'failed',
+    next: 'Delete the file .notes in the folder of the cluster in the vault. It is created again.',
+  },
   /** There is no space for the temporary file that is needed to view the contents, or its folder can't be written. */
   noScratch: {
     category: 'failed',

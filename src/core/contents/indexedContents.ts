@@ -14,6 +14,8 @@ const SLASH = 0x2f;
 /** A walk yields to the event loop after this many objects, so that it can be cancelled. */
 const OBJECTS_PER_TICK = 2000;
 
+type ListedObject = Pick<ContentsObject, 'path' | 'kind' | 'size' | 'secret' | 'facts' | 'changed'>;
+
 /** An object or a folder in the index. */
 interface IndexEntry {
   /** The position of its first path in the index. */
@@ -29,10 +31,13 @@ interface IndexEntry {
  *
  * @param loadObject returns the object at a location
  */
-export function indexedContents(
+export function indexedContents<T extends ListedObject>(
   index: PathIndex,
-  loadObject: (path: string, location: EntryLocation) => ContentsObject,
-): Contents {
+  loadObject: (path: string, location: EntryLocation) => T,
+): Pick<Contents, 'list'> & {
+  find(path: string): T | undefined;
+  walk(from?: string): AsyncIterable<T, undefined>;
+} {
   const hasChildren = (folder: string) =>
     index.from(Buffer.from(folder)).startsWith(Buffer.from(folder));
 
@@ -54,7 +59,7 @@ export function indexedContents(
     return lines;
   };
 
-  const objectAt = ({ rank }: IndexEntry): ContentsObject => {
+  const objectAt = ({ rank }: IndexEntry): T => {
     const cursor = index.at(rank);
     return loadObject(cursor.text(), cursor.location);
   };
@@ -95,7 +100,7 @@ export function indexedContents(
     return next === undefined ? { entries } : { entries: entries.slice(0, limit), next };
   };
 
-  const find = (path: string): ContentsObject | undefined => {
+  const find = (path: string): T | undefined => {
     const bytes = Buffer.from(path);
     const cursor = index.from(bytes);
     return cursor.isValid && cursor.compare(bytes) === 0
@@ -127,7 +132,7 @@ export function indexedContents(
   };
 }
 
-function entryOf(object: ContentsObject, withFacts = false): ContentsEntry {
+function entryOf(object: ListedObject, withFacts = false): ContentsEntry {
   const { path, kind, size, secret } = object;
   const entry = { path, kind, size, ...(secret && { secret }) };
   if (!withFacts) return entry;

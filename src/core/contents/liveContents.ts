@@ -1,7 +1,7 @@
 import { coreErrors } from '../errors';
 import type { BackupScope } from '../model';
 import type { ClusterParts } from '../operations/clusterParts';
-import type { Contents, RunContext, EncryptedTempFile } from '../ports';
+import type { BackupSource, Contents, Listing, RunContext, EncryptedTempFile } from '../ports';
 import { openContentsReader } from './openReader';
 
 /**
@@ -16,14 +16,7 @@ export async function readLiveContents(
   context: RunContext,
   scope?: BackupScope,
 ): Promise<Contents> {
-  const mode = definition.capabilities.inside?.live;
-  if (mode === undefined || adapter.backup === undefined) {
-    throw coreErrors.unsupported({
-      message: `The current contents of a ${definition.title} cluster can't be compared as a whole.`,
-      next: 'Make a new backup, and compare with it.',
-    });
-  }
-  const source = await adapter.backup({ mode, scope }, context);
+  const source = await startLiveBackup({ adapter, definition }, context, scope);
   const { stream } = source;
   const copy = openTempFile();
   const reader = await openContentsReader(format, openTempFile(), async (ranges) => {
@@ -35,12 +28,56 @@ export async function readLiveContents(
       await reader.push(chunk);
     }
     await reader.finish();
-    for (const id of source.incomplete ?? []) {
-      context.log.warn(`${id} could not be read from the cluster, so it is shown as missing.`);
-    }
+    warnOfMissing(source, context);
     return reader.contents();
   } finally {
     reader.destroy();
     stream.destroy();
+  }
+}
+
+/**
+ * Lists the current objects of a cluster, without their values.
+ *
+ * @throws `core.unsupported`, and the errors of a backup
+ */
+export async function readLiveListing(
+  parts: Pick<ClusterParts, 'adapter' | 'definition' | 'openLister'>,
+  context: RunContext,
+): Promise<Listing> {
+  if (parts.openLister === undefined) throw notComparableError(parts.definition);
+  const lister = await parts.openLister('answer');
+  try {
+    const source = await startLiveBackup(parts, context);
+    // Leaving the loop destroys the stream.
+    for await (const chunk of source.stream as AsyncIterable<Buffer>) await lister.push(chunk);
+    await lister.finish();
+    warnOfMissing(source, context);
+    return lister.listing();
+  } finally {
+    lister.destroy();
+  }
+}
+
+function startLiveBackup(
+  { adapter, definition }: Pick<ClusterParts, 'adapter' | 'definition'>,
+  context: RunContext,
+  scope?: BackupScope,
+): Promise<BackupSource> {
+  const mode = definition.capabilities.inside?.live;
+  if (mode === undefined || adapter.backup === undefined) throw notComparableError(definition);
+  return adapter.backup({ mode, scope }, context);
+}
+
+function notComparableError({ title }: ClusterParts['definition']) {
+  return coreErrors.unsupported({
+    message: `The current contents of a ${title} cluster can't be compared as a whole.`,
+    next: 'Make a new backup, and compare with it.',
+  });
+}
+
+function warnOfMissing({ incomplete = [] }: BackupSource, { log }: RunContext): void {
+  for (const id of incomplete) {
+    log.warn(`${id} could not be read from the cluster, so it is shown as missing.`);
   }
 }

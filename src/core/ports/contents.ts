@@ -17,11 +17,16 @@ export interface Contents {
   walk(from?: string): AsyncIterable<ContentsObject, undefined>;
   /** The files in the backup, if it has any. `ContentsObject.contains` does not search them. */
   readonly files?: StoredFiles;
-  /**
-   * Whether the backup would contain the object at this path, if the cluster had it. Absent if the backup covers
-   * everything.
-   */
-  covers?(path: string): boolean;
+  /** Which objects the backup would contain, if the cluster had them. Absent if the backup covers everything. */
+  readonly coverage?: readonly CoverageRule[];
+}
+
+/** The first rule that applies to a path decides. */
+export interface CoverageRule {
+  prefix: string;
+  /** The minimum number of parts in the path. */
+  depth: number;
+  isCovered: boolean;
 }
 
 /** Files that are not extracted from the backup, so reading them means reading the backup again. */
@@ -102,7 +107,7 @@ export interface ContentsObject {
   readonly facts: Readonly<Record<string, string | number>>;
   /** The fact that shows the last change: a time in ISO 8601, or a number that grows with time. */
   readonly changed: string | number | undefined;
-  /** Equal for objects with the same content, even in backups of different versions. */
+  /** A SHA-256 in base64. Equal for objects with the same content, even in backups of different versions. */
   readonly fingerprint: string;
   /**
    * Whether the content contains these bytes.
@@ -170,6 +175,24 @@ export interface StreamedFile {
   sparse?: boolean;
   /** For a hard link: the path of the earlier file that has the content. */
   sameAs?: string;
+}
+
+/** The path, kind, size and digest of each object in a backup, packed by `ListingBuilder`. It is never stored. */
+export interface Listing {
+  kinds: string[];
+  paths: Uint8Array;
+  digests: Uint8Array;
+  facts: Float64Array;
+  coverage?: readonly CoverageRule[] | undefined;
+}
+
+/** A checker that also lists the backup's objects, for the notes. */
+export interface Lister extends SnapshotChecker {
+  /**
+   * Valid after `finish`, also after `destroy`.
+   * @throws why an intact backup could not be listed
+   */
+  listing(): Listing;
 }
 
 /** A buffer to fill with the backup's plain bytes, starting at `from`. */

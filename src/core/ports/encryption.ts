@@ -47,6 +47,8 @@ export interface Encryptor {
   ): Promise<{ stream: Readable; keyIds: string[] }>;
   /** Throws `core.needsPassphrase`, `core.needsKey`, `openpgp.wrongPassphrase`, `openpgp.damaged`. */
   decrypt(encrypted: Readable, secrets: DecryptionSecrets): Promise<Readable>;
+  /** Returns the key that the data is encrypted with. It needs only the start of the message, and throws as `decrypt`. */
+  sessionKey(encrypted: Readable, secrets: DecryptionSecrets): Promise<Uint8Array>;
   /** Looks at the first bytes only. */
   detect(head: Uint8Array): Promise<{ kind: 'none' | 'passphrase' | 'openpgp'; keyIds: string[] }>;
   /** Never throws: an unreadable key is returned as a warning. */

@@ -1,4 +1,10 @@
-import type { ContentsReader, FileListener, ReadPlainRanges, EncryptedTempFile } from './contents';
+import type {
+  ContentsReader,
+  FileListener,
+  Lister,
+  ReadPlainRanges,
+  EncryptedTempFile,
+} from './contents';
 import type { Inspector, KeysQuery, KnownFile, TextsReader } from './inspect';
 import type { SnapshotChecker } from './snapshot';
 
@@ -30,4 +36,9 @@ export interface SnapshotFormat {
     plain: ReadPlainRanges,
     files?: FileListener,
   ): Promise<ContentsReader>;
+  /**
+   * Lists the same objects as `reader`, faster and without a temporary file.
+   * @param limit the maximum number of objects
+   */
+  lister?: ((limit?: number) => Promise<Lister>) | undefined;
 }

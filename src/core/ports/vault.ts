@@ -91,6 +91,12 @@ export interface Vault {
   readLastScheduled(cluster: string): Promise<LastScheduled | undefined>;
   /** Replaces that record atomically. The caller has the cluster's lock. */
   writeLastScheduled(cluster: string, lastScheduled: LastScheduled): Promise<void>;
+  /** The file with each cluster's notes. Absent at a location for copies. */
+  readonly notes?: {
+    read(cluster: string): Promise<Buffer | undefined>;
+    /** Replaces the file atomically. It needs no lock. */
+    write(cluster: string, bytes: Buffer): Promise<void>;
+  };
   /**
    * Finds files without a manifest that no process is writing, and imported files that were overwritten, with their
    * previous manifest. The caller imports them.

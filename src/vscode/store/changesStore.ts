@@ -6,7 +6,7 @@ import type { DecryptionSecrets } from '../../core/ports';
 import type { ClusterEntry } from './clusterStore';
 import { Observable } from './observable';
 
-/** Only the newest backups are compared, and only if they are small enough to read quickly. */
+/** Only the newest backups are compared. One without notes is read only if it is small. */
 const MAX_COMPARED_BACKUPS = 10;
 const MAX_BACKUP_BYTES = 32_000_000;
 const MAX_CACHED = 1_000;
@@ -71,6 +71,8 @@ export class ChangesStore extends Observable<ClusterEntry> {
         'contentsChanges',
         {
           vault: entry.config.vault,
+          cluster: entry.config.name,
+          maxBytes: MAX_BACKUP_BYTES,
           ids: backups.map(({ manifest }) => manifest.id),
           decryption: await this.decryptionOf(entry),
         },
@@ -100,10 +102,7 @@ function comparablePairs({ backups, definition }: ClusterEntry): Pair[] {
     .slice(0, MAX_COMPARED_BACKUPS + 1)
     .filter(
       ({ state, manifest }) =>
-        state === 'present' &&
-        manifest.bytes <= MAX_BACKUP_BYTES &&
-        manifest.scope === undefined &&
-        manifest.incomplete === undefined,
+        state === 'present' && manifest.scope === undefined && manifest.incomplete === undefined,
     );
   return comparable.slice(1).map((before, at) => [comparable[at] as Backup, before]);
 }

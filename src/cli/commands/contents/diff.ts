@@ -6,11 +6,16 @@ import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { requireCluster } from '../../configuration';
 import { counted } from '../../../text/figures';
-import { readAllPages, openContents } from '../../lookup/openContents';
-import type { OpenedContents } from '../../lookup/openContents';
+import type { ComparedSide } from '../../../app/operations/notesOperations';
 import { resolveClusterSecrets } from '../../secrets';
-import { sourceDocument, SOURCE_HELP, withDecryptionOptions } from '../../lookup/source';
-import type { DecryptionOptions } from '../../lookup/source';
+import {
+  resolveSource,
+  resolveSourceDecryption,
+  sourceDocument,
+  SOURCE_HELP,
+  withDecryptionOptions,
+} from '../../lookup/source';
+import type { DecryptionOptions, ResolvedSource } from '../../lookup/source';
 
 interface Options extends DecryptionOptions {
   to?: string;
@@ -40,21 +45,14 @@ export function diffCommand(program: Command, withCli: WithCli): void {
           next: 'Use a file for the other one.',
         });
       }
-      const before = await openContents(cli, first, options);
+      const before = await storedSide(cli, first, options);
       const after =
         second === undefined
-          ? await openLiveCluster(cli, before, options.to)
-          : await openSecondBackup(cli, second, options);
-      let notCompared = 0;
-      const differences = await readAllPages(async (query) => {
-        const sessions = { before: before.session, after: after.session };
-        const page = await before.operations.contentsCompare(
-          { ...sessions, ...query },
-          cli.context,
-        );
-        notCompared += page.notCompared;
-        return { ...page, items: page.differences };
-      });
+          ? await liveSide(cli, before.source, options.to)
+          : await storedSide(cli, second, options);
+      const sides = { before: before.side, after: after.side };
+      const operations = await cli.operations();
+      const { differences, notCompared } = await operations.contentsDiff(sides, cli.context);
       const counts = countByKind(differences);
       cli.out.document({
         before: sourceDocument(before.source),
@@ -83,35 +81,38 @@ export function diffCommand(program: Command, withCli: WithCli): void {
   );
 }
 
-/** What the first backup is compared with: a second backup or the cluster. */
-interface ComparisonTarget {
-  session: number;
+/** A backup or a cluster, with its names for people and for `--json`. */
+interface NamedSide {
+  side: ComparedSide;
   name: string;
   document: object;
 }
 
-async function openSecondBackup(
+async function storedSide(
   cli: Cli,
   text: string,
   options: DecryptionOptions,
-): Promise<ComparisonTarget> {
-  const { session, source } = await openContents(cli, text, options);
-  return { session, name: source.name, document: sourceDocument(source) };
+): Promise<NamedSide & { source: ResolvedSource }> {
+  const source = await resolveSource(cli, text);
+  const side = {
+    source: source.ref,
+    decryption: await resolveSourceDecryption(cli, source, options),
+  };
+  return { side, source, name: source.name, document: sourceDocument(source) };
 }
 
-async function openLiveCluster(
+async function liveSide(
   cli: Cli,
-  before: OpenedContents,
+  before: ResolvedSource,
   clusterOption?: string,
-): Promise<ComparisonTarget> {
-  const name = clusterOption ?? before.source.backup?.backup.manifest.cluster;
+): Promise<NamedSide> {
+  const name = clusterOption ?? before.backup?.backup.manifest.cluster;
   if (name === undefined) {
     throw cliErrors.usage({
-      message: `${before.source.name} is not in a vault, so its cluster is unknown.`,
+      message: `${before.name} is not in a vault, so its cluster is unknown.`,
       next: 'Name the cluster with --to, or a second backup.',
     });
   }
   const cluster = await resolveClusterSecrets(cli, requireCluster(await cli.configuration(), name));
-  const session = await before.operations.contentsOpenLive({ cluster }, cli.context);
-  return { session, name: `"${name}"`, document: { cluster: name } };
+  return { side: { cluster }, name: `"${name}"`, document: { cluster: name } };
 }

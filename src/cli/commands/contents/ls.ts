@@ -2,9 +2,14 @@ import type { Command } from 'commander';
 import { pathNotFoundError } from '../../../core/contents/errors';
 import type { ContentsEntry } from '../../../core/ports';
 import { bytesText, counted } from '../../../text/figures';
-import { readAllPages, openContents } from '../../lookup/openContents';
 import type { WithCli } from '../../cli';
-import { sourceDocument, SOURCE_HELP, withDecryptionOptions } from '../../lookup/source';
+import {
+  resolveSource,
+  resolveSourceDecryption,
+  sourceDocument,
+  SOURCE_HELP,
+  withDecryptionOptions,
+} from '../../lookup/source';
 import type { DecryptionOptions } from '../../lookup/source';
 
 export function lsCommand(program: Command, withCli: WithCli): void {
@@ -16,11 +21,10 @@ export function lsCommand(program: Command, withCli: WithCli): void {
       .argument('[path]', 'folder to list, e.g. kv/app/ (default: the top folder)'),
   ).action(
     withCli<DecryptionOptions>(async (cli, [text = '', path = ''], options) => {
-      const { source, operations, session } = await openContents(cli, text, options);
-      const entries = await readAllPages(async (query) => {
-        const page = await operations.contentsList({ session, path, ...query }, cli.context);
-        return { ...page, items: page.entries };
-      });
+      const source = await resolveSource(cli, text);
+      const decryption = await resolveSourceDecryption(cli, source, options);
+      const request = { source: source.ref, decryption, path };
+      const entries = await (await cli.operations()).contentsFolder(request, cli.context);
       if (entries.length === 0 && path !== '') throw pathNotFoundError(path);
       cli.out.document({ source: sourceDocument(source), path, entries });
       if (entries.length === 0) cli.out.text(`${source.name} is empty.\n`);

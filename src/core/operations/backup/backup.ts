@@ -4,6 +4,7 @@ import { coreErrors, throwIfCancelled } from '../../errors';
 import type { ErrorOccurrence } from '../../errors';
 import { labelProblem } from '../../model';
 import type { Backup, BackupScope, Manifest, MadeBackup, BackupChoices } from '../../model';
+import { noNotesWithoutKeyText, saveNotesOf, secretsOfNewBackups } from '../../notes/takeNotes';
 import { isHostedMode } from '../../policy/hostedPolicy';
 import type {
   BackupPlan,
@@ -121,14 +122,14 @@ async function writeAndCommit(
     ending: (format?.ending ?? '') + (kind === 'none' ? '' : '.gpg'),
   });
   try {
-    const { report, content, keyIds } = sealed
+    const { report, content, keyIds, lister } = sealed
       ? await writePreEncrypted(parts, await pendingSource, writer, context)
       : await writePlain(parts, pendingSource, writer, context);
     const source = await pendingSource;
     source.validate?.(report);
     context.progress({ phase: 'Syncing to disk' });
     const finished = context.clock.now().toISOString();
-    return await writer.commit({
+    const backup = await writer.commit({
       version: 1,
       id: options.id,
       cluster: parts.name,
@@ -150,6 +151,10 @@ async function writeAndCommit(
       ...(source.readLive?.length && { readLive: source.readLive }),
       verification: { at: finished, by: VERSION, result: 'ok' },
     });
+    const decryption = secretsOfNewBackups(parts);
+    if (decryption === undefined) context.log.info(noNotesWithoutKeyText(parts.name));
+    else if (lister) await saveNotesOf(backup, lister, { ...parts, decryption }, context.log);
+    return backup;
   } catch (error) {
     await writer.abort();
     throw error;

@@ -3,12 +3,15 @@ import { PassThrough, Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { defined } from '../../util/defined';
 import { coreErrors, throwIfCancelled } from '../../errors';
+import { secretsOfNewBackups } from '../../notes/takeNotes';
 import { releaseBuffer } from '../../util/bufferPool';
 import { AS_STORED } from '../../ports';
 import type {
   BackupSource,
+  Lister,
   ProgressUpdate,
   RunContext,
+  SnapshotChecker,
   SnapshotReport,
   VaultWriter,
 } from '../../ports';
@@ -21,6 +24,8 @@ export interface WrittenContent {
   /** SHA-256 of the plain content. */
   content: string;
   keyIds: string[];
+  /** Has seen all of the content. Absent if no notes are taken. */
+  lister: Lister | undefined;
 }
 
 /** By this time the request has been sent, and the cluster is making its snapshot. */
@@ -36,7 +41,10 @@ export async function writePlain(
   context: RunContext,
 ): Promise<WrittenContent> {
   const { encryptor, encryption } = parts;
-  const checker = parts.format.checker();
+  // A format with its own lister needs nothing from the source, so its thread starts while the cluster is busy.
+  const reporting = parts.format.lister ? Promise.resolve({}) : pendingSource;
+  const verifier = reporting.then((source) => openVerifier(parts, source));
+  verifier.catch(() => undefined);
   // Unencrypted content has the checksum of the stored file, so it needs no second hash.
   const content = encryption.kind === 'none' ? undefined : createHash('sha256');
   let report: SnapshotReport | undefined;
@@ -45,18 +53,19 @@ export async function writePlain(
   // The stream ends only after the verification, so that a damaged backup never looks complete.
   async function* verifiedChunks(): AsyncGenerator<Uint8Array> {
     const source = await pendingSource;
+    const { checker } = await verifier;
     for await (const chunk of readAhead(source.stream) as AsyncIterable<Uint8Array>) {
       throwIfCancelled(context.signal);
       receivedBytes += chunk.length;
       // Another thread unpacks while this one hashes.
-      const pushed = source.report === undefined ? checker.push(chunk) : undefined;
+      const pushed = checker.push(chunk);
       content?.update(chunk);
       await pushed;
       context.progress(progressOf(source, receivedBytes));
       yield chunk;
     }
     throwIfCancelled(context.signal);
-    report = await (source.report?.() ?? checker.finish());
+    report = await checker.finish();
   }
 
   try {
@@ -75,9 +84,14 @@ export async function writePlain(
     if (report === undefined) {
       throw coreErrors.unexpected({ message: 'The snapshot ended before it was verified.' });
     }
-    return { report, content: content?.digest('hex') ?? AS_STORED, keyIds };
+    return {
+      report,
+      content: content?.digest('hex') ?? AS_STORED,
+      keyIds,
+      lister: (await verifier).lister,
+    };
   } finally {
-    checker.destroy();
+    verifier.then(({ checker }) => checker.destroy()).catch(() => undefined);
   }
 }
 
@@ -92,7 +106,7 @@ export async function writePreEncrypted(
   writer: VaultWriter,
   context: RunContext,
 ): Promise<WrittenContent> {
-  const checker = parts.format.checker();
+  const { checker, lister } = await openVerifier(parts, source);
   const content = createHash('sha256');
   const message = new PassThrough({ highWaterMark: MAX_AHEAD_BYTES });
   // The decryption may end before everything is written. `reading` reports its errors.
@@ -150,12 +164,36 @@ export async function writePreEncrypted(
   context.signal.addEventListener('abort', stop, { once: true });
   try {
     await pipeToWriter(Readable.from(teedChunks()), writer, context.signal);
-    return { report: await reading, content: content.digest('hex'), keyIds: [] };
+    return { report: await reading, content: content.digest('hex'), keyIds: [], lister };
   } finally {
     context.signal.removeEventListener('abort', stop);
     message.destroy();
     checker.destroy();
   }
+}
+
+interface Verifier {
+  checker: Pick<SnapshotChecker, 'push' | 'finish' | 'destroy'>;
+  lister: Lister | undefined;
+}
+
+/** Returns what verifies the bytes, and takes notes on the way if they can be kept. */
+async function openVerifier(
+  parts: ClusterParts,
+  source: Pick<BackupSource, 'report'>,
+): Promise<Verifier> {
+  const report = source.report?.bind(source);
+  const canKeepNotes = secretsOfNewBackups(parts) !== undefined;
+  const lister = canKeepNotes ? await parts.openLister?.(report ? 'note' : 'verify') : undefined;
+  if (report === undefined) return { checker: lister ?? parts.format.checker(), lister };
+  // The source verifies its own bytes, so a failure here only costs the notes.
+  const ignore = () => undefined;
+  const checker = {
+    push: async (chunk: Uint8Array) => lister?.push(chunk).catch(ignore),
+    finish: async () => (await Promise.all([report(), lister?.finish().catch(ignore)]))[0],
+    destroy: () => lister?.destroy(),
+  };
+  return { checker, lister };
 }
 
 function progressOf({ size, phase }: BackupSource, done: number): ProgressUpdate {

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { compareContents } from '../../contents/compare';
+import { compareContents, isCovered } from '../../contents/compare';
 import type { Difference } from '../../contents/compare';
 import { throwIfCancelled } from '../../errors';
 import type { Contents, ContentsObject, Undoer, UndoRequest, UndoWrite } from '../../ports';
@@ -105,7 +105,7 @@ export async function areSame(
 /** An object that is missing from a partial backup may have existed. */
 function coverageGap(versions: UndoWrite, trees: Trees): string | undefined {
   const side = (['from', 'to'] as const).find(
-    (one) => versions[one] === undefined && trees[one].covers?.(versions.path) === false,
+    (one) => versions[one] === undefined && !isCovered(trees[one].coverage, versions.path),
   );
   if (side === undefined) return undefined;
   return `The ${side === 'from' ? 'earlier' : 'later'} backup is partial, and does not cover it.`;

@@ -1,4 +1,4 @@
-import { hash } from 'node:crypto';
+import { createHmac, hash } from 'node:crypto';
 import { coreErrors } from '../../../core/errors';
 import type { Content, ContentsObject } from '../../../core/ports';
 import { decodeRecord, recordValueText } from './records';
@@ -11,6 +11,10 @@ const MASK = '********';
 /** The value of a key is masked if its path matches. docs/consul.md lists these words. */
 const SECRET_PATH =
   /passw(or)?d|passphrase|secret|credential|token(?!i[sz])|(?<![a-z])(pass|pwd)(?![a-z])|(api|access|private)[-_.]?key|\.key$/i;
+
+export function isSecretKey(path: string, size: number): boolean {
+  return size > 0 && SECRET_PATH.test(path);
+}
 
 /** A key with its value. */
 export class KeyObject implements ContentsObject {
@@ -28,12 +32,15 @@ export class KeyObject implements ContentsObject {
   }
 
   get secret(): boolean {
-    return SECRET_PATH.test(this.path) && this.size > 0;
+    return isSecretKey(this.path, this.size);
   }
 
   /** Ignores the lock session, which is not part of the content. */
   get fingerprint(): string {
-    return `${hash('sha256', this.value, 'base64')} ${recordValueText(this.fields['Flags'] ?? 0)}`;
+    const ofValue = hash('sha256', this.value, 'base64');
+    const flags = recordValueText(this.fields['Flags'] ?? 0);
+    // An HMAC, so that no other value has the fingerprint of a value with flags.
+    return flags === '0' ? ofValue : createHmac('sha256', flags).update(ofValue).digest('base64');
   }
 
   get facts(): ContentsObject['facts'] {
@@ -81,13 +88,15 @@ export class KeyObject implements ContentsObject {
 export class RecordObject implements ContentsObject {
   private readonly read: ConsulRecord;
   private masked: string | undefined;
+  private unmasked: string | undefined;
 
   /** @param record including the type byte */
-  constructor(
-    readonly path: string,
-    record: Buffer,
-  ) {
+  constructor(record: Buffer) {
     this.read = decodeRecord(record);
+  }
+
+  get path(): string {
+    return this.read.path;
   }
 
   get kind(): string {
@@ -99,11 +108,11 @@ export class RecordObject implements ContentsObject {
   }
 
   get secret(): boolean {
-    return this.text !== this.json(true);
+    return this.text !== this.plainText;
   }
 
   get fingerprint(): string {
-    return hash('sha256', this.json(true), 'base64');
+    return hash('sha256', this.plainText, 'base64');
   }
 
   get facts(): ContentsObject['facts'] {
@@ -115,17 +124,21 @@ export class RecordObject implements ContentsObject {
   }
 
   contains(bytes: Buffer, secrets: boolean): boolean {
-    return Buffer.from(secrets ? this.json(true) : this.text).includes(bytes);
+    return Buffer.from(secrets ? this.plainText : this.text).includes(bytes);
   }
 
   content(secrets: boolean): Promise<Content> {
-    const bytes = Buffer.from(secrets ? this.json(true) : this.text);
+    const bytes = Buffer.from(secrets ? this.plainText : this.text);
     const masked = !secrets && this.secret;
     return Promise.resolve({ bytes, masked, facts: this.facts });
   }
 
   private get text(): string {
     return (this.masked ??= this.json(false));
+  }
+
+  private get plainText(): string {
+    return (this.unmasked ??= this.json(true));
   }
 
   private json(secrets: boolean): string {

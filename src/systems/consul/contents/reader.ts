@@ -1,7 +1,6 @@
 import { indexedContents } from '../../../core/contents/indexedContents';
 import { PathIndex } from '../../../core/contents/pathIndex';
 import type { EntryLocation } from '../../../core/contents/pathIndex';
-import { pathName } from '../../../core/contents/pathName';
 import type {
   Contents,
   ContentsReader,
@@ -13,20 +12,16 @@ import { RecordFacts } from '../snapshot/recordFacts';
 import type { FieldTable, RecordSink, ValueKind } from '../snapshot/recordTypes';
 import { KVS } from '../snapshot/recordTypes';
 import { buildSnapshotReport } from '../snapshot/report';
-import { decodeRecord, isBrowsableType, scopePrefixOf } from './records';
+import { assertRecordSize, isBrowsableType, keyPath, KV_FOLDER } from './records';
 import type { RecordFields } from './msgpack';
 import { decodeMsgpack } from './msgpack';
 import { KeyObject, RecordObject } from './objects';
-import { contentsErrors } from '../../../core/contents/errors';
 
-const KV_FOLDER = 'kv/';
 /** Marks the bytes that need no escaping in a path. Most keys contain no others. */
 const IS_PLAIN_BYTE = new Uint8Array(256).fill(1, 0x20, 0x7f);
 IS_PLAIN_BYTE[0x25] = 0;
 /** More than the usual size of a state.bin header. */
 const HEADER_BYTES = 64;
-/** A record is read into memory. By default, Consul accepts values of 512 KiB. */
-const MAX_RECORD_BYTES = 64 << 20;
 
 /** Indexes a Consul snapshot for browsing. While it is verified, its records are written to the temporary file. */
 export class ConsulContentsReader implements ContentsReader {
@@ -61,7 +56,7 @@ export class ConsulContentsReader implements ContentsReader {
     const index = (this.index ??= this.records.finish());
     return indexedContents(index, (path, { offset, length }) => {
       const record = tempFile.read(offset, length);
-      return record[0] === KVS ? new KeyObject(path, record) : new RecordObject(path, record);
+      return record[0] === KVS ? new KeyObject(path, record) : new RecordObject(record);
     });
   }
 
@@ -118,17 +113,12 @@ class RecordIndexer implements RecordSink {
   }
 
   record(type: number, size: number): void {
-    if (size > MAX_RECORD_BYTES) {
-      throw contentsErrors.tooLarge({
-        message: "A record of this snapshot has more than 64 MiB, so its contents can't be shown.",
-        next: 'You can still verify and restore the whole snapshot.',
-      });
-    }
+    assertRecordSize(size);
     // The size reported for the first record includes the file header.
     const offset = this.end === 0 ? this.headerLength(size) : this.end;
     this.end += size;
     const length = this.end - offset;
-    this.location = { offset, length, size: type === KVS ? this.valueBytes : length };
+    this.location = { offset, length, size: this.valueBytes };
     this.valueBytes = 0;
     this.facts.record(type, size);
     if (isBrowsableType(type)) this.otherRecords.push(this.location);
@@ -148,16 +138,14 @@ class RecordIndexer implements RecordSink {
       path[length++] = byte;
     }
     if (at === end) this.index.add(path, length, location);
-    else {
-      const name = pathName(buffer.subarray(start, end));
-      this.add(`${scopePrefixOf(scope ?? {})}${KV_FOLDER}${name}`, location);
-    }
+    else this.add(keyPath(buffer.subarray(start, end), scope ?? {}), location);
     this.scope = undefined;
   }
 
   finish(): PathIndex {
     for (const location of this.otherRecords) {
-      this.add(decodeRecord(this.tempFile.read(location.offset, location.length)).path, location);
+      const { path, size } = new RecordObject(this.tempFile.read(location.offset, location.length));
+      this.add(path, { ...location, size });
     }
     return this.index.finish();
   }

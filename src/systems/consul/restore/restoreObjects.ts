@@ -318,7 +318,7 @@ class RecordPicker implements RecordSink {
   async found(): Promise<Map<string, BackupObject>> {
     const found = new Map(this.#keys);
     for (const [path, record] of this.#records) {
-      const { bytes } = await new RecordObject(path, record).content(true);
+      const { bytes } = await new RecordObject(record).content(true);
       found.set(path, { json: JSON.parse(bytes.toString()) as Record<string, unknown> });
     }
     return found;

@@ -98,4 +98,5 @@ export const consulFormat: SnapshotFormat = {
   keyed: true,
   reader: async (tempFile) =>
     new (await import('../contents/reader')).ConsulContentsReader(tempFile),
+  lister: async (limit) => new (await import('../contents/lister')).ConsulLister(limit),
 };

@@ -1,4 +1,4 @@
-import { createHash, type Hash } from 'node:crypto';
+import { createHash, hash, type Hash } from 'node:crypto';
 import type { ObjectRecord } from '../../../core/contents/objectRecords';
 import { pathName } from '../../../core/contents/pathName';
 import type { FileListener } from '../../../core/ports';
@@ -83,7 +83,11 @@ export class TarFileIndexer {
     this.add(this.pathOf(entry.rawPath), {
       kind: type,
       size,
-      fingerprint: [type, checksum, size, mode, uid, gid, linkname].join(' '),
+      fingerprint: hash(
+        'sha256',
+        [type, checksum, size, mode, uid, gid, linkname].join(' '),
+        'base64',
+      ),
       facts: {
         mode: (mode & 0o7777).toString(8).padStart(4, '0'),
         owner: `${uid}:${gid}`,

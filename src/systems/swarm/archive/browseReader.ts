@@ -4,6 +4,7 @@ import { maskSharePasswords } from '../../../core/util/redact';
 import type {
   Contents,
   ContentsReader,
+  CoverageRule,
   FileListener,
   ReadPlainRanges,
   EncryptedTempFile,
@@ -101,7 +102,7 @@ export class SwarmContentsReader implements ContentsReader {
     const { manifest, summary } = this.checker;
     return manifest === undefined
       ? contents
-      : { ...contents, covers: coverageOf(manifest, summary) };
+      : { ...contents, coverage: coverageOf(manifest, summary) };
   }
 
   private begin(folder: string): void {
@@ -167,13 +168,11 @@ export class SwarmContentsReader implements ContentsReader {
   }
 }
 
-/**
- * Returns a test for whether a path is in the backup's scope. A backup can be limited to some objects, or lack volumes.
- */
+/** A backup can be limited to some objects, or lack volumes. */
 function coverageOf(
   { only, parts, volumes, left }: SwarmManifest,
   summary: SwarmSummary | undefined,
-): NonNullable<Contents['covers']> {
+): CoverageRule[] {
   const folderOf = (id: string) => `${pathName(Buffer.from(id))}/`;
   const incomplete = new Set(summary?.incomplete?.map(({ folder }) => folder));
   const complete = volumes
@@ -185,14 +184,15 @@ function coverageOf(
       .filter(({ kind }) => kind === 'volume')
       .map(({ name, node }) => folderOf(definitionId('volume', name, node))),
   ];
-  return (path) => {
-    if (path.startsWith('dump/')) return parts.includes('dumps');
-    const isFile = path.startsWith('volume/') && path.split('/').length > 3;
-    if (!isFile) return only === undefined && parts.includes('definitions');
-    if (complete.some((folder) => path.startsWith(folder))) return true;
-    const isLeft = lacking.some((folder) => path.startsWith(folder));
-    return only === undefined && parts.includes('volumes') && !isLeft;
-  };
+  // A volume's own definition has three parts, and its files have more.
+  const files = (prefix: string, isCovered: boolean) => ({ prefix, depth: 4, isCovered });
+  return [
+    { prefix: 'dump/', depth: 0, isCovered: parts.includes('dumps') },
+    ...complete.map((folder) => files(folder, true)),
+    ...lacking.map((folder) => files(folder, false)),
+    files('volume/', only === undefined && parts.includes('volumes')),
+    { prefix: '', depth: 0, isCovered: only === undefined && parts.includes('definitions') },
+  ];
 }
 
 /** Adds a secret's value to its description. */

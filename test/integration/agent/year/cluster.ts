@@ -16,6 +16,7 @@ const noEncryption: Encryptor = {
   detect: () => Promise.resolve({ kind: 'none', keyIds: [] }),
   encrypt: () => Promise.reject(new Error('Nothing is encrypted here.')),
   decrypt: () => Promise.reject(new Error('Nothing is encrypted here.')),
+  sessionKey: () => Promise.reject(new Error('Nothing is encrypted here.')),
 };
 
 export const CLUSTER = 'prod';

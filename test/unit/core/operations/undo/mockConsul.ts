@@ -93,9 +93,9 @@ export class MockConsul implements HistoryCluster {
     return Promise.resolve(Object.fromEntries(values));
   }
 
-  backUp(covers?: Contents['covers']): Promise<string> {
+  backUp(coverage?: Contents['coverage']): Promise<string> {
     const id = String(this.backups.size);
-    this.store(id, { ...this.contents(), ...(covers && { covers }) });
+    this.store(id, { ...this.contents(), ...(coverage && { coverage }) });
     return Promise.resolve(id);
   }
 

@@ -28,7 +28,7 @@ describe('an undo', () => {
 
   it('names objects of other kinds, and what a partial backup does not cover', async () => {
     const cluster = new MockConsul();
-    const from = await cluster.backUp((path) => path !== 'kv/e');
+    const from = await cluster.backUp([{ prefix: 'kv/e', depth: 0, isCovered: false }]);
     for (const path of ['kv/a', 'kv/e', 'node/one']) await cluster.write(path, 1);
     const backups: [string, string] = [from, await cluster.backUp()];
     const plan = await cluster.plan(backups);

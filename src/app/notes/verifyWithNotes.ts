@@ -1,0 +1,27 @@
+import type { Backup } from '../../core/model';
+import { isNoted, saveNotesOf } from '../../core/notes/takeNotes';
+import type { ClusterParts } from '../../core/operations/clusterParts';
+import type { CheckResult } from '../../core/operations/verify/verifyBackup';
+import type { Log } from '../../core/ports';
+
+type Parts = Pick<ClusterParts, 'vault' | 'format' | 'encryptor' | 'decryption' | 'openLister'>;
+
+/** Runs a verification. If the backup has no notes, they are taken on the way. */
+export async function verifyWithNotes<T extends CheckResult>(
+  backup: Backup,
+  parts: Parts,
+  log: Log,
+  verify: (parts: Parts) => Promise<T>,
+): Promise<T> {
+  const { vault, format, openLister } = parts;
+  if (openLister === undefined || (await isNoted(backup, vault))) return verify(parts);
+  const lister = await openLister('verify');
+  const listing = { ...parts, format: { ...format, checker: () => lister } };
+  const result = await verify(listing).finally(() => lister.destroy());
+  const isRead = result.error === undefined && result.verification.of === undefined;
+  // The verification has changed the manifest, and may have imported the file again.
+  const current = isRead ? await vault.get(backup.manifest.id).catch(() => undefined) : undefined;
+  if (current)
+    await saveNotesOf(current, lister, { ...parts, name: current.manifest.cluster }, log);
+  return result;
+}

@@ -1,0 +1,178 @@
+import { countByKind, totalDifferences } from '../../core/contents/compare';
+import { contentsErrors } from '../../core/contents/errors';
+import { ObjectHistory } from '../../core/contents/history';
+import type { ObjectVersion } from '../../core/contents/history';
+import { readLiveListing } from '../../core/contents/liveContents';
+import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
+import type { Differences } from '../../core/model';
+import { NotesTable } from '../../core/notes/table';
+import { toPolicyBackup } from '../../core/policy/policyBackup';
+import type { DecryptionSecrets, Listing, RunContext } from '../../core/ports';
+import { isCompleteBackup } from '../../core/retention/guards';
+import type { ResolvedCluster } from '../config/resolvedCluster';
+import { openSource, withClusterParts } from '../createClusterParts';
+import type { SourceRef } from '../createClusterParts';
+import { openClusterNotes, readListing } from '../notes/clusterNotes';
+import type { ClusterNotes, NotesLocation, UnreadBackup } from '../notes/clusterNotes';
+import { openBackupContents } from './contentsOperations';
+import type { Runtime } from './runtime';
+
+/** The history includes no content of objects larger than this. */
+const MAX_TEXT_BYTES = 1 << 20;
+
+interface StoredSide {
+  source: SourceRef;
+  decryption: DecryptionSecrets;
+}
+
+/** A backup or a file, or a cluster as it is now. */
+export type ComparedSide = StoredSide | { cluster: ResolvedCluster };
+
+/** Questions that need no values. For backups in a vault, the notes answer them, and are made if they are missing. */
+export function createNotesOperations({ options }: Runtime) {
+  /** Returns a table with all sides, and their IDs in it. The first side in a vault decides whose notes are used. */
+  async function tableOf(sides: readonly ComparedSide[], context: RunContext) {
+    let own: { notes: ClusterNotes; vault: string } | undefined;
+    const listings = new Map<string, Listing>();
+    const ids: string[] = [];
+    for (const side of sides) {
+      const other = (listing: Listing) => {
+        listings.set(String(ids.length), listing);
+        ids.push(String(ids.length));
+      };
+      if ('cluster' in side) {
+        other(
+          await withClusterParts(side.cluster, options, context.log, (parts) =>
+            readLiveListing(parts, context),
+          ),
+        );
+        continue;
+      }
+      const { source, decryption } = side;
+      const stored = await openSource(source, context.log);
+      const vault = source.kind === 'backup' ? source.vault : undefined;
+      const { id, cluster } = stored.backup?.manifest ?? {};
+      if (vault !== undefined && cluster !== undefined) {
+        own ??= {
+          vault,
+          notes: await openClusterNotes({ vault, cluster, decryption }, options, context),
+        };
+      }
+      const notes = own?.vault === vault ? own?.notes : undefined;
+      const backup = notes?.backups.find(({ manifest }) => manifest.id === id);
+      if (notes === undefined || backup === undefined) {
+        other(await readListing(stored, decryption, options, context));
+        continue;
+      }
+      if (!notes.table.has(backup.manifest.id)) {
+        await notes.add(backup, await readListing(stored, decryption, options, context));
+      }
+      await notes.save();
+      ids.push(backup.manifest.id);
+    }
+    let table = own?.notes.table ?? new NotesTable();
+    for (const [id, listing] of listings) table = table.withTemporary(id, listing);
+    return { table, ids };
+  }
+
+  /** Adds the content of each version. A backup that can't be read now is added to `unread`. */
+  async function readContents(
+    { vault, decryption, path }: NotesLocation & { path: string },
+    versions: readonly ObjectVersion[],
+    unread: UnreadBackup[],
+    context: RunContext,
+  ): Promise<void> {
+    const shown = versions.filter(({ size }) => size !== undefined && size <= MAX_TEXT_BYTES);
+    const quiet = { ...context, progress: () => undefined };
+    for (const [done, version] of shown.entries()) {
+      const { id } = version;
+      context.progress({ phase: 'Reading the versions', done, total: shown.length });
+      try {
+        const source = { kind: 'backup', vault, id } as const;
+        const { contents, close } = await openBackupContents(source, decryption, options, quiet);
+        const content = await Promise.resolve(contents.find(path)?.content(false)).finally(close);
+        if (content !== undefined) version.content = content;
+      } catch (error) {
+        throwIfCancelled(context.signal);
+        unread.push({ id, error: toErrorInfo(error) });
+      }
+    }
+  }
+
+  return {
+    /** Lists a folder like `contentsList`, without facts. */
+    async contentsFolder({ path, ...side }: StoredSide & { path: string }, context: RunContext) {
+      const { table, ids } = await tableOf([side], context);
+      return table.tree(ids[0] ?? '').list(path, { limit: Infinity }).entries;
+    },
+
+    /** Returns all differences. `notCompared` is as in `compareContents`. */
+    async contentsDiff(p: { before: ComparedSide; after: ComparedSide }, context: RunContext) {
+      const { table, ids } = await tableOf([p.before, p.after], context);
+      const [before = '', after = ''] = ids;
+      return table.compare(before, after);
+    },
+
+    /**
+     * Returns the versions of one object across all backups of a cluster in a vault, oldest first.
+     *
+     * @param p.texts includes the content of each version, for which one backup each is read
+     * @returns `unread`: the IDs of backups that could not be read, with their errors
+     */
+    async contentsHistory(
+      p: NotesLocation & { path: string; texts: boolean },
+      context: RunContext,
+    ) {
+      const { cluster, path } = p;
+      const notes = await openClusterNotes(p, options, context);
+      const { unread } = await notes.complete();
+      const spans = notes.table.spans(path);
+      const byId = new Map(notes.backups.map((backup) => [backup.manifest.id, backup]));
+      const history = new ObjectHistory();
+      for (const [position, { id, created }] of notes.table.backups.entries()) {
+        const backup = byId.get(id);
+        const isComplete = backup !== undefined && isCompleteBackup(toPolicyBackup(backup));
+        const object = spans.find(({ first, last }) => first <= position && position <= last);
+        history.add({ id, created, isComplete, object });
+      }
+      const { versions } = history;
+      if (p.texts) await readContents(p, versions, unread, context);
+      if (versions.length > 0) return { versions, unread };
+      // The cause may be that no backup could be read, for example with a wrong passphrase.
+      const [first] = unread;
+      if (first !== undefined) throw fromErrorInfo(first.error);
+      throw contentsErrors.notThere({
+        message: `No backup of "${cluster}" contains ${JSON.stringify(path)}.`,
+        next: 'To find the path, run "cluster-backup find --all TEXT".',
+      });
+    },
+
+    /**
+     * Counts the differences between each backup and the next in the list.
+     *
+     * @param p.ids newest first
+     * @param p.maxBytes larger backups are not read, and count only if they have notes
+     * @returns one entry fewer than `ids`; undefined if one of the two backups has no notes
+     */
+    async contentsChanges(
+      p: NotesLocation & { ids: readonly string[]; maxBytes?: number },
+      context: RunContext,
+    ): Promise<(Differences | undefined)[]> {
+      const { ids, maxBytes = Infinity } = p;
+      const notes = await openClusterNotes(p, options, context);
+      const { unread } = await notes.complete(
+        notes.backups.filter(
+          ({ manifest }) => ids.includes(manifest.id) && manifest.bytes <= maxBytes,
+        ),
+      );
+      for (const { id, error } of unread)
+        context.log.debug(`${id} was not compared: ${error.message}`);
+      const { table } = notes;
+      return ids.slice(1).map((before, at) => {
+        const after = ids[at] ?? '';
+        if (!table.has(before) || !table.has(after)) return undefined;
+        return totalDifferences(countByKind(table.compare(before, after).differences));
+      });
+    },
+  };
+}

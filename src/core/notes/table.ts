@@ -1,0 +1,201 @@
+import { createCipheriv, randomBytes } from 'node:crypto';
+import { isCovered } from '../contents/compare';
+import type { Difference } from '../contents/compare';
+import { indexedContents } from '../contents/indexedContents';
+import { PathIndex } from '../contents/pathIndex';
+import type { Contents, CoverageRule, Listing } from '../ports';
+import { compareBytes, DIGEST_BYTES, FACTS, inPathOrder, pathEnd, pathStart } from './listing';
+import { ABSENT, isSameContent, NO_OBJECT, RowReader, RowWriter, runOf, stateAt } from './rows';
+import type { Run, State } from './rows';
+
+/** A backup in the notes. */
+export interface NotedBackup {
+  id: string;
+  /** In ISO 8601. */
+  created: string;
+  /** Of the stored file, so that notes are never used for other bytes. */
+  sha256: string;
+  coverage?: readonly CoverageRule[] | undefined;
+}
+
+/** One version of an object, and the backups that contain it. */
+export interface Span {
+  /** Positions in `NotesTable.backups`. Both are included. */
+  first: number;
+  last: number;
+  kind: string;
+  size: number;
+  /** Comparable within one table. */
+  fingerprint: string;
+}
+
+/** Every path of a cluster's backups, with the versions of its object. A table never changes. */
+export class NotesTable {
+  /**
+   * @param backups oldest first
+   * @param key the secret key of the fingerprints
+   */
+  constructor(
+    readonly backups: readonly NotedBackup[] = [],
+    readonly kinds: readonly string[] = [],
+    readonly rows: Buffer = Buffer.alloc(0),
+    readonly key: Buffer = randomBytes(32),
+  ) {}
+
+  has(id: string): boolean {
+    return this.backups.some((backup) => backup.id === id);
+  }
+
+  /** Returns a table with one more backup, at its place in time. */
+  with(backup: Omit<NotedBackup, 'coverage'>, listing: Listing): NotesTable {
+    if (this.has(backup.id)) return this.without([backup.id]).with(backup, listing);
+    const position = this.backups.findLastIndex((other) => isOlder(other, backup)) + 1;
+    const backups = this.backups.toSpliced(position, 0, { ...backup, coverage: listing.coverage });
+    const kinds = [...new Set([...this.kinds, ...listing.kinds])];
+    const stateOf = this.#statesOf(listing, kinds);
+    const { paths, digests } = listing;
+    const writer = new RowWriter(backups.length, this.rows.length + digests.length);
+    const row = new RowReader(this.rows);
+    let hasRow = row.next();
+    const copyRow = (state: State) => {
+      writer.add(row.path, 0, row.length, inserted(row.runs, position, state));
+      hasRow = row.next();
+    };
+    for (const object of inPathOrder(listing)) {
+      const start = pathStart(listing, object);
+      const end = pathEnd(listing, object);
+      const order = () => (hasRow ? compareBytes(row.path, 0, row.length, paths, start, end) : 1);
+      let sign = order();
+      for (; sign < 0; sign = order()) copyRow(NO_OBJECT);
+      if (sign === 0) copyRow(stateOf(object));
+      else writer.add(paths, start, end, inserted([], position, stateOf(object)));
+    }
+    while (hasRow) copyRow(NO_OBJECT);
+    return new NotesTable(backups, kinds, writer.finish(), this.key);
+  }
+
+  /** Adds a file or a live cluster, to compare with. */
+  withTemporary(id: string, listing: Listing): NotesTable {
+    return this.with({ id, created: '9999-01-01T00:00:00Z', sha256: '' }, listing);
+  }
+
+  /** Returns a table in which nothing remains of these backups. */
+  without(ids: Iterable<string>): NotesTable {
+    const gone = new Set(ids);
+    const backups: NotedBackup[] = [];
+    // A run that began with a backup that is gone begins with the next.
+    const positions = this.backups.map((one) =>
+      gone.has(one.id) ? backups.length : backups.push(one) - 1,
+    );
+    if (backups.length === this.backups.length) return this;
+    const writer = new RowWriter(backups.length, this.rows.length);
+    for (const row = new RowReader(this.rows); row.next();) {
+      for (const run of row.runs) run.from = positions[run.from] ?? Infinity;
+      writer.add(row.path, 0, row.length, row.runs);
+    }
+    return new NotesTable(backups, this.kinds, writer.finish(), this.key);
+  }
+
+  /** Iterates over the objects of all backups, in path order. */
+  *objects(
+    matchesPath: (path: string) => boolean = () => true,
+  ): Generator<{ path: string; spans: Span[] }, undefined> {
+    for (const row = new RowReader(this.rows); row.next();) {
+      const path = row.text();
+      if (matchesPath(path)) yield { path, spans: this.#spansOf(row.runs) };
+    }
+  }
+
+  /** Returns the versions of one object, oldest first. */
+  spans(path: string): Span[] {
+    const wanted = Buffer.from(path);
+    for (const row = new RowReader(this.rows); row.next();) {
+      const order = compareBytes(row.path, 0, row.length, wanted, 0, wanted.length);
+      if (order === 0) return this.#spansOf(row.runs);
+      if (order > 0) break;
+    }
+    return [];
+  }
+
+  /** Returns the differences between two of the backups, like `compareContents`. */
+  compare(beforeId: string, afterId: string): { differences: Difference[]; notCompared: number } {
+    const before = this.#positionOf(beforeId);
+    const after = this.#positionOf(afterId);
+    const differences: Difference[] = [];
+    let notCompared = 0;
+    for (const row = new RowReader(this.rows); row.next();) {
+      const was = stateAt(row.runs, before);
+      const is = stateAt(row.runs, after);
+      if (isSameContent(was, is)) continue;
+      const path = row.text();
+      const change = is.type === ABSENT ? 'removed' : was.type === ABSENT ? 'added' : 'changed';
+      const lacking = this.backups[change === 'removed' ? after : before];
+      if (change !== 'changed' && !isCovered(lacking?.coverage, path)) notCompared++;
+      else differences.push({ change, path, kind: this.#kindOf(change === 'added' ? is : was) });
+    }
+    return { differences, notCompared };
+  }
+
+  /** Returns the folders of one backup. Their entries have no facts. */
+  tree(id: string): Pick<Contents, 'list'> {
+    const position = this.#positionOf(id);
+    const index = new PathIndex();
+    for (const row = new RowReader(this.rows); row.next();) {
+      const { type, size } = stateAt(row.runs, position);
+      if (type !== ABSENT) index.add(row.path, row.length, { offset: type, length: size });
+    }
+    return indexedContents(index, (path, { offset: type, length: size }) => ({
+      ...{ path, size, kind: this.#kindOf({ type }), secret: type % 2 === 0 },
+      ...{ facts: {}, changed: undefined },
+    }));
+  }
+
+  /** A fingerprint is the object's digest, encrypted with the key: without it, no guess can be tested. */
+  #statesOf(listing: Listing, kinds: readonly string[]): (object: number) => State {
+    const keyed = createCipheriv('aes-256-ecb', this.key, null).update(listing.digests);
+    const types = listing.kinds.flatMap((kind) => [1, 2].map((n) => kinds.indexOf(kind) * 2 + n));
+    return (object) => ({
+      type: types[listing.facts[object * FACTS + 1] as number] as number,
+      size: listing.facts[object * FACTS + 2] as number,
+      high: keyed.readInt32BE(object * DIGEST_BYTES),
+      low: keyed.readInt32BE(object * DIGEST_BYTES + 4),
+    });
+  }
+
+  #spansOf(runs: readonly Run[]): Span[] {
+    return runs.flatMap((run, at) => {
+      if (run.type === ABSENT) return [];
+      const { from: first, size, high, low } = run;
+      const last = (runs[at + 1]?.from ?? this.backups.length) - 1;
+      return { first, last, kind: this.#kindOf(run), size, fingerprint: `${high} ${low}` };
+    });
+  }
+
+  #kindOf({ type }: Pick<State, 'type'>): string {
+    return this.kinds[(type - 1) >> 1] ?? '';
+  }
+
+  #positionOf(id: string): number {
+    const position = this.backups.findIndex((backup) => backup.id === id);
+    if (position < 0) throw new Error(`The backup ${id} has no notes.`);
+    return position;
+  }
+}
+
+/** The order of `Vault.list`, reversed. */
+function isOlder(a: NotedBackup, b: NotedBackup): boolean {
+  const order = Date.parse(a.created) - Date.parse(b.created);
+  return order < 0 || (order === 0 && a.id < b.id);
+}
+
+/** Returns the runs with a new backup at a position. Later backups move up by one. */
+function inserted(runs: readonly Run[], position: number, state: State): Run[] {
+  const all = runs.filter(({ from }) => from < position);
+  const earlier = all.length;
+  all.push(runOf(position, state), runOf(position + 1, all[earlier - 1] ?? NO_OBJECT));
+  for (let i = earlier; i < runs.length; i++) {
+    const run = runs[i] as Run;
+    all.push(runOf(run.from + 1, run));
+  }
+  return all;
+}

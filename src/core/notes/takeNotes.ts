@@ -1,0 +1,54 @@
+import { toErrorInfo } from '../errors';
+import type { Backup } from '../model';
+import type { ClusterParts } from '../operations/clusterParts';
+import type { Lister, Log } from '../ports';
+import { Notes } from './notes';
+import type { NotesParts } from './notes';
+import { readNotesHeader } from './sealedNotes';
+
+/**
+ * Returns the secrets that open the cluster's new backups. Undefined if it takes a private key that is not here.
+ */
+export function secretsOfNewBackups({
+  encryption,
+  decryption,
+}: Pick<ClusterParts, 'encryption' | 'decryption'>): NotesParts['decryption'] | undefined {
+  if (encryption.kind === 'passphrase') return { passphrase: encryption.passphrase };
+  return encryption.kind === 'none' || decryption.privateKeys ? decryption : undefined;
+}
+
+export function noNotesWithoutKeyText(cluster: string): string {
+  return `Only a private key opens the backups of "${cluster}", so there are no notes without that key.`;
+}
+
+/** Saves what a lister has seen while it verified a backup. A failure is only logged. */
+export async function saveNotesOf(
+  backup: Backup,
+  lister: Lister,
+  parts: NotesParts,
+  log: Log,
+): Promise<void> {
+  try {
+    const listing = lister.listing();
+    const notes = await Notes.open(parts, log);
+    await notes.add(backup, listing);
+    await notes.save();
+  } catch (error) {
+    log.info(`${backup.manifest.file} has no notes yet. ${toErrorInfo(error).message}`);
+  }
+}
+
+/** Whether the notes say that they have this backup. It needs no secret. */
+export async function isNoted({ manifest }: Backup, vault: NotesParts['vault']): Promise<boolean> {
+  const file = await vault.notes?.read(manifest.cluster).catch(() => undefined);
+  return file !== undefined && readNotesHeader(file)?.noted.includes(manifest.id) === true;
+}
+
+/** Removes deleted backups from the notes. Without the secrets, this happens when the notes are next saved. */
+export async function forgetDeletedBackups(parts: NotesParts, log: Log): Promise<void> {
+  try {
+    await (await Notes.open(parts, log)).save();
+  } catch (error) {
+    log.debug(`The notes of "${parts.name}" were not updated: ${toErrorInfo(error).message}`);
+  }
+}
