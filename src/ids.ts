@@ -23,6 +23,9 @@ export const commands = {
   compareBackup: 'clusterBackup.backup.compare',
   openAtTime: 'clusterBackup.cluster.openAtTime',
   closeAtTime: 'clusterBackup.cluster.closeAtTime',
+  searchBackups: 'clusterBackup.search.start',
+  openSearchResult: 'clusterBackup.search.open',
+  closeSearch: 'clusterBackup.search.close',
   verifyBackup: 'clusterBackup.backup.verify',
   verifyFile: 'clusterBackup.file.verify',
   restoreBackup: 'clusterBackup.backup.restore',
@@ -61,6 +64,7 @@ export type CommandId = (typeof commands)[keyof typeof commands];
 export const views = {
   container: 'clusterBackup',
   clusters: 'clusterBackup.clusters',
+  search: 'clusterBackup.search',
   activity: 'clusterBackup.activity',
 } as const;
 
@@ -79,6 +83,8 @@ export const contextKeys = {
   canRestoreThis: 'clusterBackup:canRestoreThis',
   /** The active tab compares two backups, and their differences can be undone. */
   canUndo: 'clusterBackup:canUndo',
+  /** There are search results to show. */
+  hasSearch: 'clusterBackup:hasSearch',
   /** The step of the walkthrough that was just finished. */
   done: 'clusterBackup:done',
 } as const;

@@ -37,6 +37,7 @@ import type { ResolvedCluster } from './config/resolvedCluster';
 import { createRuntime } from './operations/runtime';
 import type { ActivityParams } from './operations/runtime';
 import { createUndoOperations } from './operations/undoOperations';
+import { createSearchOperations } from './operations/searchOperations';
 import { createVaultOperations } from './operations/vaultOperations';
 import { vaultOptions } from './vaultOptions';
 
@@ -87,6 +88,7 @@ export function createOperations(options: OperationsOptions) {
     ...inspectOperations,
     ...createContentsOperations(runtime),
     ...createNotesOperations(runtime),
+    ...createSearchOperations(runtime),
     ...createCopyOperations(runtime),
     ...createRehearsalOperations(runtime),
     ...createPassphraseOperations(),

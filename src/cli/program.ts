@@ -159,7 +159,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'cat prod kv/config/limits --at 2026-12-15T14:00',
     'cat 7f3k2a kv/config --all > config.txt',
   ],
-  find: ['find 7f3k2a postgres://'],
+  find: ['find 7f3k2a postgres://', 'find --all db.internal', 'find --cluster prod --show-secrets'],
   diff: ['diff 7f3k2a', 'diff 7f3k2a 9k2m4c', 'diff prod --at 2026-12-14 --at 2026-12-15T14:00'],
   history: ['history prod kv/config/limits --patch'],
   verify: ['verify 7f3k2a'],

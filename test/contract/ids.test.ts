@@ -30,7 +30,7 @@ describe('ids and package.json', () => {
 
   it('have the same views, editors and settings', () => {
     const declared = Object.values(contributes.views).flatMap((list) => list.map((v) => v.id));
-    assert.deepEqual(declared, [views.clusters, views.activity]);
+    assert.deepEqual(declared, [views.clusters, views.search, views.activity]);
     assert.deepEqual(
       contributes.customEditors.map((e) => e.viewType),
       [...editors.keys()],

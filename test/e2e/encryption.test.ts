@@ -3,9 +3,11 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { waitFor } from '../programs/wait';
 import { writeSampleBackup } from '../support/editor/vaultBackups';
+import { keysContent, writeBackupOfDay } from '../support/snapshots/inVault';
 import { type Workbench, openWorkbench } from '../support/editor/workbench';
 
 const VIEW = 'Clusters';
+const RESULTS = 'Search Results';
 const [FIRST, SECOND] = ['the first passphrase', 'the second passphrase'];
 
 describe('A person who encrypts the backups of an existing cluster', function () {
@@ -93,6 +95,49 @@ describe('A person who encrypts the backups of an existing cluster', function ()
     await workbench.answer('not this one', { expect: 'No stored passphrase opens 2 backups' });
     await workbench.answer(FIRST, { expect: 'That passphrase was wrong' });
     await notification('The stored passphrases now open all backups of prod').waitFor();
+  });
+
+  it('searches all backups for a password, and sees what was not searched', async () => {
+    const vault = join(workbench.workspace, 'vault');
+    for (const [day, password] of ['hunter2', 'hunter2', 'other', 'hunter2'].entries()) {
+      const content = await keysContent({
+        'app/dsn': `me:${password}@db`,
+        'db/password': day < 2 ? password : 'new',
+      });
+      await writeBackupOfDay([vault, 'prod'], day + 1, content, { passphrase: SECOND });
+    }
+    await workbench.page.keyboard.press('Escape');
+    await workbench.runCommand('Cluster Backup: Search All Backups…');
+    await workbench.quickPickItem('Paths only').waitFor();
+    await workbench.screenshotsInThemes('search-choice');
+    await workbench.pick('Paths, values and secrets');
+    await workbench.answer('hunter2', { expect: 'Enter the text to find' });
+    await workbench.page.getByText('Found the hidden text in 2 objects.').waitFor();
+    await workbench.row(RESULTS, /^kv\/db\/password/);
+    await workbench.row(RESULTS, /^Only 4 Mar/);
+    // The two sample backups contain no snapshot.
+    await workbench.row(RESULTS, /^prod: 2 unreadable backups/);
+    assert.doesNotMatch(await workbench.page.locator('.part.sidebar').innerText(), /hunter2/);
+  });
+
+  it('opens a result in its backup, and closes the results', async () => {
+    const { page } = workbench;
+    await (await workbench.row(RESULTS, /^1 Mar.* to 2 Mar/)).click();
+    await page.getByRole('tab', { name: /^kv.app.dsn \(.*2 Mar/ }).waitFor();
+    await page.locator('.view-line', { hasText: 'me:hunter2@db' }).waitFor();
+    await workbench.screenshotsInThemes('search-results');
+    await (await workbench.row(RESULTS, /^Not searched/)).hover();
+    await page.getByRole('button', { name: 'Close Search Results' }).click();
+    await page.getByRole('tree', { name: RESULTS }).waitFor({ state: 'hidden' });
+  });
+
+  it('searches the paths of one cluster from its menu', async () => {
+    const question = workbench.question('Search All Backups of prod');
+    await workbench.contextMenu(VIEW, /^prod/, 'History > Search All Backups…', question);
+    await workbench.pick('Paths only');
+    await workbench.answer('DSN', { expect: 'Enter the text to find' });
+    await workbench.page.getByText('Found "DSN" in 1 object.').waitFor();
+    await workbench.row(RESULTS, /^1 Mar.* to 4 Mar/);
   });
 });
 

@@ -262,6 +262,27 @@ export async function compareBackupObjectWithLive(
   }
 }
 
+/** Opens an object of a backup that is not open. The backup is read again if the user asks for its secrets. */
+export async function openObjectOfBackup(
+  services: Services,
+  { entry, backup }: { entry: ClusterEntry; backup: Backup },
+  path: string,
+  decryption: DecryptionSecrets,
+): Promise<void> {
+  const details = { file: backup.path, name: backupName(backup), decryption };
+  const source = backupSourceOf(entry, backup.manifest.id);
+  const withSession: BrowsableContents['withSession'] = async (question) => {
+    const opened = await readWithDecryption(
+      services,
+      backup.path,
+      (secrets) => openSource(services, source, { ...details, decryption: secrets }),
+      decryption,
+    );
+    return opened.withSession(question).finally(() => opened.close());
+  };
+  await openObject(services, { ...details, withSession }, path);
+}
+
 async function compareObjectWithLive(
   services: Services,
   entry: ClusterEntry,

@@ -10,6 +10,7 @@ import type { ActivityNode } from '../tree/activityTree';
 import type { ProblemNode } from '../tree/nodes';
 import { FOCUSED } from '../tree/focusedRows';
 import type { BackupArgument, ClusterArgument } from './choose';
+import type { SearchRow } from './history/searchRows';
 
 /** @param selected all selected rows, if the command was run on a multiple selection */
 type Handler = (
@@ -46,6 +47,7 @@ const loadManageBackup = () => import('./manageBackup');
 const loadManageCluster = () => import('./manageCluster');
 const loadHosted = () => import('./manageBackup');
 const loadBrowse = () => import('./browseContents');
+const loadSearch = () => import('./history/searchBackups');
 const loadReadiness = () => import('./disasterReadiness');
 const loadActivities = () => import('./activities');
 
@@ -116,6 +118,12 @@ const HANDLERS: Record<CommandId, Handler> = {
     (await import('./history/openAtTime')).openAtTime(s, a),
   ),
   [commands.closeAtTime]: async (s, a) => (await import('./history/openAtTime')).closeAtTime(s, a),
+  [commands.searchBackups]: clusterCommand(async (s, a) =>
+    (await loadSearch()).searchBackups(s, a),
+  ),
+  [commands.openSearchResult]: async (s, row) =>
+    (await loadSearch()).openSearchResult(s, row as SearchRow | undefined),
+  [commands.closeSearch]: async () => (await loadSearch()).closeSearch(),
   [commands.verifyBackup]: async (s, a, selected) => {
     const { verifyBackup, verifyBackups } = await loadVerify();
     if (selected.length > 1) await verifyBackups(s, selected as ClusterArgument[]);

@@ -1,31 +1,40 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import { comparePaths } from '../../../core/contents/pathIndex';
-import type { SearchMatch } from '../../../core/contents/search';
 import { skippedFilesText } from '../../../text/figures';
 import { readAllPages, openContents } from '../../lookup/openContents';
 import type { WithCli } from '../../cli';
 import { sourceDocument, SOURCE_HELP, withDecryptionOptions } from '../../lookup/source';
-import type { DecryptionOptions } from '../../lookup/source';
-
-interface Options extends DecryptionOptions {
-  by?: SearchMatch['by'];
-  showSecrets?: boolean;
-}
+import { findInAllBackups } from './findAll';
+import type { FindOptions } from './findAll';
 
 export function findCommand(program: Command, withCli: WithCli): void {
-  withDecryptionOptions(
-    program
-      .command('find')
-      .description('search a backup for text in paths and values')
-      .argument('<source>', SOURCE_HELP)
-      .argument('<text>', 'text to find; case is ignored in paths, but not in values')
-      .addOption(
-        new Option('--by <where>', 'search only paths, or only values').choices(['path', 'value']),
-      )
-      .option('--show-secrets', 'also search tokens and passwords'),
-  ).action(
-    withCli<Options>(async (cli, [text = '', searchText = ''], options) => {
+  const command = program
+    .command('find')
+    .description('search a backup, or all backups, for text in paths and values')
+    .argument('<source>', `${SOURCE_HELP}; leave it out with --all and --cluster`)
+    .argument('<text>', 'text to find; case is ignored in paths, but not in values')
+    .option(
+      '--all',
+      'search all backups of all clusters; for a password, leave out the text to be asked for it, or use - for standard input',
+    )
+    .addOption(new Option('--cluster <name>', 'like --all, but for one cluster').conflicts('at'))
+    .addOption(
+      new Option('--by <where>', 'search only paths, or only values').choices(['path', 'value']),
+    )
+    .option('--show-secrets', 'also search tokens and passwords');
+  // With these options, the only argument is the text, and it may be asked for.
+  for (const name of ['all', 'cluster']) {
+    command.on(`option:${name}`, () => {
+      for (const argument of command.registeredArguments) argument.argOptional();
+    });
+  }
+  withDecryptionOptions(command).action(
+    withCli<FindOptions>(async (cli, args, options) => {
+      if (options.all === true || options.cluster !== undefined) {
+        return findInAllBackups(cli, args, options);
+      }
+      const [text = '', searchText = ''] = args;
       const { source, operations, session } = await openContents(cli, text, options);
       const { by, showSecrets: secrets = false } = options;
       const request = { session, text: searchText, by, secrets };

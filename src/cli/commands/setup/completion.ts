@@ -115,7 +115,8 @@ async function findCompletions(
     else [command, argumentIndex] = [next, 0];
   }
   if (pendingOption !== undefined) {
-    if (pendingOption.long === '--to') return (await clusterNames(cli)).filter(hasPrefix);
+    if (['--to', '--cluster'].includes(pendingOption.long ?? ''))
+      return (await clusterNames(cli)).filter(hasPrefix);
     return (pendingOption.argChoices ?? []).filter(hasPrefix);
   }
   if (prefix.startsWith('-')) {

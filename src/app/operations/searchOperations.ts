@@ -1,0 +1,156 @@
+import { basename, dirname, join } from 'node:path';
+import { HistorySearch } from '../../core/contents/historySearch';
+import type { HistoryQuery, SearchableBackups } from '../../core/contents/historySearch';
+import { openContentsReader } from '../../core/contents/openReader';
+import { unreadPart } from '../../core/contents/searchResults';
+import type { FoundMatches, NotSearched } from '../../core/contents/searchResults';
+import { coreErrors, fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
+import { toPolicyBackup } from '../../core/policy/policyBackup';
+import type {
+  Capabilities,
+  Contents,
+  DecryptionSecrets,
+  Listing,
+  RunContext,
+} from '../../core/ports';
+import { isCompleteBackup } from '../../core/retention/guards';
+import { openFolderVault } from '../../vault/folderVault';
+import { formatOfSource, openSource } from '../createClusterParts';
+import { createPlainBytesReader } from '../decryptedBytes';
+import { openClusterNotes, readListing } from '../notes/clusterNotes';
+import { readToEnd } from '../readToEnd';
+import { createTempFileSet } from '../state/encryptedTempFile';
+import { vaultOptions } from '../vaultOptions';
+import type { Runtime } from './runtime';
+
+export interface SearchedCluster {
+  vault: string;
+  /** The name of the cluster's folder in the vault. */
+  cluster: string;
+  capabilities: Pick<Capabilities, 'inside' | 'hosted' | 'storage'>;
+  decryption: DecryptionSecrets;
+}
+
+/** The callbacks get the position of the cluster in `clusters`. */
+interface SearchParams extends HistoryQuery {
+  clusters: readonly SearchedCluster[];
+  onFound: (cluster: number, found: FoundMatches) => Promise<void>;
+  onNotSearched: (cluster: number, parts: NotSearched[]) => Promise<void>;
+}
+
+/** The search in all backups. It is not recorded as an activity, and its text is never logged. */
+export function createSearchOperations({ options }: Runtime) {
+  /** Returns what is left out before any backup is read, and whether there is anything to search. */
+  async function surveyCluster(
+    { vault, cluster, capabilities }: SearchedCluster,
+    { log }: RunContext,
+  ) {
+    const parts: NotSearched[] =
+      capabilities.hosted === undefined ? [] : [{ reason: 'onPlatform' }];
+    if (capabilities.inside === undefined) {
+      if (capabilities.storage === 'vault') parts.push({ reason: 'notBrowsable' });
+      return { parts, hasBackups: false };
+    }
+    const folder = openFolderVault(vaultOptions(vault, log));
+    const backups = await folder.list(cluster);
+    const problems = folder
+      .problems()
+      .filter(({ path }) => [path, dirname(path)].some((one) => basename(one) === cluster));
+    parts.push(...problems.map(({ error }) => unreadPart(error)));
+    const missing = backups
+      .filter(({ state }) => state !== 'present')
+      .map(({ manifest }) => manifest.id);
+    if (missing.length > 0) {
+      const error = coreErrors.unknownBackup({
+        message: 'Their files are missing from the vault.',
+        next: 'If they have copies, search each one with "cluster-backup find".',
+      });
+      parts.push(unreadPart(toErrorInfo(error), missing));
+    }
+    if (backups.length + problems.length === 0) parts.push({ reason: 'noBackups' });
+    return { parts, hasBackups: backups.length > missing.length };
+  }
+
+  async function openBackups({ vault, cluster, decryption }: SearchedCluster, context: RunContext) {
+    const notes = await openClusterNotes({ vault, cluster, decryption }, options, context);
+    let readCount = 0;
+    const open = async (id: string) => {
+      const phase = `Searching ${cluster}, backup ${++readCount} of up to ${notes.backups.length}`;
+      context.progress({ phase });
+      const reading: RunContext = {
+        ...context,
+        progress: (update) => context.progress({ ...update, phase }),
+      };
+      const ref = { kind: 'backup', vault, id } as const;
+      return { ref, reading, stored: await openSource(ref, context.log) };
+    };
+    const addNotes = async (id: string, read: Contents | Listing) => {
+      const backup = notes.backups.find(({ manifest }) => manifest.id === id);
+      if (backup !== undefined && !notes.table.has(id)) await notes.add(backup, read);
+    };
+    const source: SearchableBackups = {
+      backups: notes.backups.map((backup) => {
+        const { id, created } = backup.manifest;
+        return { id, created, isComplete: isCompleteBackup(toPolicyBackup(backup)) };
+      }),
+      noted: () => notes.table.backups,
+      objects: (matchesPath) => notes.table.objects(matchesPath),
+      async note(id) {
+        const { stored, reading } = await open(id);
+        await addNotes(id, await readListing(stored, decryption, options, reading));
+      },
+      async read(id, files, use) {
+        const { ref, stored, reading } = await open(id);
+        const { openTempFile, close } = createTempFileSet(join(options.state, 'scratch'));
+        try {
+          const plain = createPlainBytesReader(stored, ref, decryption, openTempFile, context);
+          const format = await formatOfSource(stored);
+          const reader = await openContentsReader(format, openTempFile(), plain, files);
+          const { error } = await readToEnd(stored, decryption, reader, reading);
+          if (error !== undefined) throw fromErrorInfo(error);
+          const contents = reader.contents();
+          await addNotes(id, contents);
+          use(contents);
+        } finally {
+          close();
+        }
+      },
+    };
+    return { source, save: () => notes.save() };
+  }
+
+  return {
+    /**
+     * Searches all backups of these clusters: first the paths of every cluster, which need no backup to be read, and
+     * then the rest. A cluster that fails is reported to `onNotSearched`, and does not stop the others.
+     */
+    async searchAllBackups(params: SearchParams, context: RunContext) {
+      const { clusters, onFound, onNotSearched, ...query } = params;
+      const { signal } = context;
+      const attempt = async (at: number, step: () => Promise<NotSearched[]>) => {
+        const parts = await step().catch((error: unknown) => {
+          throwIfCancelled(signal);
+          return [unreadPart(toErrorInfo(error))];
+        });
+        if (parts.length > 0) await onNotSearched(at, parts);
+      };
+      const started: { at: number; search: HistorySearch; save: () => Promise<unknown> }[] = [];
+      for (const [at, cluster] of clusters.entries()) {
+        await attempt(at, async () => {
+          const { parts, hasBackups } = await surveyCluster(cluster, context);
+          if (parts.length > 0) await onNotSearched(at, parts);
+          if (!hasBackups) return [];
+          const { source, save } = await openBackups(cluster, context);
+          const search = new HistorySearch(source, query, (found) => onFound(at, found), signal);
+          await search.searchNotes();
+          started.push({ at, search, save });
+          return [];
+        });
+      }
+      // The notes are also saved after cancelling, so that the next search continues from there.
+      for (const { at, search, save } of started) {
+        await attempt(at, () => search.searchBackups().finally(save));
+      }
+    },
+  };
+}

@@ -1,0 +1,193 @@
+import { text as readText } from 'node:stream/consumers';
+import type { SearchedCluster } from '../../../app/operations/searchOperations';
+import type { ClusterConfig } from '../../../core/config/parse';
+import { comparePaths } from '../../../core/contents/pathIndex';
+import type { SearchMatch } from '../../../core/contents/search';
+import { unreadPart } from '../../../core/contents/searchResults';
+import type { DatedBackup, HistoryMatch, NotSearched } from '../../../core/contents/searchResults';
+import { toErrorInfo } from '../../../core/errors';
+import type { ErrorInfo } from '../../../core/errors';
+import type { DecryptionSecrets } from '../../../core/ports';
+import { untilCancelled } from '../../../core/util/untilCancelled';
+import { newestText, notSearchedNames, notSearchedText } from '../../../sheets/search';
+import { counted, truncatedListText } from '../../../text/figures';
+import { utcTimeText } from '../../../text/terminal';
+import type { Cli } from '../../cli';
+import { cliErrors, EXIT } from '../../cliErrors';
+import { invalidConfigError, requireCluster } from '../../configuration';
+import { backupSource, resolveSourceDecryption } from '../../lookup/source';
+import type { DecryptionOptions } from '../../lookup/source';
+import { promptLine } from '../../terminal/prompt';
+
+export interface FindOptions extends DecryptionOptions {
+  all?: boolean;
+  cluster?: string;
+  by?: SearchMatch['by'];
+  showSecrets?: boolean;
+}
+
+/** A cluster, and the result of its search so far. */
+interface ClusterResult {
+  name: string;
+  found: HistoryMatch[];
+  /** The paths that were announced before their periods were known. */
+  announced: Set<string>;
+  notSearched: NotSearched[];
+  /** Why its passphrase or key is not available. */
+  lockError?: ErrorInfo;
+}
+
+/** `find --all` and `find --cluster`. */
+export async function findInAllBackups(
+  cli: Cli,
+  [argument, extra]: readonly (string | undefined)[],
+  options: FindOptions,
+): Promise<void> {
+  if (extra !== undefined) {
+    throw cliErrors.usage({
+      message: 'With --all and --cluster, the only argument is the text.',
+      next: 'Put a text with spaces in quotes. To search one cluster, add --cluster NAME.',
+    });
+  }
+  const { out } = cli;
+  const configuration = await cli.configuration();
+  const { cluster: only, by, showSecrets: secrets = false } = options;
+  const configs =
+    only === undefined ? configuration.clusters : [requireCluster(configuration, only)];
+  const text = await readSearchText(cli, argument);
+  const systems = await cli.services.systems();
+  const results: ClusterResult[] = [];
+  const clusters: SearchedCluster[] = [];
+  for (const config of configs) {
+    const { name, vault, system } = config;
+    const { capabilities = { storage: 'vault' as const } } =
+      systems.find(({ id }) => id === system) ?? {};
+    const { decryption, ...locked } = await findDecryption(cli, config, options);
+    clusters.push({ vault, cluster: name, capabilities, decryption });
+    results.push({ ...emptyResult(name), ...locked });
+  }
+  for (const problem of only === undefined ? configuration.problems : []) {
+    const error = toErrorInfo(invalidConfigError(configuration.file, problem));
+    results.push({ ...emptyResult(problem.cluster ?? ''), notSearched: [unreadPart(error)] });
+  }
+  const onResult =
+    <T>(handle: (result: ClusterResult, value: T) => void) =>
+    (at: number, value: T) => {
+      if (results[at] !== undefined) handle(results[at], value);
+      return Promise.resolve();
+    };
+  const operations = await cli.operations();
+  await operations.searchAllBackups(
+    {
+      ...{ clusters, text, by, secrets },
+      onFound: onResult((result, { matches, isFinal }) =>
+        (isFinal ? printMatches : announceMatches)(cli, result, matches),
+      ),
+      onNotSearched: onResult(({ notSearched, lockError }, parts) => {
+        for (const part of parts) {
+          notSearched.push(
+            part.reason === 'locked' ? { ...part, error: lockError ?? part.error } : part,
+          );
+        }
+      }),
+    },
+    cli.context,
+  );
+  const found = results.flatMap(({ name: cluster, found }) =>
+    found.sort((a, b) => comparePaths(a.path, b.path)).map((match) => ({ cluster, ...match })),
+  );
+  const notSearched = results.flatMap(({ name: cluster, notSearched }) =>
+    notSearched.map((part) => ({ cluster, ...part })),
+  );
+  out.document({ found, notSearched });
+  out.note(found.length === 0 ? 'No matches.' : `Found in ${counted(found.length, 'object')}.`);
+  for (const part of notSearched) printNotSearched(cli, part.cluster, part);
+  // A script must not conclude that the text occurs nowhere else.
+  if (notSearched.some((part) => 'error' in part)) cli.outcome.exit = EXIT.failed;
+}
+
+function emptyResult(name: string): ClusterResult {
+  return { name, found: [], announced: new Set(), notSearched: [] };
+}
+
+/** Standard input and the prompt keep a password out of the process list and the shell's history. */
+async function readSearchText(cli: Cli, argument: string | undefined): Promise<string> {
+  const { terminal, context } = cli;
+  const { signal } = context;
+  let text = argument;
+  if (argument === '-' && !terminal.isTerminal.stdin) {
+    text = (await untilCancelled(readText(terminal.stdin()), signal)).replace(/\r?\n$/, '');
+  } else if (argument === '-' || (argument === undefined && cli.interactive)) {
+    text = await promptLine(terminal, 'Text to find (not shown): ', { hidden: true, signal });
+  }
+  if (text !== undefined && text !== '') return text;
+  throw cliErrors.usage({
+    message: 'There is no text to find.',
+    next: 'Add the text to the command, or add - and write the text to standard input.',
+  });
+}
+
+/** A cluster without its secrets is still searched, because some of its backups may not be encrypted. */
+async function findDecryption(
+  cli: Cli,
+  { vault, name }: ClusterConfig,
+  options: FindOptions,
+): Promise<{ decryption: DecryptionSecrets; lockError?: ErrorInfo }> {
+  try {
+    const backups = await (await cli.services.openVault(vault, cli.context.log)).list(name);
+    const backup = backups.find(
+      ({ state, manifest }) => state === 'present' && manifest.encryption.kind !== 'none',
+    );
+    if (backup === undefined) return { decryption: {} };
+    const source = backupSource({ vault, backup });
+    // The options name one secret, which must not replace those of all other clusters.
+    const configured =
+      options.cluster === undefined
+        ? await resolveSourceDecryption({ ...cli, interactive: false }, source, {}).catch(
+            () => undefined,
+          )
+        : undefined;
+    return { decryption: configured ?? (await resolveSourceDecryption(cli, source, options)) };
+  } catch (error) {
+    const lockError = toErrorInfo(error);
+    if (lockError.category === 'cancelled' || lockError.code === 'cli.variableMissing') throw error;
+    return { decryption: {}, lockError };
+  }
+}
+
+function printMatches({ out }: Cli, { name, found }: ClusterResult, matches: HistoryMatch[]): void {
+  found.push(...matches);
+  const texts = new Map<string, string>();
+  const backupText = ({ id, created }: DatedBackup) => {
+    const text = texts.get(id) ?? `${utcTimeText(created)} (${id.slice(-6).toLowerCase()})`;
+    texts.set(id, text);
+    return text;
+  };
+  const lines = matches.flatMap((match) => [
+    `${name}  ${match.path}  (in its ${match.by}; ${newestText(match)})\n`,
+    ...match.periods.map(({ first, last }) =>
+      first.id === last.id
+        ? `  only ${backupText(first)}\n`
+        : `  from ${backupText(first)} to ${backupText(last)}\n`,
+    ),
+  ]);
+  out.text(lines.join(''));
+}
+
+/** Standard output gets each path once, so a match whose periods are still open is announced on standard error. */
+function announceMatches(
+  { out }: Cli,
+  { name, announced }: ClusterResult,
+  matches: HistoryMatch[],
+): void {
+  const paths = matches.map(({ path }) => path).filter((path) => !announced.has(path));
+  for (const path of paths) announced.add(path);
+  if (paths.length > 0) out.note(`Found in ${name}, dates follow: ${truncatedListText(paths, 20)}`);
+}
+
+function printNotSearched({ out }: Cli, cluster: string, part: NotSearched): void {
+  const names = truncatedListText(notSearchedNames(part), 3);
+  const text = `Not searched in ${cluster}: ${notSearchedText(part)}${names && ` (${names})`}.`;
+  if ('error' in part) out.alert(`${text} ${part.error.message} ${part.error.next}`);
+  else out.note(part.reason === 'masked' ? `${text} To search them, add --show-secrets.` : text);
+}

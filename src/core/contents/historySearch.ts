@@ -1,0 +1,244 @@
+import { throwIfCancelled, toErrorInfo } from '../errors';
+import type { ErrorInfo } from '../errors';
+import type { Contents, FileListener } from '../ports';
+import { StreamedFilesSearch } from './fileSearch';
+import type { SearchOutcome, SearchQuery } from './search';
+import { unreadParts } from './searchResults';
+import type { DatedBackup, FoundMatches, HistoryMatch, NotSearched, Period } from './searchResults';
+
+/** One version of an object, in the noted backups from `first` to `last`. */
+interface Span {
+  first: number;
+  last: number;
+  kind: string;
+  fingerprint: string;
+}
+
+interface NotedObject {
+  path: string;
+  spans: readonly Span[];
+}
+
+/** The backups of one cluster, with their notes. */
+export interface SearchableBackups {
+  /** Oldest first. */
+  readonly backups: readonly (DatedBackup & { isComplete: boolean })[];
+  /** The backups that have notes, oldest first. Spans refer to this list. */
+  noted(): readonly DatedBackup[];
+  objects(matchesPath: (path: string) => boolean): Iterable<NotedObject>;
+  /** Reads a backup for its notes. */
+  note(id: string): Promise<void>;
+  /** Reads a backup for its values. If it has no notes, it has them when `use` is called. */
+  read(id: string, files: FileListener, use: (contents: Contents) => void): Promise<void>;
+}
+
+export interface HistoryQuery extends Pick<SearchQuery, 'by' | 'secrets'> {
+  text: string;
+}
+
+/** Limits the size of a message to another process. */
+const MATCHES_PER_REPORT = 1000;
+
+/**
+ * Searches all backups of a cluster. Paths are looked up in the notes. Each version of a value is searched once, and
+ * each backup is read at most once.
+ */
+export class HistorySearch {
+  private readonly lowerText: string;
+  private readonly needles: Buffer[];
+  /** By `versionKey`. */
+  private readonly outcomes = new Map<string, SearchOutcome>();
+  /** The IDs of the backups that were read, or failed. */
+  private readonly opened = new Set<string>();
+  private readonly unread: { id: string; error: ErrorInfo }[] = [];
+  private readonly skipped = {
+    binary: [] as string[],
+    large: [] as string[],
+    masked: [] as string[],
+  };
+  private readonly unnoted: DatedBackup[];
+  private readonly completeIds: Set<string>;
+
+  constructor(
+    private readonly source: SearchableBackups,
+    private readonly query: HistoryQuery,
+    private readonly onFound: (found: FoundMatches) => Promise<void>,
+    private readonly signal: AbortSignal,
+  ) {
+    const { text } = query;
+    this.lowerText = text.toLowerCase();
+    // Many objects are JSON, in which a password with a quote or a backslash is escaped.
+    const forms = new Set([text, JSON.stringify(text).slice(1, -1)]);
+    this.needles = [...forms].map((form) => Buffer.from(form));
+    const noted = new Set(source.noted().map(({ id }) => id));
+    this.unnoted = source.backups.filter(({ id }) => !noted.has(id));
+    this.completeIds = new Set(source.backups.filter((one) => one.isComplete).map(({ id }) => id));
+  }
+
+  /** Reports the matching paths of the noted backups. Reads no backup. */
+  async searchNotes(): Promise<void> {
+    await this.report(this.pathMatches(), this.unnoted.length === 0);
+  }
+
+  /** Reads the backups that are needed for the rest. Call it after `searchNotes`. */
+  async searchBackups(): Promise<NotSearched[]> {
+    for (const { id } of this.unnoted) {
+      const matching = await this.read(id, () => this.valueCandidates());
+      if (id === this.unnoted.at(-1)?.id) break;
+      await this.report([...this.pathMatches(), ...matching], false);
+    }
+    if (this.unnoted.length > 0) await this.report(this.pathMatches(), true);
+    await this.searchValues();
+    const skipped = (['masked', 'binary', 'large'] as const)
+      .map((reason) => ({ reason, paths: this.skipped[reason].sort() }))
+      .filter(({ paths }) => paths.length > 0);
+    return [...unreadParts(this.unread), ...skipped];
+  }
+
+  /** Always reading the backup in which the earliest unsearched version ends needs the fewest backups. */
+  private async searchValues(): Promise<void> {
+    const noted = this.source.noted();
+    let open = this.valueCandidates();
+    for (;;) {
+      const done: NotedObject[] = [];
+      let next = Infinity;
+      open = open.filter((object) => {
+        const needed = this.nextBackupFor(object, noted);
+        next = Math.min(next, needed);
+        if (needed === Infinity) done.push(object);
+        return needed !== Infinity;
+      });
+      for (const object of done) this.recordSkipped(object);
+      await this.report(done, true);
+      await this.report(open, false);
+      const backup = noted[next];
+      if (backup === undefined) return;
+      await this.read(backup.id, () => open);
+    }
+  }
+
+  /** Returns the last chance to read the object's earliest unsearched version, or `Infinity`. */
+  private nextBackupFor({ path, spans }: NotedObject, noted: readonly DatedBackup[]): number {
+    let lastChances: Map<string, number> | undefined;
+    for (const span of spans) {
+      if (this.outcomes.has(versionKey(path, span))) continue;
+      let at = span.last;
+      while (at >= span.first && this.opened.has(noted[at]?.id ?? '')) at--;
+      // A value can return, and its later span then replaces this one.
+      if (at >= span.first) (lastChances ??= new Map()).set(span.fingerprint, at);
+    }
+    return Math.min(...(lastChances?.values() ?? []));
+  }
+
+  /**
+   * Searches the versions in a backup that were not searched yet.
+   *
+   * @returns the objects that match in this backup for the first time
+   */
+  private async read(id: string, candidates: () => NotedObject[]): Promise<NotedObject[]> {
+    const { needles, outcomes, query } = this;
+    const files = new StreamedFilesSearch(needles, query.secrets);
+    const matching: NotedObject[] = [];
+    const search = (contents: Contents) => {
+      const at = this.source.noted().findIndex((backup) => backup.id === id);
+      for (const candidate of candidates()) {
+        const { path, spans } = candidate;
+        const span = spans.find(({ first, last }) => first <= at && at <= last);
+        if (span === undefined || outcomes.has(versionKey(path, span))) continue;
+        const outcome = this.searchValue(contents, path, files);
+        if (outcome !== undefined) outcomes.set(versionKey(path, span), outcome);
+        if (outcome === 'match') matching.push(candidate);
+      }
+    };
+    throwIfCancelled(this.signal);
+    this.opened.add(id);
+    try {
+      await (query.by === 'path' ? this.source.note(id) : this.source.read(id, files, search));
+    } catch (error) {
+      throwIfCancelled(this.signal);
+      this.unread.push({ id, error: toErrorInfo(error) });
+    }
+    return matching;
+  }
+
+  /** Returns undefined if the backup lacks the object. */
+  private searchValue(
+    contents: Contents,
+    path: string,
+    files: StreamedFilesSearch,
+  ): SearchOutcome | undefined {
+    const { secrets } = this.query;
+    const object = contents.find(path);
+    if (object === undefined) return undefined;
+    if (object.stream !== undefined) return files.outcomeOf(path);
+    if (this.needles.some((needle) => object.contains(needle, secrets))) return 'match';
+    return !secrets && object.secret ? 'masked' : 'noMatch';
+  }
+
+  private recordSkipped({ path, spans }: NotedObject): void {
+    for (const span of spans) {
+      const outcome = this.outcomes.get(versionKey(path, span));
+      if (outcome === undefined || outcome === 'match' || outcome === 'noMatch') continue;
+      if (this.skipped[outcome].at(-1) !== path) this.skipped[outcome].push(path);
+    }
+  }
+
+  private isPathMatch(path: string): boolean {
+    return this.query.by !== 'value' && path.toLowerCase().includes(this.lowerText);
+  }
+
+  private pathMatches(): NotedObject[] {
+    if (this.query.by === 'value') return [];
+    return [...this.source.objects((path) => this.isPathMatch(path))];
+  }
+
+  private valueCandidates(): NotedObject[] {
+    if (this.query.by === 'path') return [];
+    return [...this.source.objects((path) => !this.isPathMatch(path))];
+  }
+
+  /** Reports those of the objects that match. */
+  private async report(objects: readonly NotedObject[], isFinal: boolean): Promise<void> {
+    const noted = this.source.noted().map(({ id, created }) => ({ id, created }));
+    const all = objects.flatMap((object) => this.matchOf(object, noted) ?? []);
+    for (let from = 0; from < all.length; from += MATCHES_PER_REPORT) {
+      throwIfCancelled(this.signal);
+      await this.onFound({ matches: all.slice(from, from + MATCHES_PER_REPORT), isFinal });
+    }
+  }
+
+  private matchOf({ path, spans }: NotedObject, noted: DatedBackup[]): HistoryMatch | undefined {
+    const by = this.isPathMatch(path) ? 'path' : 'value';
+    const outcomeOf = (span: Span) =>
+      by === 'path' ? 'match' : this.outcomes.get(versionKey(path, span));
+    const newestMatch = spans.findLast((span) => outcomeOf(span) === 'match');
+    if (newestMatch === undefined) return undefined;
+    // Only a complete backup proves that an object did not exist.
+    const isMissingBetween = (after: number, before: number) =>
+      noted.slice(after + 1, before).some(({ id }) => this.completeIds.has(id));
+    const periods: Period[] = [];
+    let previous: Span | undefined;
+    for (const span of spans) {
+      const [first, last, period] = [noted[span.first], noted[span.last], periods.at(-1)];
+      if (first !== undefined && last !== undefined && outcomeOf(span) === 'match') {
+        const continues =
+          previous !== undefined &&
+          outcomeOf(previous) === 'match' &&
+          !isMissingBetween(previous.last, span.first);
+        if (continues && period !== undefined) period.last = last;
+        else periods.push({ first, last });
+      }
+      previous = span;
+    }
+    const newestId = this.source.backups.at(-1)?.id;
+    const lastSpan = previous ?? newestMatch;
+    const isGone = outcomeOf(lastSpan) === 'noMatch' || isMissingBetween(lastSpan.last, Infinity);
+    const isKnownGone = isGone && noted.at(-1)?.id === newestId;
+    const inNewest = periods.at(-1)?.last.id === newestId ? true : isKnownGone ? false : null;
+    return { path, kind: newestMatch.kind, by, periods, inNewest };
+  }
+}
+
+function versionKey(path: string, { fingerprint }: Span): string {
+  return `${fingerprint} ${path}`;
+}

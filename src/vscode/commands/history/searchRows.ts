@@ -1,0 +1,199 @@
+import type { HistoryQuery } from '../../../core/contents/historySearch';
+import type {
+  FoundMatches,
+  HistoryMatch,
+  NotSearched,
+  Period,
+} from '../../../core/contents/searchResults';
+import type { DecryptionSecrets } from '../../../core/ports';
+import type { RowSheet } from '../../../sheets/row';
+import { newestText, notSearchedNames, notSearchedText } from '../../../sheets/search';
+import { capitalised, counted, countText } from '../../../text/figures';
+import { shortTimeText } from '../../../text/localTime';
+import type { ClusterEntry } from '../../../app/clusterEntry';
+
+/** More rows below one row would make the view slow. */
+const MAX_ROWS = 500;
+
+export interface SearchedEntry {
+  entry: ClusterEntry;
+  decryption: DecryptionSecrets;
+}
+
+export interface SearchRow {
+  id: string;
+  sheet: RowSheet;
+  children?: () => SearchRow[];
+  isExpanded?: boolean;
+  /** What a click opens. Without a path, the backup is locked, and its secret is asked for. */
+  action?: { cluster: SearchedEntry; backupId: string; path?: string };
+}
+
+interface ShownMatch extends HistoryMatch {
+  isFinal: boolean;
+}
+
+/** The results of one search so far, as rows. */
+export class SearchResults {
+  readonly abort = new AbortController();
+  readonly notSearched: { name: string; part: NotSearched; cluster?: SearchedEntry }[] = [];
+  state: 'running' | 'done' | 'cancelled' | 'failed' = 'running';
+  /** For each cluster, by path. */
+  readonly #matches: Map<string, ShownMatch>[];
+
+  /** @param isEverything the search was started for all clusters */
+  constructor(
+    readonly clusters: readonly SearchedEntry[],
+    readonly query: HistoryQuery,
+    readonly isEverything: boolean,
+  ) {
+    this.#matches = clusters.map(() => new Map<string, ShownMatch>());
+  }
+
+  addMatches(at: number, { matches, isFinal }: FoundMatches): void {
+    for (const match of matches) this.#matches[at]?.set(match.path, { ...match, isFinal });
+  }
+
+  addNotSearched(at: number, parts: readonly NotSearched[]): void {
+    const cluster = this.clusters[at];
+    if (cluster === undefined) return;
+    for (const part of parts)
+      this.notSearched.push({ name: cluster.entry.config.name, part, cluster });
+  }
+
+  /** The line above the rows. It never contains a text that may be a password. */
+  summary(): string {
+    const { text, secrets } = this.query;
+    const subject = secrets ? 'the hidden text' : `"${text}"`;
+    const count = this.#matches.reduce((sum, { size }) => sum + size, 0);
+    const objects = counted(count, 'object');
+    if (this.state === 'running') return `Searching for ${subject}: ${objects} so far…`;
+    if (this.state !== 'done') {
+      const ending = this.state === 'failed' ? 'failed' : 'was cancelled';
+      return `The search for ${subject} ${ending}. The results are incomplete.`;
+    }
+    if (count > 0) return `Found ${subject} in ${objects}.`;
+    return `No matches for ${subject}${this.notSearched.length > 0 ? ' in what was searched' : ''}.`;
+  }
+
+  rows(): SearchRow[] {
+    const rows = this.clusters.flatMap((cluster, at): SearchRow[] => {
+      const matches = this.#matches[at];
+      if (matches === undefined || matches.size === 0) return [];
+      const { key, config } = cluster.entry;
+      const sheet = {
+        icon: 'server',
+        title: config.name,
+        words: [counted(matches.size, 'object')],
+      };
+      const children = () =>
+        limitedRows(key, matches.values(), matches.size, (match) => this.#matchRow(cluster, match));
+      return [{ id: key, sheet, children, isExpanded: true }];
+    });
+    if (this.notSearched.length === 0) return rows;
+    const children = () =>
+      this.notSearched.map((one, at) => notSearchedRow(`notSearched ${at}`, one));
+    const sheet = { tone: 'info', title: 'Not searched' } as const;
+    return [...rows, { id: 'notSearched', sheet, children, isExpanded: true }];
+  }
+
+  #matchRow(cluster: SearchedEntry, match: ShownMatch): SearchRow {
+    const { path, by, periods, isFinal } = match;
+    const id = `${cluster.entry.key} ${path}`;
+    const pending = this.state === 'running' ? 'still searching' : 'not fully searched';
+    const state = isFinal ? newestText(match) : pending;
+    const periodRow = (period: Period): SearchRow => ({
+      id: `${id} ${period.first.id}`,
+      sheet: {
+        icon: 'history',
+        title: periodText(period),
+        facts: [
+          ['First backup', period.first.created, { as: 'time' }],
+          ['Last backup', period.last.created, { as: 'time' }],
+        ],
+        screenReaderHint: `opens ${path} in the last of these backups`,
+      },
+      action: { cluster, path, backupId: period.last.id },
+    });
+    const children = periods.map(periodRow).reverse();
+    const action = children[0]?.action;
+    return {
+      id,
+      sheet: {
+        icon: 'file',
+        title: path,
+        facts: [
+          ['Found in', `its ${by}`],
+          ['Now', state],
+        ],
+      },
+      children: () => [
+        ...children,
+        { id: `${id} state`, sheet: { icon: stateIcon(match), title: capitalised(state) } },
+      ],
+      isExpanded: true,
+      ...(action !== undefined && { action }),
+    };
+  }
+}
+
+function stateIcon({ isFinal, inNewest }: ShownMatch): string {
+  if (!isFinal || inNewest === null) return 'question';
+  return inNewest ? 'circle-filled' : 'circle-outline';
+}
+
+/** `3 May 10:00 to 9 May 10:00`. */
+function periodText({ first, last }: Period): string {
+  const [from, to] = [first, last].map(({ created }) => shortTimeText(created, new Date()));
+  return first.id === last.id ? `Only ${from}` : `${from} to ${to}`;
+}
+
+function notSearchedRow(
+  id: string,
+  { name, part, cluster }: SearchResults['notSearched'][number],
+): SearchRow {
+  const title = `${name}: ${notSearchedText(part)}`;
+  const names = notSearchedNames(part);
+  if ('error' in part) {
+    const backupId = part.backups.at(-1) ?? cluster?.entry.backups[0]?.manifest.id;
+    const action = part.reason === 'locked' &&
+      cluster &&
+      backupId !== undefined && { cluster, backupId };
+    const next = action ? 'To enter the passphrase or key, select this row.' : part.error.next;
+    const sheet: RowSheet = {
+      tone: 'warning',
+      title,
+      words: [action ? 'select to unlock' : part.error.message],
+      facts: [['Backups', names.slice(0, 10).join(', ') || undefined]],
+      notices: [{ tone: 'warning', title: part.error.message, next }],
+    };
+    return { id, sheet, ...(action && { action }) };
+  }
+  const next = 'To search them, search again and select "Paths, values and secrets".';
+  const sheet: RowSheet = {
+    icon: 'circle-slash',
+    title,
+    notices: [part.reason === 'masked' && { tone: 'info', title: next }],
+  };
+  const pathRow = (path: string) => ({ id: `${id} ${path}`, sheet: { icon: 'file', title: path } });
+  return {
+    id,
+    sheet,
+    ...(names.length > 0 && { children: () => limitedRows(id, names, names.length, pathRow) }),
+  };
+}
+
+/** Returns the rows of the first items, and a row that counts the others. */
+function limitedRows<T>(
+  id: string,
+  items: Iterable<T>,
+  count: number,
+  rowOf: (item: T) => SearchRow,
+): SearchRow[] {
+  const rows: SearchRow[] = [];
+  for (const item of items) if (rows.push(rowOf(item)) === MAX_ROWS) break;
+  if (count === rows.length) return rows;
+  const words = ['"cluster-backup find --all --json" lists all of them'];
+  const sheet = { icon: 'ellipsis', title: `${countText(count - rows.length)} more`, words };
+  return [...rows, { id: `more ${id}`, sheet }];
+}

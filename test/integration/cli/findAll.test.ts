@@ -1,0 +1,113 @@
+import assert from 'node:assert/strict';
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { z } from 'zod';
+import { temporaryFolder } from '../../programs/folders';
+import { keysContent, writeBackupOfDay } from '../../support/snapshots/inVault';
+import { swarmArchive, tarWith } from '../../support/snapshots/swarm';
+import { CliWorkspace } from './support/cliWorkspace';
+
+const PASSWORD = 'correct-horse';
+const UNLOCKED = { PASS: 'open sesame' };
+
+const backup = z.strictObject({ id: z.string(), created: z.string() });
+const documentSchema = z.strictObject({
+  found: z.array(
+    z.strictObject({
+      ...{ cluster: z.string(), path: z.string(), kind: z.string(), by: z.enum(['path', 'value']) },
+      periods: z.array(z.strictObject({ first: backup, last: backup })),
+      inNewest: z.boolean().nullable(),
+    }),
+  ),
+  notSearched: z.array(z.looseObject({ cluster: z.string(), reason: z.string() })),
+});
+
+describe('Searching all backups from the command line', function () {
+  this.timeout(120_000);
+  let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+  let at: CliWorkspace;
+  const ids: string[] = [];
+
+  before(async () => {
+    folder = await temporaryFolder('find');
+    at = new CliWorkspace(folder.path);
+    // No cluster is contacted.
+    const consul = { system: 'consul', address: 'unix:///nobody/consul.sock' };
+    await at.configure({
+      sealed: { ...consul, encryption: { passphrase: { env: 'PASS' } } },
+      prod: consul,
+      shop: { system: 'swarm', host: 'unix:///nobody/docker.sock' },
+    });
+    for (const [day, url] of ['db.old', 'db.old:1', 'db.new', 'db.old', 'db.new'].entries()) {
+      const content = await keysContent({ 'app/url': url, 'db/password': PASSWORD });
+      ids.push(
+        (await writeBackupOfDay([at.vault, 'prod'], day + 1, content)).id.slice(-6).toLowerCase(),
+      );
+    }
+    const sealed = await keysContent({ dsn: `me:${PASSWORD}@db.old` });
+    await writeBackupOfDay([at.vault, 'sealed'], 1, sealed, { passphrase: UNLOCKED.PASS });
+    const tar = await tarWith([
+      { name: './app.conf', content: `db.old ${PASSWORD}` },
+      { name: './data.bin', content: '\0' },
+    ]);
+    const bytes = await swarmArchive({ volumes: [{ node: 'n', name: 'v', tar }] });
+    await writeBackupOfDay([at.vault, 'shop'], 1, { format: 'swarm', bytes });
+  });
+  after(() => folder.remove());
+
+  it('prints the periods of each path, and what it left out', async () => {
+    const { code, out, err } = await at.run(['find', '--cluster', 'prod', 'db.old']);
+    assert.equal(code, 0, err);
+    assert.deepEqual(out.split('\n'), [
+      'prod  kv/app/url  (in its value; not in the newest backup)',
+      `  from 2026-03-01 12:00:00Z (${ids[0]}) to 2026-03-02 12:00:00Z (${ids[1]})`,
+      `  only 2026-03-04 12:00:00Z (${ids[3]})`,
+      '',
+    ]);
+    assert.match(err, /^Found in prod, dates follow: kv\/app\/url\n/);
+    assert.match(err, /prod: masked secrets in 1 object \(kv\/db\/password\).*--show-secrets/);
+  });
+
+  it('searches the other clusters if one is locked, and exits with 1', async () => {
+    const { code, out, err } = await at.run(['find', '--all', 'db.old']);
+    assert.equal(code, 1);
+    assert.match(out, /^prod {2}kv\/app\/url.*^shop {2}volume\/n\/v\/app\.conf/ms);
+    assert.match(err, /Not searched in sealed: 1 locked backup .*PASS is not set/);
+    assert.match(err, /Not searched in shop: 1 binary file \(volume\/n\/v\/data\.bin\)/);
+  });
+
+  it('finds where else a password occurs, and stores and prints it nowhere', async () => {
+    const args = ['find', '--all', '-', '--show-secrets', '--json', '--verbose'];
+    const { child, result } = at.start(args, { env: UNLOCKED, stdio: 'pipe' });
+    child.stdin?.end(`${PASSWORD}\n`);
+    const { code, out, err } = await result;
+    assert.equal(code, 0, err);
+    const { found, notSearched } = documentSchema.parse(JSON.parse(out));
+    assert.deepEqual(
+      found.map(({ cluster, path, inNewest }) => `${cluster} ${path} ${inNewest}`),
+      ['sealed kv/dsn true', 'prod kv/db/password true', 'shop volume/n/v/app.conf true'],
+    );
+    assert.deepEqual(notSearched, [
+      { cluster: 'shop', reason: 'binary', paths: ['volume/n/v/data.bin'] },
+    ]);
+    assert.ok(!(out + err).includes(PASSWORD));
+    for (const file of await readdir(folder.path, { recursive: true, withFileTypes: true })) {
+      if (!file.isFile() || file.name.endsWith('.swarm.tar')) continue;
+      assert.ok(!(await readFile(join(file.parentPath, file.name))).includes(PASSWORD), file.name);
+    }
+  });
+
+  it('refuses a missing or a second text, and still needs both arguments without --all', async () => {
+    const cases = [
+      [['--all'], /no text to find/],
+      [['--all', 'prod', 'text'], /the only argument is the text/],
+      [['--cluster', 'other', 'text'], /no cluster "other"/],
+      [['text'], /required argument 'text'/],
+    ] as const;
+    for (const [args, message] of cases) {
+      const { code, err } = await at.run(['find', ...args]);
+      assert.equal(code, 2, err);
+      assert.match(err, message);
+    }
+  });
+});
