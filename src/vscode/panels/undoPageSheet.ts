@@ -74,7 +74,7 @@ export function undoPageSheet(state: UndoPageState): Sheet {
     subtitle: applicableEntries([`Changes from ${backupNames.join(' to ')}.`, status]).join(' '),
     verdict: verdictOf(state),
     actions: actionsOf(state, isOver),
-    notices: isOver ? [result?.error && errorNotice(result.error)] : undoNotices(plan),
+    notices: isOver ? result && resultNotices(result) : undoNotices(plan),
     sections: [!isOver && conflictsSection(state)],
     tables: [!stopped && changesTable(state)],
   };
@@ -96,6 +96,20 @@ function verdictOf({ plan, busy, problem, stopped, result }: UndoPageState): Not
   if (busy !== 'running') return undoVerdict(plan);
   const text = 'You can follow the progress in the notification.';
   return { tone: 'info', title: 'Undoing the changes', text };
+}
+
+function resultNotices({ error, outcomes, safetyBackup, revert }: UndoResult): Sheet['notices'] {
+  const hasWritten = outcomes.some(({ result }) => result === 'done');
+  return [
+    error && errorNotice(error),
+    hasWritten &&
+      safetyBackup !== undefined &&
+      revert === undefined && {
+        tone: 'warning',
+        title: "This undo can't be undone in one step",
+        next: 'To get the previous values back, restore them from the safety backup.',
+      },
+  ];
 }
 
 function actionsOf(state: UndoPageState, isOver: boolean): Sheet['actions'] {
@@ -187,7 +201,12 @@ function changesTable({ plan, result }: UndoPageState): Table | undefined {
     return {
       cells: [
         path,
-        { text: badge, tone, value: order < 0 ? STATUS_ORDER.length : order },
+        // A check mark would suggest that a planned change is done.
+        {
+          text: badge,
+          tone: status === 'create' ? 'info' : tone,
+          value: order < 0 ? STATUS_ORDER.length : order,
+        },
         {
           // The plan's reason says what will happen.
           text: (outcome ? outcome.message : reason) ?? '',

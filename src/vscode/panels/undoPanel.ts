@@ -56,21 +56,33 @@ export class UndoPanel {
   /** Resolves when the request is done. */
   async receive({ type, on = '', value }: SheetRequest): Promise<void> {
     const { page, planned } = this;
-    const { busy, choices, result } = page.shown;
+    const { busy, result } = page.shown;
     if (type === 'ready') page.post();
     else if (type === 'cancel') this.#abort.abort();
     else if (type === 'from' || type === 'to') await this.#compareWithNow(type, on);
     else if (busy === 'asked' || busy === 'running') page.post();
     else if (type === 'choose') await this.#choose();
-    // The conflicts may have other values by now, so the user decides again.
-    else if (type === 'replan') await this.#plan({ ...choices, overwrite: [], keep: [] });
+    else if (type === 'replan') await this.#planAgain();
     else if (type === 'undo' && canStartUndo(page.shown)) await this.#confirmAndUndo();
-    else if (type === 'answer') {
-      await this.#plan(withOverwrite(page.shown, on, value === true));
-    } else if (type === 'revert' && result?.revert) {
+    else if (type === 'answer') await this.#plan(withOverwrite(page.shown, on, value === true));
+    else if (type === 'revert' && result?.revert) {
       const { from, to, ...selection } = result.revert;
       await planned.planOther({ entry: planned.entry, from, to, choices: selection });
     }
+  }
+
+  /** The conflicts may have other values by now, so the user decides about them again. */
+  async #planAgain(): Promise<void> {
+    const {
+      plan,
+      choices: { only, except },
+      result,
+    } = this.page.shown;
+    const choices = { only, except };
+    if (result === undefined) return this.#plan(choices);
+    // The result stays open, because it has the button that undoes this undo.
+    const [from = '', to = ''] = [plan.from.backupId, plan.to.backupId];
+    await this.planned.planOther({ entry: this.planned.entry, from, to, choices });
   }
 
   /** Replaces a plan that is still being made. */
@@ -78,7 +90,7 @@ export class UndoPanel {
     const { page } = this;
     this.#abort.abort();
     const { signal } = (this.#abort = new AbortController());
-    page.clear('problem', 'result', 'stopped');
+    page.clear('problem', 'stopped');
     page.update({ choices, busy: 'planning' });
     const params = { ...this.planned.target, choices, safetyBackup: isSafetyBackupEnabled() };
     const outcome = await this.services.client.call('planUndo', params, { signal }).then(
@@ -103,8 +115,10 @@ export class UndoPanel {
       placeHolder: 'Select the changes to undo',
       matchOnDescription: true,
     });
-    const { busy, choices } = this.page.shown;
-    if (picked === undefined || this.page.isClosed || (busy && busy !== 'planning')) return;
+    const { busy, choices, result } = this.page.shown;
+    // The page can be used while the list is open.
+    if (picked === undefined || this.page.isClosed || result || (busy && busy !== 'planning'))
+      return;
     const wanted = picked.map(({ label }) => label);
     const all = changes.map(({ path }) => path);
     await this.#plan({ ...choices, ...selectExactly(wanted, all) });

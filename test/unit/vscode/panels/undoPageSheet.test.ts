@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { coreErrors, toErrorInfo } from '../../../../src/core/errors';
+import type { UndoChange } from '../../../../src/core/operations/undo/undoPlan';
+import { applicableEntries, factsWithValues } from '../../../../src/core/sheet';
+import { canStartUndo, undoPageSheet } from '../../../../src/vscode/panels/undoPageSheet';
+import type { UndoPageState } from '../../../../src/vscode/panels/undoPageSheet';
+
+function stateOf(...changes: Partial<UndoChange>[]): UndoPageState {
+  const usual = { kind: 'key', change: 'changed', action: 'update', chosen: true } as const;
+  const plan = {
+    cluster: 'prod',
+    system: 'consul',
+    from: { name: 'one' },
+    to: { name: 'two' },
+    choices: {},
+    changes: changes.map((change, at) => ({ path: `kv/${at}`, ...usual, ...change })),
+    items: [],
+    possible: true,
+    safetyBackup: true,
+    fingerprint: '',
+  };
+  return { plan, backupNames: ['one', 'two'], choices: {} };
+}
+
+const conflictsOf = (state: UndoPageState) => applicableEntries(undoPageSheet(state).sections)[0];
+const rowsOf = (state: UndoPageState) => applicableEntries(undoPageSheet(state).tables)[0]?.rows;
+const buttonsOf = (state: UndoPageState) =>
+  applicableEntries(undoPageSheet(state).actions).map(({ title }) => title);
+
+describe('the page of an undo', () => {
+  it('shortens long values of a conflict, and shows hidden characters', () => {
+    const version = (text: string) => ({ text, size: text.length, facts: {} });
+    const conflict = { to: version('x'.repeat(400)), now: version('a\u202eb\nc') };
+    const [notice] = applicableEntries(
+      conflictsOf(stateOf({ action: 'conflict', conflict }))?.notices,
+    );
+    assert.deepEqual(
+      factsWithValues(notice?.facts).map(([, value, { detail }]) => [value, detail]),
+      [
+        ['(does not exist)', undefined],
+        [`${'x'.repeat(300)}…`, 'Shortened. A comparison shows the whole value.'],
+        ['a\\u{202e}b\nc', undefined],
+      ],
+    );
+  });
+
+  it('says how to reach the conflicts that it does not show, and lists all in the table', () => {
+    const state = stateOf(...Array<Partial<UndoChange>>(201).fill({ conflict: {} }));
+    assert.match(conflictsOf(state)?.text ?? '', /first 200 .* choose fewer changes/);
+    assert.equal(rowsOf(state)?.length, 201);
+  });
+
+  it('names a new config in the result only if it was created', () => {
+    const outcomes = [
+      { path: 'kv/0', result: 'done' },
+      { path: 'kv/1', result: 'conflict' },
+    ] as const;
+    const state = stateOf({ target: 'site-1' }, { target: 'mail-1' });
+    const shown = JSON.stringify(rowsOf({ ...state, result: { outcomes: [...outcomes] } }));
+    assert.match(shown, /New name: site-1/);
+    assert.doesNotMatch(shown, /mail-1/);
+  });
+
+  it('starts only a plan that is up to date', () => {
+    const state = stateOf({});
+    const problem = { message: '', next: '', code: '', cancelled: false };
+    assert.ok(canStartUndo(state));
+    for (const other of [
+      { busy: 'planning' },
+      { problem },
+      { result: { outcomes: [] as [] } },
+    ] as const)
+      assert.ok(!canStartUndo({ ...state, ...other }));
+  });
+
+  it('can be cancelled, and does not claim afterwards that nothing was changed', () => {
+    assert.deepEqual(buttonsOf({ ...stateOf({}), busy: 'running' }), ['Cancel']);
+    const stopped = toErrorInfo(coreErrors.cancelled({ message: 'Cancelled.' }));
+    const state = { ...stateOf({}), stopped };
+    assert.doesNotMatch(JSON.stringify(undoPageSheet(state)), /Nothing has been changed/);
+    assert.deepEqual(buttonsOf(state), ['Plan Again']);
+  });
+});
