@@ -186,7 +186,10 @@ describe('Docker Swarm: undo', function () {
       [`GET /services/${await idOf('added')}`, [() => swarm.writeService('added', mine)]],
       ['POST /services/create', [() => swarm.writeService('taken', user)]],
     ]);
-    proxy.before = async (call) => void (await actions.get(call)?.shift()?.());
+    proxy.before = async (call) => {
+      await actions.get(call)?.shift()?.();
+      return undefined;
+    };
 
     const { code, results, revert } = await undo(from, to);
     assert.deepEqual([...actions.values()].flat(), []);
@@ -271,7 +274,10 @@ describe('Docker Swarm: undo', function () {
       let writes = 0;
       const write = () => swarm.writeService('busy', { value: String(++writes) });
       await write();
-      proxy.before = async (call) => (call.startsWith('GET') ? undefined : void (await write()));
+      proxy.before = async (call) => {
+        if (!call.startsWith('GET')) await write();
+        return undefined;
+      };
       const assertState = async ({ configs, services }: SimpleState) => {
         const busy = { value: String(writes) };
         const expected = { configs, services: { ...services, busy } };
