@@ -1,0 +1,278 @@
+import assert from 'node:assert/strict';
+import { hash, randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { mkdir, open, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { generateKey } from 'openpgp';
+import { listerOf } from '../../../../src/app/createClusterParts';
+import { openClusterNotes } from '../../../../src/app/notes/clusterNotes';
+import { createOperations } from '../../../../src/app/operations';
+import type { Operations } from '../../../../src/app/operations';
+import { vaultOptions } from '../../../../src/app/vaultOptions';
+import type { Backup } from '../../../../src/core/model';
+import { readBackupSecret } from '../../../../src/core/notes/backupSecret';
+import { Notes } from '../../../../src/core/notes/notes';
+import { readNotesHeader, unsealNotes, unwrapKey } from '../../../../src/core/notes/sealedNotes';
+import { backUp } from '../../../../src/core/operations/backup/backup';
+import type {
+  Adapter,
+  ContentsEntry,
+  DecryptionSecrets,
+  EncryptionRequest,
+} from '../../../../src/core/ports';
+import { systemById } from '../../../../src/systems/registry';
+import { openFolderVault } from '../../../../src/vault/folderVault';
+import { temporaryFolder } from '../../../programs/folders';
+import { snapOf } from '../../../support/snapshots/archives';
+import { kv, stateBin } from '../../../support/snapshots/records';
+import { smallCluster, swarmArchive } from '../../../support/snapshots/swarm';
+import { coreContext } from '../../core/mocks';
+import { encryptor } from '../../openpgp/fixtures';
+
+const PLAIN = { kind: 'none' } as const;
+const passphraseOf = (passphrase: string) => ({ kind: 'passphrase', passphrase }) as const;
+const [OLD, NEW] = ['the previous passphrase', 'the current passphrase'];
+
+describe('the notes of a cluster', () => {
+  let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+  let operations: Operations;
+  let [vault, state, notesFile] = ['', '', ''];
+  let logged: string[] = [];
+  let minutes = 0;
+  const record = (line: string) => void logged.push(line);
+  const log = { debug: () => undefined, info: record, warn: record, error: record };
+  const clock = { now: () => new Date(Date.UTC(2026, 0, 1, 0, minutes)) };
+  const context = { ...coreContext(), log, clock };
+  const vaultParts = () => ({ vault: openFolderVault(vaultOptions(vault, log)), encryptor });
+
+  beforeEach(async () => {
+    folder = await temporaryFolder('notes');
+    [vault, state] = [join(folder.path, 'vault'), join(folder.path, 'state')];
+    notesFile = join(vault, 'prod', '.notes');
+    const activities = join(folder.path, 'activities');
+    operations = createOperations({ activities, state, by: 'a test', env: {} });
+    logged = [];
+  });
+  afterEach(() => folder.remove());
+
+  /** Backs up a mock cluster that sends these bytes. */
+  async function backUpBytes(
+    system: string,
+    bytes: Buffer,
+    encryption: EncryptionRequest = PLAIN,
+    decryption: DecryptionSecrets = {},
+  ): Promise<Backup> {
+    minutes++;
+    const definition = systemById(system);
+    assert.ok(definition?.format);
+    const format = await definition.format.load();
+    const source = { stream: Readable.from([bytes]), notes: [] };
+    const adapter = { backup: () => Promise.resolve(source) } as unknown as Adapter;
+    const parts = { ...vaultParts(), name: 'prod', definition, adapter, format };
+    const all = { ...parts, encryption, decryption, openLister: listerOf(format, state) };
+    const { backup } = await backUp(all, { knownPassphrase: true }, context);
+    assert.ok(backup);
+    return backup;
+  }
+
+  const filler = randomBytes(100_000);
+  const backUpValue = async (
+    value: string,
+    encryption?: EncryptionRequest,
+    secrets?: DecryptionSecrets,
+  ) =>
+    backUpBytes(
+      'consul',
+      await snapOf(stateBin([kv('app/colour', value), kv('filler', filler)])),
+      encryption,
+      secrets,
+    );
+
+  const history = async (decryption: DecryptionSecrets = {}) => {
+    const request = { vault, cluster: 'prod', path: 'kv/app/colour', texts: false, decryption };
+    const { versions, unread } = await operations.contentsHistory(request, context);
+    return [...versions.map(({ size }) => size), ...unread.map(({ error }) => error.code)];
+  };
+
+  /** The IDs in the saved notes, as far as these secrets open them. */
+  const noted = async (decryption: DecryptionSecrets = {}) =>
+    (await Notes.open({ ...vaultParts(), name: 'prod', decryption }, log)).table.backups.map(
+      ({ id }) => id,
+    );
+  const idsOf = (...backups: Backup[]) => backups.map(({ manifest }) => manifest.id);
+  const sideOf = ({ manifest: { id } }: Backup) =>
+    ({ source: { kind: 'backup', vault, id }, decryption: {} }) as const;
+
+  /** Changes the end of a backup's file, so that reading it fails. */
+  async function spoil({ path, manifest }: Backup): Promise<void> {
+    const file = await open(path, 'r+');
+    await file.write(Buffer.alloc(600, 1), 0, 600, manifest.bytes - 2000);
+    await file.close();
+  }
+
+  it('are taken during the backup, and answer without reading it again', async () => {
+    const backups = [await backUpValue('a'), await backUpValue('a'), await backUpValue('bb')];
+    const [first, , last] = backups as [Backup, Backup, Backup];
+    for (const backup of backups) await spoil(backup);
+
+    assert.deepEqual(await history(), [1, 2]);
+    const sides = { before: sideOf(first), after: sideOf(last) };
+    const { differences } = await operations.contentsDiff(sides, context);
+    assert.deepEqual(differences, [{ change: 'changed', path: 'kv/app/colour', kind: 'key' }]);
+    const entries = await operations.contentsFolder({ ...sideOf(last), path: 'kv/app' }, context);
+    assert.deepEqual(entries, [{ path: 'kv/app/colour', kind: 'key', size: 2 }]);
+    const request = { vault, cluster: 'prod', decryption: {}, ids: idsOf(...backups).reverse() };
+    const changes = await operations.contentsChanges(request, context);
+    assert.deepEqual(
+      changes.map((one) => one?.changed),
+      [1, 0],
+    );
+
+    // Once a backup is known to be damaged, its notes no longer count.
+    await operations.verify(sideOf(last), context);
+    await assert.rejects(operations.contentsDiff(sides, context), { code: /^(snapshot|verify)\./ });
+  });
+
+  it('are taken of a swarm, and list its files as the backup does', async () => {
+    const backup = await backUpBytes('swarm', await swarmArchive(await smallCluster()));
+    assert.deepEqual(await noted(), idsOf(backup));
+    const session = await operations.contentsOpen(sideOf(backup), context);
+    // The notes add each name of a hard-linked file to the size of its folder.
+    const comparable = (entries: ContentsEntry[]) =>
+      entries.map((entry) => (entry.kind === 'folder' ? [entry.path, entry.things] : entry));
+    for (const paths = ['']; paths.length > 0;) {
+      const path = paths.pop() ?? '';
+      const { entries } = await operations.contentsList({ session, path, limit: 99 }, context);
+      const fromNotes = await operations.contentsFolder({ ...sideOf(backup), path }, context);
+      assert.ok(entries.length > 0);
+      assert.deepEqual(comparable(fromNotes), comparable(entries));
+      paths.push(...entries.flatMap((entry) => (entry.kind === 'folder' ? entry.path : [])));
+    }
+    await operations.contentsClose({ session }, context);
+  });
+
+  it('are made again if they are missing, cut off or changed anywhere', async () => {
+    const ids = idsOf(await backUpValue('a'), await backUpValue('bb'));
+    const intact = await readFile(notesFile);
+    const changedAt = (share: number) =>
+      intact.map((byte, at) => byte ^ Number(at === Math.floor(share * intact.length)));
+    const damaged = [0, 0.05, 0.2, 0.5, 0.7, 0.999].map(changedAt);
+    for (const bytes of [undefined, Buffer.alloc(0), intact.subarray(0, -9), ...damaged]) {
+      await (bytes === undefined ? rm(notesFile) : writeFile(notesFile, bytes));
+      assert.deepEqual(await noted(), []);
+      assert.deepEqual(await history(), [1, 2]);
+      assert.deepEqual(await noted(), ids);
+    }
+  });
+
+  it('are taken while a backup without notes is verified', async () => {
+    const backup = await backUpValue('a');
+    await rm(notesFile);
+    await operations.verify(sideOf(backup), context);
+    assert.deepEqual(await noted(), idsOf(backup));
+  });
+
+  it("fail neither a backup nor a question if they can't be written", async () => {
+    await mkdir(notesFile, { recursive: true });
+    await backUpValue('a');
+    await writeFile(state, 'There is no folder for temporary files.');
+    await backUpBytes('swarm', await swarmArchive(await smallCluster()));
+    assert.match(logged.join('\n'), /notes of "prod" were not saved[^]*has no notes yet/);
+    assert.deepEqual(await history(), [1, 'contents.noScratch']);
+    assert.deepEqual(
+      (await readdir(join(vault, 'prod'))).filter((name) => name.endsWith('.tmp')),
+      [],
+    );
+  });
+
+  it('forget a deleted backup, outlast the newest, and are deleted with the last', async () => {
+    const [first, second] = [await backUpValue('a'), await backUpValue('bb')];
+    const remove = (backup: Backup) =>
+      operations.remove({ vault, plans: [{ backup, items: [] }] }, context);
+    await remove(second);
+    assert.deepEqual(readNotesHeader(await readFile(notesFile))?.noted, idsOf(first));
+    assert.deepEqual(await noted(), idsOf(first));
+    await remove(first);
+    assert.equal(existsSync(notesFile), false);
+  });
+
+  it('show no path and no hash of a value to someone without the backup', async () => {
+    await backUpValue('hunter2');
+    const file = await readFile(notesFile);
+    const digest = hash('sha256', 'hunter2', 'buffer').subarray(0, 8);
+    assert.ok(!file.includes('colour') && !file.includes(digest));
+    const notes = await openClusterNotes(
+      { vault, cluster: 'prod', decryption: {} },
+      { state },
+      context,
+    );
+    assert.ok(notes.table.rows.includes('colour') && !notes.table.rows.includes(digest));
+  });
+
+  it('open with one passphrase for all backups, and a wrong one does not replace them', async () => {
+    const backups = [];
+    for (const value of ['a', 'bb', 'ccc'])
+      backups.push(await backUpValue(value, passphraseOf(NEW)));
+    const saved = await readFile(notesFile);
+    await assert.rejects(history({ passphrase: OLD }), { code: 'openpgp.wrongPassphrase' });
+    await assert.rejects(history(), { code: 'core.needsPassphrase' });
+    assert.deepEqual(await readFile(notesFile), saved);
+
+    let derivations = 0;
+    const counting: typeof encryptor = {
+      ...encryptor,
+      sessionKey: (...given) => (derivations++, encryptor.sessionKey(...given)),
+    };
+    const parts = { ...vaultParts(), encryptor: counting, name: 'prod' };
+    const { table } = await Notes.open({ ...parts, decryption: { passphrase: NEW } }, log);
+    assert.deepEqual([table.backups.map(({ id }) => id), derivations], [idsOf(...backups), 1]);
+  });
+
+  it("can't be opened with a plain backup after encryption was turned on", async () => {
+    const plain = await backUpValue('a');
+    const { bytes } = await readBackupSecret(plain, vaultParts(), {});
+    const earlierKey = unwrapKey(
+      readNotesHeader(await readFile(notesFile))?.keys[0]?.key ?? '',
+      bytes,
+    );
+    assert.ok(earlierKey);
+    const encrypted = await backUpValue('bb', passphraseOf(NEW));
+
+    const file = await readFile(notesFile);
+    assert.equal(unsealNotes(file, earlierKey), undefined);
+    assert.deepEqual(
+      readNotesHeader(file)?.keys.map(({ id }) => id),
+      idsOf(encrypted),
+    );
+    assert.deepEqual(await noted({ passphrase: NEW }), idsOf(plain, encrypted));
+  });
+
+  it('keep nothing of backups that their own secret does not open, and say so', async () => {
+    for (const value of ['a', 'bb', 'ccc']) await backUpValue(value, passphraseOf(OLD));
+    const both = { passphrase: NEW, previousPassphrases: [OLD] };
+    const current = await backUpValue('dddd', passphraseOf(NEW), both);
+    assert.deepEqual(await history(both), [1, 2, 3, 4]);
+    assert.match(logged.join('\n'), /3 backups of "prod" are encrypted differently/);
+    assert.deepEqual(readNotesHeader(await readFile(notesFile))?.noted, idsOf(current));
+
+    const plain = await backUpValue('eeeee');
+    assert.deepEqual(await history(both), [1, 2, 3, 4, 5]);
+    assert.deepEqual(readNotesHeader(await readFile(notesFile))?.noted, idsOf(plain));
+  });
+
+  it('exist only with the private key, if only that opens the backups', async () => {
+    const { publicKey, privateKey } = await generateKey({ userIDs: [{ name: 'Operator' }] });
+    const encryption = { kind: 'openpgp' as const, publicKeys: [publicKey] };
+    const first = await backUpValue('a', encryption);
+    assert.equal(existsSync(notesFile), false);
+    assert.match(logged.splice(0).join('\n'), /no notes without that key/);
+    await assert.rejects(history(), { code: 'core.needsKey' });
+    assert.match(logged.join('\n'), /no notes without that key/);
+
+    const withKey = { privateKeys: [privateKey] };
+    assert.deepEqual(await history(withKey), [1]);
+    const second = await backUpValue('bb', encryption, withKey);
+    assert.deepEqual([await noted(withKey), await noted()], [idsOf(first, second), []]);
+  });
+});
