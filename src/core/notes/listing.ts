@@ -89,21 +89,25 @@ export const pathEnd = ({ facts }: Listing, object: number): number =>
 /** Returns the objects' numbers in path order. Of two equal paths the later one wins, as in a restore. */
 export function inPathOrder(listing: Listing): number[] {
   const { paths, facts } = listing;
-  const compare = (a: number, b: number) =>
-    compareBytes(
-      paths,
-      pathStart(listing, a),
-      pathEnd(listing, a),
-      paths,
-      pathStart(listing, b),
-      pathEnd(listing, b),
-    );
+  const equal = new Set<number>();
   const all: number[] = [];
   for (let object = 0; object < facts.length / FACTS; object++) all.push(object);
-  return all.sort(compare).filter((one, at) => {
-    const next = all[at + 1];
-    return next === undefined || compare(one, next) !== 0;
+  all.sort((a, b) => {
+    const aStart = pathStart(listing, a);
+    const bStart = pathStart(listing, b);
+    const order = compareBytes(
+      paths,
+      aStart,
+      pathEnd(listing, a),
+      paths,
+      bStart,
+      pathEnd(listing, b),
+    );
+    // A sort compares all neighbours, so this finds every path that occurs again.
+    if (order === 0) equal.add(Math.min(a, b));
+    return order;
   });
+  return equal.size === 0 ? all : all.filter((object) => !equal.has(object));
 }
 
 /** As `Buffer.compare`, whose call costs more than comparing a path. */

@@ -46,6 +46,10 @@ export function isSameContent(a: State, b: State): boolean {
   return a.high === b.high && a.low === b.low && (a.type === ABSENT) === (b.type === ABSENT);
 }
 
+export function isSameState(a: State, b: State): boolean {
+  return a.high === b.high && a.low === b.low && a.type === b.type && a.size === b.size;
+}
+
 export class RowWriter {
   #bytes: Buffer<ArrayBuffer>;
   #used = 0;
@@ -93,14 +97,15 @@ export class RowWriter {
     return this.#bytes.subarray(0, this.#used);
   }
 
-  #distinct(runs: readonly Run[]): Run[] {
+  #distinct(runs: readonly Run[]): readonly Run[] {
+    const only = runs.length === 1 ? runs[0] : undefined;
+    if (only !== undefined && only.type !== ABSENT && only.from < this.backups) return runs;
     const kept: Run[] = [];
     let before = NO_OBJECT;
     for (let i = 0; i < runs.length; i++) {
       const run = runs[i] as Run;
       if (run.from >= this.backups || runs[i + 1]?.from === run.from) continue;
-      if (isSameContent(run, before) && run.type === before.type && run.size === before.size)
-        continue;
+      if (isSameState(run, before)) continue;
       kept.push(run);
       before = run;
     }
@@ -135,8 +140,11 @@ export class RowReader {
     this.length = shared + added;
     const path = (this.path = withRoom(this.path, this.length));
     for (let i = shared; i < this.length; i++) path[i] = bytes[this.#at++] as number;
-    this.runs = [];
-    for (let left = this.#number(); left > 0; left--) this.runs.push(this.#run());
+    const count = this.#number();
+    if (count === 0) throw badRowError();
+    // A literal allocates less than an empty array that grows, and most rows have one run.
+    this.runs = [this.#run()];
+    while (this.runs.length < count) this.runs.push(this.#run());
     return true;
   }
 

@@ -5,7 +5,16 @@ import { indexedContents } from '../contents/indexedContents';
 import { PathIndex } from '../contents/pathIndex';
 import type { Contents, CoverageRule, Listing } from '../ports';
 import { compareBytes, DIGEST_BYTES, FACTS, inPathOrder, pathEnd, pathStart } from './listing';
-import { ABSENT, isSameContent, NO_OBJECT, RowReader, RowWriter, runOf, stateAt } from './rows';
+import {
+  ABSENT,
+  isSameContent,
+  isSameState,
+  NO_OBJECT,
+  RowReader,
+  RowWriter,
+  runOf,
+  stateAt,
+} from './rows';
 import type { Run, State } from './rows';
 
 /** A backup in the notes. */
@@ -57,17 +66,21 @@ export class NotesTable {
     const writer = new RowWriter(backups.length, this.rows.length + digests.length);
     const row = new RowReader(this.rows);
     let hasRow = row.next();
+    const isNewest = position === this.backups.length;
     const copyRow = (state: State) => {
-      writer.add(row.path, 0, row.length, inserted(row.runs, position, state));
+      const { path, length, runs } = row;
+      const isUnchanged = isNewest && isSameState(runs[runs.length - 1] ?? NO_OBJECT, state);
+      writer.add(path, 0, length, isUnchanged ? runs : inserted(runs, position, state));
       hasRow = row.next();
     };
+    const compareRow = (start: number, end: number) =>
+      hasRow ? compareBytes(row.path, 0, row.length, paths, start, end) : 1;
     for (const object of inPathOrder(listing)) {
       const start = pathStart(listing, object);
       const end = pathEnd(listing, object);
-      const order = () => (hasRow ? compareBytes(row.path, 0, row.length, paths, start, end) : 1);
-      let sign = order();
-      for (; sign < 0; sign = order()) copyRow(NO_OBJECT);
-      if (sign === 0) copyRow(stateOf(object));
+      let order = compareRow(start, end);
+      for (; order < 0; order = compareRow(start, end)) copyRow(NO_OBJECT);
+      if (order === 0) copyRow(stateOf(object));
       else writer.add(paths, start, end, inserted([], position, stateOf(object)));
     }
     while (hasRow) copyRow(NO_OBJECT);

@@ -80,7 +80,7 @@ class RecordLister extends RecordFacts {
   #take(size: number): Buffer {
     const last = this.#chunks.at(-1) as Buffer;
     const end = last.length - (this.#pending -= size);
-    const earlier = this.#chunks.splice(0, this.#chunks.length - 1);
+    const earlier = this.#chunks.length > 1 ? this.#chunks.splice(0, this.#chunks.length - 1) : [];
     const bytes =
       size <= end
         ? last.subarray(end - size, end)
@@ -111,6 +111,7 @@ function anyKey(record: Buffer): KeyObject {
   return new KeyObject(keyPath(fields['Key'] as Buffer, fields), record);
 }
 
+const NO_VALUE = new Uint8Array(0);
 /** Paths with other characters need escaping. */
 const PLAIN_PATH = /^[\x20-\x24\x26-\x7e]*$/;
 
@@ -122,7 +123,7 @@ function plainKey(record: Buffer): Parameters<ListingBuilder['add']>[0] | undefi
   const first = record[1] ?? 0;
   if (first < 0x80 || first > 0x8f) return undefined;
   let path: string | undefined;
-  let value = record.subarray(0, 0);
+  let value: Uint8Array = NO_VALUE;
   for (let left = first - 0x80, at = 2; left > 0; left--) {
     const nameLength = (record[at] ?? 0) - 0xa0;
     if (nameLength < 0 || nameLength > 0x1f) return undefined;
@@ -135,11 +136,18 @@ function plainKey(record: Buffer): Parameters<ListingBuilder['add']>[0] | undefi
     const start = at + 1 + lengthBytes;
     at = start + (lengthBytes > 0 ? record.readUIntBE(at + 1, lengthBytes) : fixedBytes);
     const isText = lengthBytes > 0 || (tag >= 0xa0 && tag < 0xc0);
-    const is = (field: string) => isName(record, name, nameLength, field);
-    if (is('Key')) path = isText ? KV_FOLDER + record.toString('latin1', start, at) : undefined;
-    else if (is('Value') && isText) value = record.subarray(start, at);
-    else if (is('Flags') && tag !== 0) return undefined;
-    else if (is('Namespace') || is('Partition')) return undefined;
+    if (isName(record, name, nameLength, 'Key')) {
+      if (isText) path = KV_FOLDER + record.toString('latin1', start, at);
+    } else if (isName(record, name, nameLength, 'Value')) {
+      if (isText) value = new Uint8Array(record.buffer, record.byteOffset + start, at - start);
+    } else if (isName(record, name, nameLength, 'Flags')) {
+      if (tag !== 0) return undefined;
+    } else if (
+      isName(record, name, nameLength, 'Namespace') ||
+      isName(record, name, nameLength, 'Partition')
+    ) {
+      return undefined;
+    }
   }
   if (path === undefined || !PLAIN_PATH.test(path)) return undefined;
   const size = value.length;
