@@ -13,6 +13,9 @@ import { readEnvironmentSecret } from '../../../src/app/config/environmentSecret
 import { readKeyFile } from '../../../src/app/config/resolvedCluster';
 import { openActivityFolder } from '../../../src/app/state/activityFolder';
 import { openKnownVaults } from '../../../src/app/state/knownVaults';
+import { ListingBuilder } from '../../../src/core/notes/listing';
+import { sealNotes, unsealNotes } from '../../../src/core/notes/sealedNotes';
+import { NotesTable } from '../../../src/core/notes/table';
 import { openpgpErrors } from '../../../src/openpgp/errors';
 import { readKeys } from '../../../src/openpgp/keyFiles';
 import { loadHttpSettings, resolveTarget } from '../../../src/systems/consul/api/connection';
@@ -24,6 +27,7 @@ import {
   readBundleHost,
 } from '../../../src/systems/shared/docker/engine/dockerFiles';
 import { openFolderVault } from '../../../src/vault/folderVault';
+import { readNotesFile } from '../../../src/vault/notesFile';
 import { enforceMinimumRate } from '../../../src/vault/reader';
 import { faulty } from './reader';
 import type { Reader, Trial } from './reader';
@@ -33,7 +37,7 @@ const times = <T>(count: number, make: (index: number) => T): T[] =>
   Array.from({ length: count }, (_, index) => make(index));
 
 /** Writes a file with the trial's fault. An endless file is a device, a slow one a pipe, an oversized one has a hole. */
-async function faultyFile(trial: Trial, name: string, valid: string): Promise<string> {
+async function faultyFile(trial: Trial, name: string, valid: string | Buffer): Promise<string> {
   const path = join(trial.folder, name);
   await mkdir(dirname(path), { recursive: true });
   if (trial.fault === 'endless') await symlink('/dev/zero', path);
@@ -233,6 +237,33 @@ export const readers: Reader[] = [
       const known = { version: 1, folder: '/vault', vaults: times(50 * trial.scale, String) };
       await faultyFile(trial, `vaults/${name}.json`, JSON.stringify(known));
       return async () => `${(await openKnownVaults(trial.folder).ids('/vault')).length}`;
+    },
+  },
+  {
+    name: 'notes of a cluster',
+    usual: '5,000 objects',
+    timeFactor: 50,
+    expected: {
+      truncated: /^read: no notes$/,
+      endless: /^read: no notes$/,
+      slow: /^read: no notes$/,
+      duplicated: /^read: no notes$/,
+      oversized: /^read: no notes$/,
+    },
+    async prepare(trial) {
+      const builder = new ListingBuilder();
+      for (const path of times(5000 * trial.scale, (at) => `kv/${at}`)) {
+        const fingerprint = createHash('sha256').update(path).digest('base64');
+        builder.add({ path, kind: 'key', size: 1, secret: false, fingerprint });
+      }
+      const key = Buffer.alloc(32);
+      const notes = sealNotes(new NotesTable().withTemporary('a', builder.finish()), [], key);
+      await faultyFile(trial, '.notes', notes);
+      return async () => {
+        const file = await readNotesFile(trial.folder);
+        const table = file && unsealNotes(file, key);
+        return table ? `${[...table.objects()].length} objects` : 'no notes';
+      };
     },
   },
   {
