@@ -24,8 +24,9 @@ export function fileNamesOf(
   /** By the name as a disk compares it that ignores case. */
   const taken = new Map<string, ContentsEntry>();
   const claim = (name: string, entry: ContentsEntry): boolean => {
-    if (taken.has(comparable(name))) return false;
-    taken.set(comparable(name), entry);
+    const key = comparable(name);
+    if (taken.has(key)) return false;
+    taken.set(key, entry);
     named.set(name, entry);
     return true;
   };
