@@ -198,16 +198,45 @@ describe('Consul: undo', function () {
     if (seeds.length >= 10) assert.ok(tally.written > 0 && tally.lateConflicts > 0);
   });
 
+  it('overwrites no object of any kind that is changed just before the write', async () => {
+    // By position: the values before the change, after it, and from the second writer.
+    const values = [
+      [1, 2, 3],
+      [0, 2, 3],
+      [1, 0, 3],
+    ];
+    const writeAll = async (step: number) => {
+      const state = await history.read();
+      for (const [at, path] of PATHS.entries()) {
+        const value = values[at % values.length]?.[step] ?? 0;
+        if (state[path] !== value) await history.write(path, value);
+      }
+    };
+    await writeAll(0);
+    const from = await backUp();
+    await writeAll(1);
+    const backups: [string, string] = [from, await backUp()];
+    const { outcomes } = await history.undo(backups, await history.plan(backups, {}), {
+      beforeWriting: () => writeAll(2),
+      afterWriting: () => Promise.resolve(),
+    });
+    assert.deepEqual(
+      outcomes.map(({ result }) => result),
+      PATHS.map(() => 'conflict'),
+    );
+    assert.deepEqual(new Set(Object.values(await history.read())), new Set([3]));
+  });
+
   /** Backs up around a change, and undoes it. */
   async function undoChange(
     change: () => Promise<unknown>,
     only: string[],
-    later = async () => {},
+    later?: () => Promise<unknown>,
   ) {
     const from = await backUp();
     await change();
     const backups: [string, string] = [from, await backUp()];
-    await later();
+    await later?.();
     const plan = await history.plan(backups, { only });
     return { plan, ...(await operations.undo({ ...targetOf(backups), plan }, context())) };
   }
@@ -249,7 +278,7 @@ describe('Consul: undo', function () {
         await set('rest', 'added');
       },
       ['config/', 'kv/'],
-      async () => void (await routeTo('needed', '')),
+      () => routeTo('needed', ''),
     );
     assert.deepEqual(
       blocked.outcomes.map(({ result }) => result),
