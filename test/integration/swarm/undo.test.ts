@@ -260,7 +260,7 @@ describe('Docker Swarm: undo', function () {
     assert.match(await engine.docker('service', 'inspect', 'web'), new RegExp(front.trim()));
     assert.match(change('service/db')?.reason ?? '', /needs the network back.*--only network:back/);
     assert.equal(change('service/other')?.code, 'notCovered');
-    assert.equal(change('service/placed'), undefined);
+    assert.equal(change('service/placed')?.action, 'leave');
   });
 
   for (const seed of seedsOf(1)) {
