@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import {
   forNode,
   root,
+  production,
   versionDefine,
   unused,
   SMALL_PACKAGES,
@@ -16,7 +17,7 @@ import {
 } from './esbuild.shared.mjs';
 
 /** The rewrites whose pattern has not matched yet. Without one of them, the command line would work but start slowly. */
-const unmatched = new Set(['commander', 'schemas', 'requires', 'namespaces', 'exports']);
+const unmatched = new Set(['commander', 'schemas', 'requires', 'namespaces', 'exports', 'files']);
 
 /**
  * Makes each source file run when one of its exports is first used, instead of when it is imported. The same goes for
@@ -32,10 +33,30 @@ const lazyImports = {
         return { path, namespace: 'unused' };
       }
       if (kind === 'entry-point' || !importer.endsWith('.ts') || isBuiltin(path)) return undefined;
+      if (path === 'zod') return { path, namespace: 'drafts' };
       if (SMALL_PACKAGES.includes(path)) return { path, namespace: 'used' };
       return { path: `./chunks/${chunkOfPackage(path)}.js`, external: true };
     });
-    b.onLoad({ filter: /\.ts$/, namespace: 'file' }, async ({ path }) => {
+    b.onLoad({ filter: /.*/, namespace: 'drafts' }, () => ({
+      contents: `
+        const load = () => require('closed:zod');
+        const isListing = ['list', 'complete'].includes(process.argv[2]);
+        module.exports = isListing ? require('./src/cli/launch/draftZod').draftZod(load) : load();`,
+      resolveDir: root,
+    }));
+    // As a module of its own, zod's hundreds of functions are not created at each start.
+    b.onResolve({ filter: /^closed:/ }, ({ path }) => ({
+      path: path.slice(7),
+      namespace: 'closed',
+    }));
+    b.onLoad({ filter: /.*/, namespace: 'closed' }, async ({ path }) => {
+      const options = { entryPoints: [`used:${path}`], format: 'cjs', plugins: [usedExports] };
+      const { outputFiles } = await build({ ...forNode, ...options, minify: false });
+      return { contents: outputFiles[0].text };
+    });
+    // The formatter of jsonc-parser imports a table of 1,200 indentations.
+    const lazyFiles = /\.ts$|jsonc-parser.lib.esm.impl.format\.js$/;
+    b.onLoad({ filter: lazyFiles, namespace: 'file' }, async ({ path }) => {
       const { code } = await transform(await readFile(path, 'utf8'), {
         loader: 'ts',
         sourcefile: path,
@@ -111,24 +132,69 @@ function withPlainExports(code) {
   return `${code.replace(found[0], '')}\nmodule.exports = { ${members.join(', ')} };`;
 }
 
+/** The files of the first script: what the help, a listing and completion run. If one is missing here, they are only slower. */
+const QUICK_FILES = [
+  /^src\/(app|cli|core|systems|text|vault)\/\w+\.ts/,
+  /^src\/app\/(config|environment|state\/knownVaults)/,
+  /^src\/cli\/(commands|launch|lookup|options|terminal|agent\/listenAddress)/,
+  /^src\/core\/(config|copies|policy|retention|schedule|util)/,
+  /^src\/(sheets\/(backup|hosted)\.ts|vault\/(fs|locks))/,
+  /^src\/systems\/.*\/(definition|layout|format|address|host|setup|manualRestore|connectionFields|dumpCommands)\.ts/,
+];
+
+/** Divides the bundle into two scripts, each of which is one function. The first calls `loadRest` when it needs the second. */
+function splitScript(bundle) {
+  const files = /^\/\/ (src\/\S+|closed:\S+)\nvar ([\w$]+) = [^]*?\n\}\);\n\n(?=\/\/ )/gm;
+  const moved = new Map();
+  const first = bundle.replace(files, (code, path, name) => {
+    if (QUICK_FILES.some((pattern) => pattern.test(path))) return code;
+    unmatched.delete('files');
+    moved.set(name, code);
+    return '';
+  });
+  const rest = [...moved.values()].join('');
+  const usedIn = (code, names) => {
+    const words = new Set(code.match(/[\w$]+/g));
+    return names.filter((name) => words.has(name));
+  };
+  const given = usedIn(rest, first.match(/(?<=^var )[\w$]+(?= = )/gm));
+  const taken = usedIn(first, [...moved.keys()]);
+  const stubs = taken.map((name, at) => `${name} = () => __rest(${at})`);
+  return [
+    `(function (require, __filename, __dirname, __loadRest) {"use strict";
+      var __files, ${stubs};
+      const __rest = (at) => (__files ??= __loadRest()(require, __filename, __dirname, [${given}]))[at]();
+      ${first}\n})`,
+    `(function (require, __filename, __dirname, __given) {"use strict";
+      const [${given}] = __given;
+      ${rest}\nreturn [${taken}];\n})`,
+  ];
+}
+
 /**
- * Builds the command line as one script, dist/chunks/commandLine.js, because opening a hundred chunks takes longer than
- * starting Node.js. dist/cli.js starts it.
+ * Builds the command line as two scripts, because opening a hundred chunks takes longer than starting Node.js.
+ * dist/cli.js starts them.
  */
 export async function commandLineBundle() {
   const write = async ({ errors, outputFiles }) => {
     if (errors.length > 0) return;
+    const scripts = splitScript(outputFiles[0].text);
     if (unmatched.size > 0) {
       throw new Error(
         `Update the patterns of esbuild.commandLine.mjs for: ${[...unmatched].join(', ')}.`,
       );
     }
-    const script = `(function (require, __filename, __dirname) {${outputFiles[0].text}\n})`;
+    const hash = createHash('sha256').update(scripts.join('')).digest('hex');
     await mkdir(join(root, 'dist/chunks'), { recursive: true });
-    // The launcher reads it as Latin-1, which is fastest.
-    const escaped = (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`;
-    await writeFile(join(root, COMMAND_LINE), script.replace(/[\u0080-\uffff]/g, escaped));
-    const hash = createHash('sha256').update(script).digest('hex');
+    for (const [at, script] of scripts.entries()) {
+      // Without the assignment, the function would be left out as unused.
+      const options = { minify: true, target: 'node20' };
+      const code = production ? (await transform(`_=${script}`, options)).code.slice(2) : script;
+      // The launcher reads it as Latin-1, which is fastest.
+      const escaped = (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`;
+      const text = `(${code.replace(/;\s*$/, '').replace(/[\u0080-\uffff]/g, escaped)})//${hash}`;
+      await writeFile(join(root, COMMAND_LINE[at]), text);
+    }
     await build({
       ...forNode,
       entryPoints: ['src/cli/launch/launcher.ts'],
@@ -145,8 +211,11 @@ export async function commandLineBundle() {
     ...forNode,
     entryPoints: ['src/cli/main.ts'],
     format: 'cjs',
+    // `splitScript` needs the comments with the files' names.
+    minify: false,
+    minifyIdentifiers: production,
     plugins: [lazyImports, usedExports, unused, { name: 'write', setup: (b) => b.onEnd(write) }],
   });
 }
 
-export const COMMAND_LINE = 'dist/chunks/commandLine.js';
+export const COMMAND_LINE = ['dist/chunks/commandLine.js', 'dist/chunks/commandLineRest.js'];

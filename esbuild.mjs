@@ -55,7 +55,7 @@ async function nodeBundle() {
 async function writeCommonJs(result) {
   if (result.errors.length > 0) return;
   const old = await filesIn('dist/chunks', '.js').catch(() => []);
-  await Promise.all(old.filter((f) => f !== COMMAND_LINE).map((f) => rm(join(root, f))));
+  await Promise.all(old.filter((f) => !COMMAND_LINE.includes(f)).map((f) => rm(join(root, f))));
   const start = loadedWith('dist/extension.js', result.metafile.outputs);
   const parts = [];
   await Promise.all(

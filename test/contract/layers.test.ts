@@ -92,7 +92,6 @@ describe('the layers', () => {
     assert.deepEqual(found.sort(), [
       // These read /proc, our own state, or a configuration that was read before.
       'app/environment/container.ts',
-      'cli/launch/codeCache.ts',
       'systems/swarm/backup/raftState.ts',
       'systems/swarm/pause/ownContainer.ts',
       'systems/swarm/pause/pauseRules.ts',

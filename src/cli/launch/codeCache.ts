@@ -4,7 +4,6 @@ import {
   fstatSync,
   mkdirSync,
   openSync,
-  readFileSync,
   readSync,
   renameSync,
   rmSync,
@@ -19,21 +18,28 @@ const QUICK_COMMANDS = ['complete', 'list', 'inspect', 'verify', '--help', '-h',
 
 const KEY_BYTES = 128;
 
-type Program = (load: NodeJS.Require, file: string, folder: string) => void;
+/** Room for a script, and then for its cache. Memory costs time only where it is first written to. */
+const MEMORY_BYTES = 2 * 1024 ** 2;
 
 /**
- * Runs the command line's script. Quick commands keep V8's compiled code for their next run. If the cache can't be used,
- * the script is compiled as usual.
+ * Returns the function that one of the command line's scripts contains. Quick commands keep V8's compiled code for their
+ * next run. If the cache can't be used, the script is compiled as usual.
  *
- * @param hash identifies the script's content
+ * @param hash identifies the build, and is the end of each script
+ * @param ending of the name of the script's cache
  */
-export function runScript(path: string, hash: string): void {
-  const cache = findCache(process.argv.slice(2));
+export function loadScript(path: string, hash: string, ending: string): unknown {
+  const cache = findCache(process.argv.slice(2), ending);
   // V8 would copy code that does not start at a multiple of 8.
   const key = Buffer.from(`${process.version} ${process.arch} ${hash}\n`.padStart(KEY_BYTES));
-  const source = readFileSync(path);
-  const text = source.toString('latin1');
-  const cachedData = cache && attempt(() => readCache(cache.file, key, source));
+  const memory = Buffer.allocUnsafe(MEMORY_BYTES);
+  const text = readScript(path, memory);
+  if (!text.endsWith(hash)) {
+    throw new Error(
+      `${path} is from another version. Run the command again, or install Cluster Backup again.`,
+    );
+  }
+  const cachedData = cache && attempt(() => readCache(cache.file, key, memory));
   const script = new Script(text, { filename: path, cachedData });
   if (cache !== undefined && (cachedData === undefined || script.cachedDataRejected === true)) {
     // V8 compiles a function when it is first called, so the code is complete only after a successful run.
@@ -41,7 +47,26 @@ export function runScript(path: string, hash: string): void {
       if (code === 0) attempt(() => writeCache(cache, key, script));
     });
   }
-  (script.runInThisContext() as Program)(require, path, dirname(path));
+  return script.runInThisContext();
+}
+
+function readScript(path: string, memory: Buffer): string {
+  const handle = openSync(path, 'r');
+  try {
+    return readAll(handle, fstatSync(handle).size, memory).toString('latin1');
+  } finally {
+    closeSync(handle);
+  }
+}
+
+/** Reads into the spare memory if the file fits, because new memory takes longer than reading. */
+function readAll(handle: number, size: number, spare: Buffer): Buffer {
+  const memory = size <= spare.length ? spare : Buffer.allocUnsafe(size);
+  let length = 0;
+  for (let more = 1; more > 0 && length < size; length += more) {
+    more = readSync(handle, memory, length, size - length, length);
+  }
+  return memory.subarray(0, length);
 }
 
 interface Cache {
@@ -50,7 +75,7 @@ interface Cache {
   file: string;
 }
 
-function findCache(args: readonly string[]): Cache | undefined {
+function findCache(args: readonly string[], ending: string): Cache | undefined {
   const command = args.find((word) => QUICK_COMMANDS.includes(word));
   // On Windows, a file's mode does not show who can change it.
   if (command === undefined || process.platform === 'win32') return undefined;
@@ -64,7 +89,7 @@ function findCache(args: readonly string[]): Cache | undefined {
   if (!isAbsolute(base)) return undefined;
   // Completing a command's name needs much less code than completing its arguments.
   const name = command === 'complete' && args.length > 3 ? 'arguments' : command.replace(/^-+/, '');
-  return { base, file: join(base, folder, `${name}.code`) };
+  return { base, file: join(base, folder, name + ending) };
 }
 
 /** The file has the key, and then the code twice: V8 does not check the code, and could crash on damaged bytes. */
@@ -76,9 +101,7 @@ function readCache(file: string, key: Buffer, spare: Buffer): Buffer | undefined
     if (!info.isFile() || info.uid !== process.geteuid?.() || (info.mode & 0o077) !== 0) {
       return undefined;
     }
-    // New memory takes longer than reading the file.
-    const memory = info.size <= spare.length ? spare : Buffer.allocUnsafe(info.size);
-    const bytes = memory.subarray(0, readSync(handle, memory, 0, info.size, 0));
+    const bytes = readAll(handle, info.size, spare);
     const middle = (key.length + bytes.length) / 2;
     const code = bytes.subarray(key.length, middle);
     const isValid =

@@ -66,7 +66,7 @@ describe('The start of the packaged command line', () => {
     assert.doesNotMatch(err, /chunks|^NativeModule (crypto|zlib|child_process|worker_threads)$/m);
   });
 
-  it('lists and completes backups without Node’s streams, crypto and promise-based file calls', async () => {
+  it('lists and completes backups without zod, Node’s streams, crypto and promise-based file calls', async () => {
     await at.configure({ prod: { system: 'consul' } });
     const stored = join(repositoryRoot, 'test/support/stored/version1/vault');
     // A copy of the imported file would be imported again, as a new file.
@@ -76,6 +76,7 @@ describe('The start of the packaged command line', () => {
     });
     // The first listing records the vault's identity.
     assert.equal((await at.run(['list'])).code, 0);
+    await rm(join(home, 'cache'), { recursive: true });
     for (const args of [['list'], ['complete', '--', 'show', '01']]) {
       const { code, out, err } = await runAfter(
         `// On a busy machine, the timer for long runs would load streams.
@@ -89,6 +90,8 @@ describe('The start of the packaged command line', () => {
       assert.match(err, /^NativeModule vm$/m);
       assert.doesNotMatch(err, /^NativeModule (stream|crypto|fs\/promises)$/m);
     }
+    // Zod is in the second script, which would have left its code.
+    assert.deepEqual((await readdir(join(home, 'cache'))).sort(), ['arguments.code', 'list.code']);
   });
 
   it('keeps compiled code that only the user can read or change', async () => {
