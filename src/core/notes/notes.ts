@@ -36,10 +36,13 @@ export class Notes {
     private readonly log: Log,
   ) {}
 
-  /** @throws if the vault can't be listed */
-  static async open(parts: NotesParts, log: Log): Promise<Notes> {
-    const present = (await parts.vault.list(parts.name)).filter(({ state }) => state === 'present');
-    const notes = new Notes(parts, present.reverse(), log);
+  /**
+   * @param listed the cluster's backups, newest first, if the caller has them
+   * @throws if the vault can't be listed
+   */
+  static async open(parts: NotesParts, log: Log, listed?: readonly Backup[]): Promise<Notes> {
+    const all = listed ?? (await parts.vault.list(parts.name));
+    const notes = new Notes(parts, all.filter(({ state }) => state === 'present').reverse(), log);
     await notes.#load().catch((error: unknown) => {
       log.debug(`The notes of "${parts.name}" were not read: ${toErrorInfo(error).message}`);
     });

@@ -21,16 +21,24 @@ export function noNotesWithoutKeyText(cluster: string): string {
   return `Only a private key opens the backups of "${cluster}", so there are no notes without that key.`;
 }
 
-/** Saves what a lister has seen while it verified a backup. A failure is only logged. */
+/**
+ * Saves what a lister has seen while it verified a backup. A failure is only logged.
+ *
+ * @param earlier for a new backup: the cluster's other backups, newest first
+ */
 export async function saveNotesOf(
   backup: Backup,
   lister: Lister,
   parts: NotesParts,
   log: Log,
+  earlier?: Promise<Backup[]>,
 ): Promise<void> {
   try {
     const listing = lister.listing();
-    const notes = await Notes.open(parts, log);
+    // A slow listing may already have seen the new backup.
+    const others = (await earlier)?.filter(({ manifest }) => manifest.id !== backup.manifest.id);
+    const all = others && [backup, ...others];
+    const notes = await Notes.open(parts, log, all);
     await notes.add(backup, listing);
     await notes.save();
   } catch (error) {

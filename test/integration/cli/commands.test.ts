@@ -45,7 +45,7 @@ describe('The command line against a real Consul', function () {
     outputSchemas.create.parse(await at.json(['create', 'prod', ...args])).backup;
 
   it('lists the vault at most once after a backup', async () => {
-    // Reports each listing of a folder that contains a manifest.
+    // Reports each listing of a folder that contains the new backup's manifest.
     const script = join(at.folder, 'count.js');
     await writeFile(
       script,
@@ -53,22 +53,24 @@ describe('The command line against a real Consul', function () {
       const { opendir } = fs;
       fs.opendir = (path, ...rest) => {
         const names = fs.existsSync(path) ? fs.readdirSync(path) : [];
-        if (names.some((name) => name.endsWith('.manifest.json'))) fs.writeSync(2, 'LISTED\\n');
+        const manifests = names.filter((name) => name.endsWith('.manifest.json'));
+        if (manifests.length === Number(process.env.BACKUPS)) fs.writeSync(2, 'LISTED\\n');
         return opendir(path, ...rest);
       };`,
     );
-    const listings = async (...args: string[]) => {
-      const { code, err } = await at.run(args, { NODE_OPTIONS: `--require=${script}` });
+    const listings = async (backups: number, ...args: string[]) => {
+      const env = { NODE_OPTIONS: `--require=${script}`, BACKUPS: String(backups) };
+      const { code, err } = await at.run(args, env);
       assert.equal(code, 0, err);
       return err.match(/LISTED/g)?.length ?? 0;
     };
-    assert.equal(await listings('create', 'prod'), 0);
-    assert.equal(await listings('list', 'prod'), 1);
+    assert.equal(await listings(1, 'create', 'prod'), 0);
+    assert.equal(await listings(1, 'list', 'prod'), 1);
     const copies = ['./copies'];
     await at.configure({
       prod: { system: 'consul', address: consul.address, token: { env: 'TOKEN' }, copies },
     });
-    assert.equal(await listings('create', 'prod'), 1);
+    assert.equal(await listings(2, 'create', 'prod'), 1);
   });
 
   it('backs up, lists, shows, labels, exports, deletes, and keeps a journal of it', async () => {

@@ -113,6 +113,10 @@ async function writeAndCommit(
   const { capabilities, format } = definition;
   // Wait for the source only if the system may encrypt the backup itself.
   const sealed = capabilities.seals === true && (await pendingSource).sealed === true;
+  const decryption = secretsOfNewBackups(parts);
+  // For the notes. The vault is listed while the cluster is busy, and the lock keeps the list valid.
+  const earlier = decryption && parts.openLister && vault.list(parts.name);
+  earlier?.catch(() => undefined);
   const kind = sealed ? 'passphrase' : encryption.kind;
   const writer = await vault.create({
     id: options.id,
@@ -151,9 +155,9 @@ async function writeAndCommit(
       ...(source.readLive?.length && { readLive: source.readLive }),
       verification: { at: finished, by: VERSION, result: 'ok' },
     });
-    const decryption = secretsOfNewBackups(parts);
     if (decryption === undefined) context.log.info(noNotesWithoutKeyText(parts.name));
-    else if (lister) await saveNotesOf(backup, lister, { ...parts, decryption }, context.log);
+    else if (lister)
+      await saveNotesOf(backup, lister, { ...parts, decryption }, context.log, earlier);
     return backup;
   } catch (error) {
     await writer.abort();
