@@ -110,7 +110,7 @@ export function createSearchOperations({ options }: Runtime) {
           if (error !== undefined) throw fromErrorInfo(error);
           const contents = reader.contents();
           await addNotes(id, contents);
-          use(contents);
+          await use(contents);
         } finally {
           close();
         }

@@ -1,6 +1,6 @@
 import { throwIfCancelled, toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
-import type { Contents, FileListener } from '../ports';
+import type { Contents, ContentsObject, FileListener } from '../ports';
 import { StreamedFilesSearch } from './fileSearch';
 import type { SearchOutcome, SearchQuery } from './search';
 import { unreadParts } from './searchResults';
@@ -29,7 +29,7 @@ export interface SearchableBackups {
   /** Reads a backup for its notes. */
   note(id: string): Promise<void>;
   /** Reads a backup for its values. If it has no notes, it has them when `use` is called. */
-  read(id: string, files: FileListener, use: (contents: Contents) => void): Promise<void>;
+  read(id: string, files: FileListener, use: (contents: Contents) => Promise<void>): Promise<void>;
 }
 
 export interface HistoryQuery extends Pick<SearchQuery, 'by' | 'secrets'> {
@@ -38,6 +38,8 @@ export interface HistoryQuery extends Pick<SearchQuery, 'by' | 'secrets'> {
 
 /** Limits the size of a message to another process. */
 const MATCHES_PER_REPORT = 1000;
+/** For more objects, a walk through the backup is faster, and it can be cancelled. */
+const MAX_LOOKUPS = 5000;
 
 /**
  * Searches all backups of a cluster. Paths are looked up in the notes. Each version of a value is searched once, and
@@ -139,15 +141,25 @@ export class HistorySearch {
     const { needles, outcomes, query } = this;
     const files = new StreamedFilesSearch(needles, query.secrets);
     const matching: NotedObject[] = [];
-    const search = (contents: Contents) => {
+    const search = async (contents: Contents) => {
       const at = this.source.noted().findIndex((backup) => backup.id === id);
+      const wanted = new Map<string, { candidate: NotedObject; key: string }>();
       for (const candidate of candidates()) {
-        const { path, spans } = candidate;
-        const span = spans.find(({ first, last }) => first <= at && at <= last);
-        if (span === undefined || outcomes.has(versionKey(path, span))) continue;
-        const outcome = this.searchValue(contents, path, files);
-        if (outcome !== undefined) outcomes.set(versionKey(path, span), outcome);
-        if (outcome === 'match') matching.push(candidate);
+        const span = candidate.spans.find(({ first, last }) => first <= at && at <= last);
+        const key = span && versionKey(candidate.path, span);
+        if (key !== undefined && !outcomes.has(key)) wanted.set(candidate.path, { candidate, key });
+      }
+      const objects =
+        wanted.size > MAX_LOOKUPS
+          ? contents.walk()
+          : [...wanted.keys()].flatMap((path) => contents.find(path) ?? []);
+      for await (const object of objects) {
+        throwIfCancelled(this.signal);
+        const version = wanted.get(object.path);
+        if (version === undefined) continue;
+        const outcome = this.searchValue(object, files);
+        outcomes.set(version.key, outcome);
+        if (outcome === 'match') matching.push(version.candidate);
       }
     };
     throwIfCancelled(this.signal);
@@ -161,16 +173,9 @@ export class HistorySearch {
     return matching;
   }
 
-  /** Returns undefined if the backup lacks the object. */
-  private searchValue(
-    contents: Contents,
-    path: string,
-    files: StreamedFilesSearch,
-  ): SearchOutcome | undefined {
+  private searchValue(object: ContentsObject, files: StreamedFilesSearch): SearchOutcome {
     const { secrets } = this.query;
-    const object = contents.find(path);
-    if (object === undefined) return undefined;
-    if (object.stream !== undefined) return files.outcomeOf(path);
+    if (object.stream !== undefined) return files.outcomeOf(object.path);
     if (this.needles.some((needle) => object.contains(needle, secrets))) return 'match';
     return !secrets && object.secret ? 'masked' : 'noMatch';
   }

@@ -205,6 +205,12 @@ describe('Searching all backups', () => {
     assert.equal(opened.length, 4);
   });
 
+  it('searches a backup with too many new values to look each one up', async () => {
+    const hay = Array.from({ length: 5001 }, (_, at): [string, string] => [`k${at}`, 'hay']);
+    await writeKeys('prod', 1, { ...Object.fromEntries(hay), z: 'needle' });
+    assert.deepEqual((await search(['prod'])).lines, ['kv/z value 1-1 true']);
+  });
+
   it('keeps the notes that it made before it was cancelled', async () => {
     for (const day of [1, 2, 3]) await writeKeys('prod', day, { a: 'needle' });
     await assert.rejects(search(['prod'], {}, new AbortController()), { code: 'core.cancelled' });
