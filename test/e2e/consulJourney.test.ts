@@ -14,6 +14,7 @@ describe('A person with a Consul cluster', function () {
   let consul: RunningConsul;
   let workbench: Workbench;
   const restoreThis = () => workbench.page.getByRole('button', { name: 'Restore This…' });
+  const undoChanges = () => workbench.page.getByRole('button', { name: 'Undo Changes…' });
 
   before(async () => {
     consul = await startConsul();
@@ -183,5 +184,87 @@ describe('A person with a Consul cluster', function () {
     assert.match(told, /matches the snapshot: .*KVS 40/);
     assert.equal((await consul.request('GET', '/v1/kv/late')).status, 404);
     await workbench.row(VIEW, 'Before a restore');
+  });
+
+  const value = async (key: string) => {
+    const { status, body } = await consul.request('GET', `/v1/kv/${key}?raw`);
+    return status === 404 ? undefined : String(body);
+  };
+
+  it('undoes the changes between two backups, and keeps a key that was changed again', async () => {
+    const put = (key: string, body: string) => consul.request('PUT', `/v1/kv/${key}`, { body });
+    await put(CHANGED_KEY, 'a mistake');
+    await put('app/config/item-3', 'another mistake');
+    await put('app/added', 'by mistake');
+    await put('app/wanted', 'on purpose');
+    await consul.request('DELETE', '/v1/kv/app/feature/item-1');
+    await workbench.runCommand('View: Close All Editors');
+    await workbench.contextMenu(VIEW, 'prod', 'Back Up Now…', workbench.quickPickItem('Label'));
+    await workbench.pick('Label');
+    await workbench.answer('after-mistake', { expect: 'Label' });
+    await workbench.pick('Back Up Now');
+    await workbench.row(VIEW, 'after-mistake');
+    await put('app/config/item-3', '{\n  "repaired": true\n}');
+
+    const other = workbench.quickPickItem('before-upgrade');
+    await workbench.contextMenu(VIEW, 'after-mistake', 'Compare Backups…', other);
+    await workbench.pick('before-upgrade');
+    await workbench.page.getByRole('tab', { name: /before-upgrade ↔ after-mistake/ }).waitFor();
+    await workbench.hideNotifications();
+    await undoChanges().waitFor();
+    await workbench.screenshot('consul-undo-button');
+    await undoChanges().click();
+    const frame = workbench.customEditorFrame();
+    await frame
+      .getByText('revert 1 object, restore 1 object and delete 2 objects')
+      .first()
+      .waitFor();
+    const conflict = frame.getByRole('region', { name: 'Conflicts (1)' });
+    assert.match(await conflict.innerText(), /vvv.*another mistake.*"repaired": true/s);
+    await workbench.screenshotsInThemes('consul-undo-plan');
+
+    await conflict.getByRole('button', { name: 'Compare Before with Now' }).click();
+    await workbench.page.getByRole('tab', { name: /item-3: before-upgrade ↔ prod now/ }).waitFor();
+    // The cluster is not a backup.
+    await undoChanges().waitFor({ state: 'hidden' });
+    await workbench.runCommand('View: Close Editor');
+    await conflict.getByRole('checkbox').check();
+    await frame.getByRole('row', { name: /item-3.*Revert/s }).waitFor();
+    await conflict.getByRole('checkbox').uncheck();
+    await frame.getByRole('row', { name: /item-3.*Conflict/s }).waitFor();
+    await frame.getByRole('button', { name: 'Choose Changes…' }).click();
+    await workbench.quickPickItem('app/wanted').click();
+    await workbench.screenshot('consul-undo-choose');
+    await workbench.page.locator('.quick-input-widget').getByRole('button', { name: 'OK' }).click();
+    await frame.getByText('1 other change is not chosen.').waitFor();
+
+    await frame.getByRole('button', { name: 'Undo…' }).click();
+    assert.match(await workbench.dialogText(), /Undo the changes in cluster "prod"\?/);
+    await workbench.screenshot('consul-undo-confirm');
+    await put('app/added', 'needed after all');
+    await workbench.answerDialog('Undo in prod');
+    await frame.getByRole('heading', { name: 'Undid 2 changes in "prod".' }).waitFor();
+    await frame.getByRole('row', { name: /app\/added.*Conflict.*after the plan/s }).waitFor();
+    await workbench.hideNotifications();
+    await workbench.screenshotsInThemes('consul-undo-result');
+    assert.equal(await value(CHANGED_KEY), 'v'.repeat(200));
+    assert.equal(await value('app/feature/item-1'), 'v'.repeat(220));
+    assert.match((await value('app/config/item-3')) ?? '', /repaired/);
+    assert.equal(await value('app/added'), 'needed after all');
+    assert.equal(await value('app/wanted'), 'on purpose');
+  });
+
+  it('undoes the undo', async () => {
+    const frame = workbench.customEditorFrame();
+    await frame.getByRole('button', { name: 'Undo This Undo…' }).click();
+    await frame.getByText('revert 1 object and delete 1 object').first().waitFor();
+    await frame.getByText('Changes from before the undo to after the undo.').waitFor();
+    await workbench.screenshot('consul-undo-undo');
+    await frame.getByRole('button', { name: 'Undo…', exact: true }).click();
+    await workbench.answerDialog('Undo in prod');
+    await frame.getByRole('heading', { name: 'Undid 2 changes in "prod".' }).waitFor();
+    assert.equal(await value(CHANGED_KEY), 'a mistake');
+    assert.equal(await value('app/feature/item-1'), undefined);
+    assert.ok((await workbench.paletteEntries('undo')).includes('Cluster Backup: Undo Changes…'));
   });
 });

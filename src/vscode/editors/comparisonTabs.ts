@@ -41,6 +41,8 @@ export interface BackupChanges {
   from: string;
   to: string;
   choices: UndoChoices;
+  /** Default: the names of the backups. */
+  backupNames?: readonly [string, string];
 }
 
 /** By the title of the tab. */

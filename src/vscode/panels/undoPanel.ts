@@ -67,7 +67,9 @@ export class UndoPanel {
     else if (type === 'answer') await this.#plan(withOverwrite(page.shown, on, value === true));
     else if (type === 'revert' && result?.revert) {
       const { from, to, ...selection } = result.revert;
-      await planned.planOther({ entry: planned.entry, from, to, choices: selection });
+      // The two safety backups have the same name.
+      const backupNames = ['before the undo', 'after the undo'] as const;
+      await planned.planOther({ entry: planned.entry, from, to, choices: selection, backupNames });
     }
   }
 
@@ -82,7 +84,8 @@ export class UndoPanel {
     if (result === undefined) return this.#plan(choices);
     // The result stays open, because it has the button that undoes this undo.
     const [from = '', to = ''] = [plan.from.backupId, plan.to.backupId];
-    await this.planned.planOther({ entry: this.planned.entry, from, to, choices });
+    const { entry, backupNames } = this.planned;
+    await this.planned.planOther({ entry, from, to, choices, backupNames });
   }
 
   /** Replaces a plan that is still being made. */

@@ -57,7 +57,7 @@ async function askForBackups(services: Services): Promise<BackupChanges | undefi
 /** Returns undefined if a backup is encrypted and the user cancels. */
 async function showPlan(
   services: Services,
-  { entry, from, to, choices }: BackupChanges,
+  { entry, from, to, choices, backupNames }: BackupChanges,
   known?: DecryptionSecrets,
 ): Promise<UndoPanel | undefined> {
   const { store, secrets } = services;
@@ -75,7 +75,7 @@ async function showPlan(
       entry,
       target,
       plan: await runOperation(services, title, 'planUndo', params),
-      backupNames: [backupName(earlier), backupName(later)],
+      backupNames: backupNames ?? [backupName(earlier), backupName(later)],
       planOther: (other) => showPlan(services, other, decryption),
     });
   });

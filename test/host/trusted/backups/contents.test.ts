@@ -7,10 +7,11 @@ import {
   compareBackup,
   openObject,
 } from '../../../../src/vscode/commands/browseContents';
+import { undoChanges } from '../../../../src/vscode/commands/history/undoChanges';
 import { restoreFile } from '../../../../src/vscode/commands/restoreBackup';
 import { freePort } from '../../../programs/ports';
 import { BackupDocument } from '../../../../src/vscode/editors/backupDocument';
-import { restorableObjects } from '../../../../src/vscode/editors/comparisonTabs';
+import { restorableObjects, undoableChanges } from '../../../../src/vscode/editors/comparisonTabs';
 import { restoreThis } from '../../../../src/vscode/editors/restoreThis';
 import { handlePlanRequest, shownPlanOf } from '../../../../src/vscode/panels/restorePlanPanel';
 import type { Services } from '../../../../src/vscode/services';
@@ -218,6 +219,51 @@ describe('Looking inside a backup', function () {
       '********',
       '********\n(changed; the difference is masked)',
     ]);
+  });
+
+  /** Presses the button in the title bar of the active comparison. */
+  const undoFromTab = async () => {
+    await until('the comparison', () => undoableChanges(services) !== undefined);
+    const panel = await undoChanges(services, vscode.Uri.parse('multi-diff-editor:tab'));
+    assert.ok(panel);
+    return panel;
+  };
+
+  it('plans the undo of one change from the history of an object', async () => {
+    await choose('kv/app/old', 'Show History across Backups', 'deleted');
+    const { changes } = (await undoFromTab()).page.shown.plan;
+    assert.deepEqual(
+      changes.filter(({ chosen }) => chosen).map(({ path, change }) => `${path} ${change}`),
+      ['kv/app/old removed'],
+    );
+  });
+
+  it('undoes more changes than a comparison shows, and overwrites only the chosen conflict', async () => {
+    const keys = Array.from({ length: 210 }, (_, at) => `many/${at}`);
+    await put('many/', 'added');
+    while (keys.length > 0) await Promise.all(keys.splice(0, 30).map((key) => put(key, 'added')));
+    services.ui = scriptedUi({ picks: ['Label', 'Back Up Now'], inputs: ['many'] });
+    await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
+    for (const key of ['many/', 'many/7']) await put(key, 'changed again');
+    const rows = entry().backups.map((backup) => ({ entry: entry(), backup }));
+    await compareBackup(services, rows[0], rows[1]);
+    const panel = await undoFromTab();
+    await panel.receive({ type: 'answer', on: 'kv/many/', value: true });
+    services.ui = scriptedUi({ confirm: false });
+    await panel.receive({ type: 'undo' });
+    assert.equal((await consul.request('GET', '/v1/kv/many/0')).status, 200);
+    services.ui = scriptedUi({ confirm: true });
+    await panel.receive({ type: 'undo' });
+    const { body } = await consul.request('GET', '/v1/kv/many/?keys');
+    assert.deepEqual(JSON.parse(String(body)), ['many/7']);
+    await panel.receive({ type: 'replan' });
+    assert.ok(panel.page.shown.result?.revert, 'the undo can still be undone');
+  });
+
+  it('asks for the two backups of an undo in the palette, the earlier one first', async () => {
+    services.ui = scriptedUi({ picks: ['prod', /\) before$/, /\) after$/] });
+    const panel = await undoChanges(services);
+    assert.deepEqual(panel?.page.shown.backupNames, ['before', 'after']);
   });
 
   it('offers another cluster if the backup’s own does not respond', async () => {
