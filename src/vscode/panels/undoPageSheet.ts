@@ -52,7 +52,8 @@ export function withOverwrite(
   path: string,
   isOn: boolean,
 ): UndoChoices {
-  const others = [...(choices.overwrite ?? [])].filter((one) => one !== path);
+  const selected = typeof choices.overwrite === 'object' ? choices.overwrite : [];
+  const others = selected.filter((one) => one !== path);
   const overwrite = isOn ? [...others, path] : others;
   const folders = overwrite.filter((one) => one.endsWith('/'));
   const keep = plan.changes
