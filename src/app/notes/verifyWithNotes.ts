@@ -2,7 +2,7 @@ import type { Backup } from '../../core/model';
 import { isNoted, saveNotesOf } from '../../core/notes/takeNotes';
 import type { ClusterParts } from '../../core/operations/clusterParts';
 import type { CheckResult } from '../../core/operations/verify/verifyBackup';
-import type { Log } from '../../core/ports';
+import type { Log, SnapshotChecker } from '../../core/ports';
 
 type Parts = Pick<ClusterParts, 'vault' | 'format' | 'encryptor' | 'decryption' | 'openLister'>;
 
@@ -16,7 +16,10 @@ export async function verifyWithNotes<T extends CheckResult>(
   const { vault, format, openLister } = parts;
   if (openLister === undefined || (await isNoted(backup, vault))) return verify(parts);
   const lister = await openLister('verify');
-  const listing = { ...parts, format: { ...format, checker: () => lister } };
+  // A file that was overwritten is read twice: to import it again, and to verify it.
+  const unused: SnapshotChecker[] = [lister];
+  const checker = () => unused.pop() ?? format.checker();
+  const listing = { ...parts, format: { ...format, checker } };
   const result = await verify(listing).finally(() => lister.destroy());
   const isRead = result.error === undefined && result.verification.of === undefined;
   // The verification has changed the manifest, and may have imported the file again.

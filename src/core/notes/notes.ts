@@ -136,6 +136,8 @@ export class Notes {
   }
 }
 
-function isIntact({ manifest }: Backup): boolean {
-  return manifest.verification?.result !== 'damaged';
+function isIntact({ manifest: { verification, origin, encryption } }: Backup): boolean {
+  // A plain file is verified when it is imported, and loses that result when another program overwrites it.
+  if (verification === undefined) return origin.kind !== 'adopted' || encryption.kind !== 'none';
+  return verification.result !== 'damaged';
 }
