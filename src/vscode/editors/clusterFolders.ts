@@ -58,9 +58,7 @@ export function registerClusterFolders(services: Services): vscode.Disposable {
   return vscode.Disposable.from(
     vscode.workspace.registerFileSystemProvider(FOLDER_SCHEME, provider, {
       isCaseSensitive: true,
-      isReadonly: new vscode.MarkdownString(
-        'This file is part of a backup. To edit it, copy it to another folder.',
-      ),
+      isReadonly: true,
     }),
     vscode.workspace.onDidChangeWorkspaceFolders(({ removed }) => reset(removed)),
     vscode.workspace.onDidGrantWorkspaceTrust(() => reset(openClusterFolders())),

@@ -35,6 +35,12 @@ describe('An untrusted workspace', () => {
     assert.equal(services.statusBar.shown, false);
   });
 
+  it('reads no cluster folder', async () => {
+    await activatedServices();
+    const uri = vscode.Uri.parse('cluster-backup-at://01m7zebk3tdfbqdzw6bkeaya38/prod');
+    await assert.rejects(async () => vscode.workspace.fs.readDirectory(uri), /not trusted/);
+  });
+
   it('runs no schedules, whatever the setting says', async () => {
     const services = await activatedServices();
     const schedules = vscode.workspace.getConfiguration('clusterBackup.schedules');

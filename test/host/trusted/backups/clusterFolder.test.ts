@@ -1,0 +1,99 @@
+import assert from 'node:assert/strict';
+import * as vscode from 'vscode';
+import { commands } from '../../../../src/ids';
+import { clusterFolderUri } from '../../../../src/vscode/editors/clusterFolders';
+import type { Services } from '../../../../src/vscode/services';
+import { editorUi } from '../../../../src/vscode/ui/ui';
+import { startConsul } from '../../../programs/consul/server';
+import {
+  activatedServices,
+  configure,
+  scriptedUi,
+  unconfigure,
+  until,
+} from '../../../support/editor/hostServices';
+
+const PASSPHRASE = 'a passphrase for tests';
+const BINARY = Buffer.of(0, 0xff, 10);
+const { fs } = vscode.workspace;
+
+describe('The folder of a cluster at a time', function () {
+  this.timeout(120_000);
+  let services: Services;
+  let root: vscode.Uri;
+  const at = (path: string) => vscode.Uri.joinPath(root, path);
+  const read = async (path: string) => Buffer.from(await fs.readFile(at(path)));
+  const entry = () => services.store.entries[0] ?? assert.fail();
+
+  before(async () => {
+    services = await activatedServices();
+    const consul = await startConsul();
+    try {
+      const keys = { a: 'key', 'a/': 'marker', 'a/b': BINARY, 'a//c': 'deep', password: 'hunter2' };
+      const operations = Object.entries(keys).map(([Key, value]) => ({
+        KV: { Verb: 'set', Key, Value: Buffer.from(value).toString('base64') },
+      }));
+      await consul.request('PUT', '/v1/txn', { body: JSON.stringify(operations) });
+      const past = { system: 'consul', address: consul.address, vault: './vault' };
+      const encryption = { passphrase: { secret: 'past.passphrase' } };
+      await configure(services, { clusters: { past: { ...past, encryption } } });
+      services.ui = scriptedUi({ inputs: [PASSPHRASE, PASSPHRASE], picks: ['Back Up Now'] });
+      await vscode.commands.executeCommand(commands.enterSecrets, { entry: entry() });
+      await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
+      // Without the passphrase in the configuration, the folder has to ask for it.
+      await configure(services, { clusters: { past } });
+      await until('the backup', () => entry().backups[0]);
+      root = clusterFolderUri(entry().backups[0]?.manifest.id ?? '', 'past');
+    } finally {
+      await consul.stop();
+    }
+  });
+  after(async () => {
+    services.ui = editorUi;
+    await unconfigure(services);
+  });
+
+  it('asks for the passphrase only when it is listed, and only once', async () => {
+    const ui = (services.ui = scriptedUi({ inputs: [PASSPHRASE] }));
+    assert.equal((await fs.stat(root)).type, vscode.FileType.Directory);
+    await assert.rejects(read('.vscode/settings.json'), { code: 'FileNotFound' });
+    assert.equal(ui.asked.length, 0);
+    const names = (await fs.readDirectory(at('kv'))).map(([name]) => name);
+    assert.deepEqual(names.sort(), ['a', 'a.key', 'password']);
+    // The shared process also ends like this when it is idle.
+    await services.client.dispose();
+    assert.equal(String(await read('kv/a.key')), 'key');
+    assert.equal(ui.asked.length, 1);
+  });
+
+  it('has every value byte for byte, and can’t be changed', async () => {
+    assert.deepEqual(await read('kv/a/b'), BINARY);
+    assert.equal(String(await read('kv/a/%2F.key')), 'marker');
+    assert.equal(String(await read('kv/a/%2F/c')), 'deep');
+    await assert.rejects(async () => fs.writeFile(at('kv/a/b'), BINARY), { code: 'NoPermissions' });
+  });
+
+  it('has a secret only after a confirmation, and never a mask', async () => {
+    services.ui = scriptedUi({ confirm: false });
+    await assert.rejects(read('kv/password'), /contains secrets/);
+    const ui = (services.ui = scriptedUi({ confirm: true }));
+    const values = await Promise.all([read('kv/password'), read('kv/password')]);
+    assert.deepEqual([values.join(), ui.asked.length], ['hunter2,hunter2', 1]);
+  });
+
+  it('says once that its backup is gone', async () => {
+    const ui = (services.ui = scriptedUi({}));
+    const list = async () => fs.readDirectory(clusterFolderUri('0'.repeat(26), 'past'));
+    await assert.rejects(list, /not in the vault.*Close the folder/);
+    await assert.rejects(list, /not in the vault/);
+    assert.equal(ui.told.length, 1);
+  });
+
+  it('is not added while that would stop an activity', async () => {
+    const ui = (services.ui = scriptedUi({ inputs: [entry().backups[0]?.manifest.created] }));
+    const running = services.activities.track('running', new AbortController());
+    await vscode.commands.executeCommand(commands.openAtTime, { entry: entry() });
+    running.dispose();
+    assert.match(ui.told.join(), /would stop a running activity/);
+  });
+});
