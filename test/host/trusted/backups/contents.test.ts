@@ -221,33 +221,28 @@ describe('Looking inside a backup', function () {
     ]);
   });
 
-  /** Presses the button in the title bar of the active comparison. */
-  const undoFromTab = async () => {
-    await until('the comparison', () => undoableChanges(services) !== undefined);
-    const panel = await undoChanges(services, vscode.Uri.parse('multi-diff-editor:tab'));
-    assert.ok(panel);
-    return panel;
-  };
-
   it('plans the undo of one change from the history of an object', async () => {
     await choose('kv/app/old', 'Show History across Backups', 'deleted');
-    const { changes } = (await undoFromTab()).page.shown.plan;
+    await until('the comparison', () => undoableChanges(services) !== undefined);
+    // A button in the title bar passes a URI.
+    const panel = await undoChanges(services, vscode.Uri.parse('cluster-backup:/tab'));
+    const changes = panel?.page.shown.plan.changes ?? [];
     assert.deepEqual(
       changes.filter(({ chosen }) => chosen).map(({ path, change }) => `${path} ${change}`),
       ['kv/app/old removed'],
     );
   });
 
-  it('undoes more changes than a comparison shows, and overwrites only the chosen conflict', async () => {
+  it('undoes over 200 changes from the palette, and overwrites only the chosen conflict', async () => {
     const keys = Array.from({ length: 210 }, (_, at) => `many/${at}`);
     await put('many/', 'added');
     while (keys.length > 0) await Promise.all(keys.splice(0, 30).map((key) => put(key, 'added')));
     services.ui = scriptedUi({ picks: ['Label', 'Back Up Now'], inputs: ['many'] });
     await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
     for (const key of ['many/', 'many/7']) await put(key, 'changed again');
-    const rows = entry().backups.map((backup) => ({ entry: entry(), backup }));
-    await compareBackup(services, rows[0], rows[1]);
-    const panel = await undoFromTab();
+    services.ui = scriptedUi({ picks: ['prod', /\) 3$/, /\) many$/] });
+    const panel = await undoChanges(services);
+    assert.deepEqual(panel?.page.shown.backupNames, ['3', 'many']);
     await panel.receive({ type: 'answer', on: 'kv/many/', value: true });
     services.ui = scriptedUi({ confirm: false });
     await panel.receive({ type: 'undo' });
@@ -258,12 +253,6 @@ describe('Looking inside a backup', function () {
     assert.deepEqual(JSON.parse(String(body)), ['many/7']);
     await panel.receive({ type: 'replan' });
     assert.ok(panel.page.shown.result?.revert, 'the undo can still be undone');
-  });
-
-  it('asks for the two backups of an undo in the palette, the earlier one first', async () => {
-    services.ui = scriptedUi({ picks: ['prod', /\) before$/, /\) after$/] });
-    const panel = await undoChanges(services);
-    assert.deepEqual(panel?.page.shown.backupNames, ['before', 'after']);
   });
 
   it('offers another cluster if the backup’s own does not respond', async () => {
