@@ -28,7 +28,8 @@ export async function filesIn(folder, ending) {
 
 /**
  * Replaces the packages that dockerode loads for ssh logins and image builds with stubs. Neither is used: ssh runs the
- * user's own program, so that host keys are checked.
+ * user's own program, so that host keys are checked. Of undici, only the pool is packaged, without fetch, WebSocket,
+ * caches and mocks.
  */
 export const unused = {
   name: 'unused',
@@ -45,6 +46,12 @@ export const unused = {
         module.exports = new Proxy({}, {
           get: () => function () { throw new Error(${JSON.stringify(`${path} is not packaged`)}); },
         });`,
+    }));
+    b.onLoad({ filter: /node_modules.undici.index\.js$/ }, () => ({
+      contents: `
+        Object.assign(require('./lib/dispatcher/dispatcher').prototype, require('./lib/api'));
+        exports.Pool = require('./lib/dispatcher/pool');
+        exports.buildConnector = require('./lib/core/connect');`,
     }));
   },
 };
