@@ -195,8 +195,8 @@ describe('A person with a policy', function () {
     assert.deepEqual(await backups(), [pinned, others.at(-1)], 'the newest stays, and the pinned');
   });
 
-  it('opens the cluster at a time as a folder, and compares its files', async () => {
-    const { page: window } = workbench;
+  it('opens the cluster at a time as a folder, and compares and copies its files', async () => {
+    const { page: window, workspace } = workbench;
     await workbench.hideNotifications();
     const question = window.locator('.quick-input-box input:visible');
     await workbench.contextMenu(VIEW, /^prod/, 'History > Open Cluster at a Time…', question);
@@ -221,5 +221,18 @@ describe('A person with a policy', function () {
     await workbench.contextMenu(EXPLORER, CONFIG, 'Compare with Selected', comparison);
     await comparison.getByText('burst=50').first().waitFor();
     await workbench.screenshotsInThemes('cluster-at-a-time-folder');
+
+    await window.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+    await workbench.contextMenu(EXPLORER, /^kv$/, 'Copy', explorer);
+    await (await workbench.row(EXPLORER, CONFIG)).click();
+    await key('ControlOrMeta+V');
+    assert.match(await workbench.dialogText(), /kv\/password contains secrets/);
+    await workbench.answerDialog('Allow Secrets');
+    const copied = async () =>
+      (await readFile(join(workspace, 'kv', 'password'), 'utf8')) || undefined;
+    assert.equal(await waitFor('the copy', copied, { timeoutMs: 60_000 }), 'hunter2');
+
+    await workbench.contextMenu(EXPLORER, /^prod at /, 'Close Cluster Folder', explorer);
+    await explorer.getByText(/^prod at /).waitFor({ state: 'detached' });
   });
 });
