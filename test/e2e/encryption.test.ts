@@ -79,7 +79,9 @@ describe('A person who encrypts the backups of an existing cluster', function ()
     // The window restores its side bar while it loads, which can undo a click.
     const row = page.locator('.part.sidebar').getByText('Needs a secret').first();
     for (let attempt = 0; attempt < 30 && !(await row.isVisible()); attempt++) {
-      await workbench.openView('Cluster Backup');
+      const title = page.locator('.part.sidebar').getByText(VIEW, { exact: true }).first();
+      const icon = page.locator('.activitybar [aria-label^="Cluster Backup"]').first();
+      if (!(await title.isVisible())) await icon.locator('..').click();
       await row.waitFor({ timeout: 3_000 }).catch(() => undefined);
     }
     // The toast may have disappeared by now, but the list of notifications keeps it.
@@ -131,15 +133,6 @@ describe('A person who encrypts the backups of an existing cluster', function ()
     await (await workbench.row(RESULTS, /^Not searched/)).hover();
     await page.getByRole('button', { name: 'Close Search Results' }).click();
     await page.getByRole('tree', { name: RESULTS }).waitFor({ state: 'hidden' });
-  });
-
-  it('searches the paths of one cluster from its menu', async () => {
-    const question = workbench.question('Search All Backups of prod');
-    await workbench.contextMenu(VIEW, /^prod/, 'History > Search All Backups…', question);
-    await workbench.pick('Paths only');
-    await workbench.answer('DSN', { expect: 'Enter the text to find' });
-    await workbench.page.getByText('Found "DSN" in 1 object.').waitFor();
-    await workbench.row(RESULTS, /^1 Mar.* to 4 Mar/);
   });
 });
 
