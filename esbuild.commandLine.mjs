@@ -160,10 +160,11 @@ function splitScript(bundle) {
   const given = usedIn(rest, first.match(/(?<=^var )[\w$]+(?= = )/gm));
   const taken = usedIn(first, [...moved.keys()]);
   const stubs = taken.map((name, at) => `${name} = () => __rest(${at})`);
+  // Names start with two underscores, because any short name may be that of a minified file.
   return [
     `(function (require, __filename, __dirname, __loadRest) {"use strict";
       var __files, ${stubs};
-      const __rest = (at) => (__files ??= __loadRest()(require, __filename, __dirname, [${given}]))[at]();
+      const __rest = (__at) => (__files ??= __loadRest()(require, __filename, __dirname, [${given}]))[__at]();
       ${first}\n})`,
     `(function (require, __filename, __dirname, __given) {"use strict";
       const [${given}] = __given;
