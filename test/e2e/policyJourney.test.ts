@@ -10,6 +10,7 @@ import { isolatedEnvironment } from '../support/machines/isolation';
 import { type Workbench, openWorkbench } from '../support/editor/workbench';
 
 const VIEW = 'Clusters';
+const RESULTS = 'Search Results';
 const EXPLORER = 'Files Explorer';
 const CONFIG = 'cluster-backup.jsonc';
 const SCHEDULED = /schedule 2s/;
@@ -193,6 +194,19 @@ describe('A person with a policy', function () {
     await workbench.notification(/Deleted \d+ backups? of cluster "prod" \(/);
     await workbench.row('Activity', /^Prune prod.*done/);
     assert.deepEqual(await backups(), [pinned, others.at(-1)], 'the newest stays, and the pinned');
+  });
+
+  it("searches the paths of one cluster's backups from its menu", async () => {
+    await workbench.hideNotifications();
+    const scope = workbench.quickPickItem('Paths only');
+    await workbench.contextMenu(VIEW, /^prod/, 'History > Search All Backups…', scope);
+    await workbench.pick('Paths only');
+    await workbench.answer('LIMITS', { expect: 'Enter the text to find' });
+    await workbench.row(RESULTS, /^kv\/limits/);
+    await workbench.screenshotsInThemes('search-paths');
+    await (await workbench.row(RESULTS, /^kv\/limits/)).hover();
+    await workbench.page.getByRole('button', { name: 'Close Search Results' }).click();
+    await workbench.page.getByRole('tree', { name: RESULTS }).waitFor({ state: 'hidden' });
   });
 
   it('opens the cluster at a time as a folder, and compares and copies its files', async () => {

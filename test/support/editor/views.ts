@@ -157,7 +157,8 @@ export class Views extends Questions {
         // A page that is still opening takes the focus, which closes the menu.
         await (await this.row(view, text)).click({ button: 'right' });
         if (item !== first) await first.hover({ timeout: 5_000 });
-        return isOpen();
+        // If the focus moved during the click, the menu may have the commands of another row.
+        return isOpen().catch(() => this.page.keyboard.press('Escape').then(() => undefined));
       },
       { timeoutMs: 60_000 },
     );
