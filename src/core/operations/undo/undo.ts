@@ -42,7 +42,7 @@ export async function undo(
     if (conflicts.length === planned.length) return { outcomes: inPlanOrder(planned, conflicts) };
     const scope = parts.definition.capabilities.undo?.scope;
     const safety = plan.safetyBackup
-      ? await makeSafetyBackupOrFail(parts, { scope }, locked)
+      ? await makeSafetyBackupOrFail(parts, { scope, label: 'before-undo' }, locked)
       : undefined;
     const outcomes = await writeAll(prepared, planned, conflicts, locked, safety?.previous);
     const written = outcomes.flatMap(
@@ -154,7 +154,9 @@ async function recordRevert(
   const { sources, parts, comparison, prepared } = undone;
   try {
     const scope = parts.definition.capabilities.undo?.scope;
-    const { backup, hosted } = await backUpWithFallback(parts, { scope }, context);
+    // Without a label, it would be shown as made before a restore.
+    const choices = { scope, label: 'after-undo' };
+    const { backup, hosted } = await backUpWithFallback(parts, choices, context);
     const to = (hosted ?? backup.manifest).id;
     const before = await sources.openBackup(from, context);
     const after = await sources.openBackup(to, context);
