@@ -1,31 +1,25 @@
 import { randomInt } from 'node:crypto';
-import { join } from 'node:path';
 import { compareContents } from '../../core/contents/compare';
 import { pathNotFoundError } from '../../core/contents/errors';
 import { readLiveContents } from '../../core/contents/liveContents';
-import { openContentsReader } from '../../core/contents/openReader';
 import { searchContents } from '../../core/contents/search';
 import type { SearchQuery } from '../../core/contents/search';
 import { searchFiles } from '../../core/contents/searchFiles';
 import { shareContents } from '../../core/contents/share';
 import { defined } from '../../core/util/defined';
-import { coreErrors, fromErrorInfo, throwIfCancelled } from '../../core/errors';
+import { coreErrors, throwIfCancelled } from '../../core/errors';
 import type {
   Contents,
   ContentsListQuery,
   ContentsQuery,
   DecryptionSecrets,
   RunContext,
-  EncryptedTempFile,
 } from '../../core/ports';
-import { formatOfSource, openSource } from '../createClusterParts';
 import type { SourceRef } from '../createClusterParts';
-import { createPlainBytesReader } from '../decryptedBytes';
-import { readToEnd } from '../readToEnd';
+import { openBackupContents, withTempFiles } from './openContents';
+import type { OpenContents } from './openContents';
 import type { Runtime } from './runtime';
 import { saveObjects } from './saveObjects';
-import { createTempFileSet } from '../state/encryptedTempFile';
-import type { OperationsOptions } from '../messages/workerMessages';
 
 interface PathParams {
   session: number;
@@ -34,50 +28,12 @@ interface PathParams {
 type FolderParams = ContentsQuery & { session: number; folder: string };
 type SearchParams = SearchQuery & { session: number; text: string };
 
-interface Session {
-  contents: Contents;
-  close: () => void;
-}
-
-type Folders = Pick<OperationsOptions, 'state'>;
-
-async function openSession(
-  { state }: Folders,
-  read: (openTempFile: () => EncryptedTempFile) => Promise<Contents>,
-): Promise<Session> {
-  const { openTempFile, close } = createTempFileSet(join(state, 'scratch'));
-  try {
-    return { contents: await read(openTempFile), close };
-  } catch (error) {
-    close();
-    throw error;
-  }
-}
-
-/** Reads a backup to its end. The caller closes the contents. @param damaged also opens a damaged backup */
-export function openBackupContents(
-  source: SourceRef,
-  decryption: DecryptionSecrets,
-  folders: Folders,
-  context: RunContext,
-  damaged = false,
-): Promise<Session> {
-  return openSession(folders, async (openTempFile) => {
-    const stored = await openSource(source, context.log);
-    const plain = createPlainBytesReader(stored, source, decryption, openTempFile, context);
-    const reader = await openContentsReader(await formatOfSource(stored), openTempFile(), plain);
-    const { error } = await readToEnd(stored, decryption, reader, context);
-    if (error !== undefined && !damaged) throw fromErrorInfo(error);
-    return reader.contents();
-  });
-}
-
 /**
  * Operations that browse backups and clusters. A session reads its source once, and lasts until it is closed or its
  * process ends.
  */
 export function createContentsOperations({ options, onCluster }: Runtime) {
-  const sessions = new Map<number, Session>();
+  const sessions = new Map<number, OpenContents>();
   // Starts at random, so that a session ID of an ended process does not refer to another backup in the next.
   let lastSession = randomInt(2 ** 40);
   const sessionContents = (id: number): Contents => {
@@ -88,7 +44,7 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
       next: 'Open them again.',
     });
   };
-  const registerSession = (session: Session): number => {
+  const registerSession = (session: OpenContents): number => {
     sessions.set(++lastSession, session);
     return lastSession;
   };
@@ -105,14 +61,15 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
         damaged,
       }: { source: SourceRef; decryption: DecryptionSecrets; damaged?: boolean },
       context: RunContext,
-    ) => registerSession(await openBackupContents(source, decryption, options, context, damaged)),
+    ) =>
+      registerSession(await openBackupContents(source, decryption, options, context, { damaged })),
 
     /** Opens a session for the current contents of a cluster. */
     contentsOpenLive: onCluster(async (parts, _, context) =>
       registerSession(
-        await openSession(options, (openTempFile) =>
-          readLiveContents(parts, openTempFile, context),
-        ),
+        await withTempFiles(options, async (openTempFile) => ({
+          contents: await readLiveContents(parts, openTempFile, context),
+        })),
       ),
     ),
 

@@ -14,7 +14,7 @@ import { openSource, withClusterParts } from '../createClusterParts';
 import type { SourceRef } from '../createClusterParts';
 import { openClusterNotes, readListing } from '../notes/clusterNotes';
 import type { ClusterNotes, NotesLocation, UnreadBackup } from '../notes/clusterNotes';
-import { openBackupContents } from './contentsOperations';
+import { openBackupContents } from './openContents';
 import type { Runtime } from './runtime';
 
 /** The history includes no content of objects larger than this. */

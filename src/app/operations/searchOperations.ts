@@ -1,10 +1,9 @@
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { HistorySearch } from '../../core/contents/historySearch';
 import type { HistoryQuery, SearchableBackups } from '../../core/contents/historySearch';
-import { openContentsReader } from '../../core/contents/openReader';
 import { unreadPart } from '../../core/contents/searchResults';
 import type { FoundMatches, NotSearched } from '../../core/contents/searchResults';
-import { coreErrors, fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
+import { coreErrors, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import { toPolicyBackup } from '../../core/policy/policyBackup';
 import type {
   Capabilities,
@@ -15,12 +14,10 @@ import type {
 } from '../../core/ports';
 import { isCompleteBackup } from '../../core/retention/guards';
 import { openFolderVault } from '../../vault/folderVault';
-import { formatOfSource, openSource } from '../createClusterParts';
-import { createPlainBytesReader } from '../decryptedBytes';
+import { openSource } from '../createClusterParts';
 import { openClusterNotes, readListing } from '../notes/clusterNotes';
-import { readToEnd } from '../readToEnd';
-import { createTempFileSet } from '../state/encryptedTempFile';
 import { vaultOptions } from '../vaultOptions';
+import { openBackupContents } from './openContents';
 import type { Runtime } from './runtime';
 
 export interface SearchedCluster {
@@ -74,15 +71,14 @@ export function createSearchOperations({ options }: Runtime) {
   async function openBackups({ vault, cluster, decryption }: SearchedCluster, context: RunContext) {
     const notes = await openClusterNotes({ vault, cluster, decryption }, options, context);
     let readCount = 0;
-    const open = async (id: string) => {
+    const start = (id: string) => {
       const phase = `Searching ${cluster}, backup ${++readCount} of up to ${notes.backups.length}`;
       context.progress({ phase });
       const reading: RunContext = {
         ...context,
         progress: (update) => context.progress({ ...update, phase }),
       };
-      const ref = { kind: 'backup', vault, id } as const;
-      return { ref, reading, stored: await openSource(ref, context.log) };
+      return { ref: { kind: 'backup', vault, id } as const, reading };
     };
     const addNotes = async (id: string, read: Contents | Listing) => {
       const backup = notes.backups.find(({ manifest }) => manifest.id === id);
@@ -96,19 +92,16 @@ export function createSearchOperations({ options }: Runtime) {
       noted: () => notes.table.backups,
       objects: (matchesPath) => notes.table.objects(matchesPath),
       async note(id) {
-        const { stored, reading } = await open(id);
+        const { ref, reading } = start(id);
+        const stored = await openSource(ref, context.log);
         await addNotes(id, await readListing(stored, decryption, options, reading));
       },
       async read(id, files, use) {
-        const { ref, stored, reading } = await open(id);
-        const { openTempFile, close } = createTempFileSet(join(options.state, 'scratch'));
+        const { ref, reading } = start(id);
+        const { contents, close } = await openBackupContents(ref, decryption, options, reading, {
+          files,
+        });
         try {
-          const plain = createPlainBytesReader(stored, ref, decryption, openTempFile, context);
-          const format = await formatOfSource(stored);
-          const reader = await openContentsReader(format, openTempFile(), plain, files);
-          const { error } = await readToEnd(stored, decryption, reader, reading);
-          if (error !== undefined) throw fromErrorInfo(error);
-          const contents = reader.contents();
           await addNotes(id, contents);
           await use(contents);
         } finally {

@@ -1,7 +1,5 @@
-import { join } from 'node:path';
 import { readLiveContents } from '../../core/contents/liveContents';
-import { openContentsReader } from '../../core/contents/openReader';
-import { fromErrorInfo, throwIfCancelled } from '../../core/errors';
+import { throwIfCancelled } from '../../core/errors';
 import type { ClusterParts } from '../../core/operations/clusterParts';
 import { planUndo, undoerOf } from '../../core/operations/undo/planUndo';
 import type { OpenedBackup, UndoOptions, UndoSources } from '../../core/operations/undo/planUndo';
@@ -9,11 +7,9 @@ import { undo } from '../../core/operations/undo/undo';
 import type { UndoPlan, UndoResult } from '../../core/operations/undo/undoPlan';
 import type { DecryptionSecrets, RunContext, SnapshotFormat } from '../../core/ports';
 import type { ResolvedCluster } from '../config/resolvedCluster';
-import { formatOfSource, openSource } from '../createClusterParts';
 import type { SourceRef } from '../createClusterParts';
-import { createPlainBytesReader } from '../decryptedBytes';
-import { readToEnd } from '../readToEnd';
-import { createTempFileSet } from '../state/encryptedTempFile';
+import { openBackupContents, withTempFiles } from './openContents';
+import type { OpenContents } from './openContents';
 import type { ActivityParams, Runtime } from './runtime';
 
 export interface UndoBackup {
@@ -39,31 +35,29 @@ export function createUndoOperations({ options, onCluster, record, threaded }: R
   ): Promise<T> {
     // Refuses other cluster types before anything is read.
     const { reader: own } = undoerOf(parts);
-    const forUndo = (format: SnapshotFormat): SnapshotFormat =>
+    const asFormat = (format: SnapshotFormat): SnapshotFormat =>
       own !== undefined && format.id === parts.format.id ? { ...format, reader: own } : format;
-    const { openTempFile, close } = createTempFileSet(join(options.state, 'scratch'));
+    const toClose: OpenContents[] = [];
     const open = async (backup: UndoBackup, c: RunContext): Promise<OpenedBackup> => {
       const { source, decryption = cluster.decryption } = backup;
-      const stored = await openSource(source, c.log);
-      const plain = createPlainBytesReader(stored, source, decryption, openTempFile, c);
-      const format = forUndo(await formatOfSource(stored));
-      const reader = await openContentsReader(format, openTempFile(), plain);
-      const { error } = await readToEnd(stored, decryption, reader, c);
-      if (error !== undefined) throw fromErrorInfo(error);
+      const read = await openBackupContents(source, decryption, options, c, { asFormat });
+      toClose.push(read);
+      const { stored, reader, contents } = read;
       const manifest = stored.backup?.manifest ?? stored.manifest;
-      const report = await reader.partial();
-      return { name: stored.name, manifest, report, contents: reader.contents() };
+      return { name: stored.name, manifest, report: await reader.partial(), contents };
     };
     try {
       return await work({
         backups: [await open(from, context), await open(to, context)],
-        readCluster: (c) =>
-          readLiveContents(
-            { ...parts, format: forUndo(parts.format) },
-            openTempFile,
-            c,
-            parts.definition.capabilities.undo?.scope,
-          ),
+        async readCluster(c) {
+          const live = { ...parts, format: asFormat(parts.format) };
+          const scope = parts.definition.capabilities.undo?.scope;
+          const read = await withTempFiles(options, async (openTempFile) => ({
+            contents: await readLiveContents(live, openTempFile, c, scope),
+          }));
+          toClose.push(read);
+          return read.contents;
+        },
         async openBackup(id, c) {
           const source = { kind: 'backup', vault: cluster.vault, id } as const;
           const opened = await open({ source }, c).catch(() => {
@@ -75,7 +69,7 @@ export function createUndoOperations({ options, onCluster, record, threaded }: R
         },
       });
     } finally {
-      close();
+      for (const { close } of toClose) close();
     }
   }
 

@@ -1,0 +1,66 @@
+import { join } from 'node:path';
+import { openContentsReader } from '../../core/contents/openReader';
+import { fromErrorInfo } from '../../core/errors';
+import type {
+  Contents,
+  DecryptionSecrets,
+  EncryptedTempFile,
+  FileListener,
+  RunContext,
+  SnapshotFormat,
+} from '../../core/ports';
+import { formatOfSource, openSource } from '../createClusterParts';
+import type { SourceRef } from '../createClusterParts';
+import { createPlainBytesReader } from '../decryptedBytes';
+import type { OperationsOptions } from '../messages/workerMessages';
+import { readToEnd } from '../readToEnd';
+import { createTempFileSet } from '../state/encryptedTempFile';
+
+export interface OpenContents {
+  contents: Contents;
+  close: () => void;
+}
+
+type Folders = Pick<OperationsOptions, 'state'>;
+
+interface ReadOptions {
+  /** Also opens a damaged backup. */
+  damaged?: boolean | undefined;
+  /** Gets the content of files while they are read. */
+  files?: FileListener;
+  /** Replaces the backup's own format. */
+  asFormat?: (format: SnapshotFormat) => SnapshotFormat;
+}
+
+/** Reads with temporary files, which last until the caller closes the result. */
+export async function withTempFiles<T>(
+  { state }: Folders,
+  read: (openTempFile: () => EncryptedTempFile) => Promise<T>,
+): Promise<T & Pick<OpenContents, 'close'>> {
+  const { openTempFile, close } = createTempFileSet(join(state, 'scratch'));
+  try {
+    return { ...(await read(openTempFile)), close };
+  } catch (error) {
+    close();
+    throw error;
+  }
+}
+
+/** Reads a backup to its end. The caller closes the result. */
+export function openBackupContents(
+  source: SourceRef,
+  decryption: DecryptionSecrets,
+  folders: Folders,
+  context: RunContext,
+  { damaged = false, files, asFormat = (format) => format }: ReadOptions = {},
+) {
+  return withTempFiles(folders, async (openTempFile) => {
+    const stored = await openSource(source, context.log);
+    const plain = createPlainBytesReader(stored, source, decryption, openTempFile, context);
+    const format = asFormat(await formatOfSource(stored));
+    const reader = await openContentsReader(format, openTempFile(), plain, files);
+    const { error } = await readToEnd(stored, decryption, reader, context);
+    if (error !== undefined && !damaged) throw fromErrorInfo(error);
+    return { stored, reader, contents: reader.contents() };
+  });
+}
