@@ -60,6 +60,8 @@ export async function argumentsAtTimes(cli: Cli, command: Command): Promise<unkn
     if (typeof used !== 'string') usedBackups.push(used);
     words.push(typeof used === 'string' ? used : used.id);
   }
+  if (new Set(usedBackups.map(({ id }) => id)).size < usedBackups.length)
+    cli.out.alert('Two times select the same backup. It does not show what changed between them.');
   cli.out.addToDocument({ usedBackups });
   return command.registeredArguments.map(({ variadic }, index) =>
     variadic ? words.slice(index) : words[index],

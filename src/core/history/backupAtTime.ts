@@ -4,9 +4,12 @@ import { isPartialScope } from '../policy/policyBackup';
 import { wallTimeText, zonedTimeText } from './pastTime';
 import type { TimeProblem } from './pastTime';
 
-/** Why a backup does not show the whole cluster. `unavailable`: the platform is still making it, or is deleting it. */
+/**
+ * Why a backup does not show the whole cluster at a time. `undated`: it was imported, and the time of its content is
+ * not known. `unavailable`: the platform is still making it, or is deleting it.
+ */
 export type SkipReason =
-  'missing' | 'damaged' | 'incomplete' | 'partial' | 'failed' | 'unavailable';
+  'missing' | 'damaged' | 'incomplete' | 'partial' | 'undated' | 'failed' | 'unavailable';
 
 /** A backup in a vault or on a platform, with the facts that the choice needs. */
 export interface Candidate<T> {
@@ -31,14 +34,17 @@ export interface BackupAtTime<T> {
 }
 
 export function vaultCandidate(backup: Backup): Candidate<Backup> {
-  const { id, created } = backup.manifest;
-  return { backup, id, created: Date.parse(created), skip: vaultSkipReason(backup) };
+  const { id, created, origin, snapshot } = backup.manifest;
+  // For an encrypted file, `created` is the time of its import. A verification adds the time of its content.
+  const time = (origin.kind === 'adopted' ? snapshot?.time : undefined) ?? created;
+  return { backup, id, created: Date.parse(time), skip: vaultSkipReason(backup) };
 }
 
 function vaultSkipReason({ manifest, state }: Backup): SkipReason | undefined {
   if (state === 'missing') return 'missing';
   if (manifest.verification?.result === 'damaged') return 'damaged';
   if (manifest.incomplete !== undefined) return 'incomplete';
+  if (manifest.origin.kind === 'adopted' && manifest.snapshot?.time === undefined) return 'undated';
   return isPartialScope(manifest.scope) ? 'partial' : undefined;
 }
 
@@ -74,12 +80,16 @@ export function chooseBackupAtTime<T>(
   if (used === undefined) {
     const what = warning === undefined ? 'backup' : 'usable backup';
     const message = `There is no ${what} of "${cluster}" at or before ${asked}.`;
+    const withoutLater =
+      warning === undefined
+        ? 'Make a backup, or choose another cluster.'
+        : 'To use a skipped backup anyway, select it by its ID.';
     return {
       problem: {
         message: warning === undefined ? message : `${message} ${warning}`,
         next:
           next === undefined
-            ? 'Make a backup, or choose another cluster.'
+            ? withoutLater
             : `Use ${wallTimeText(next.created, zone)} or later: that is the time of the oldest ${what}.`,
       },
     };

@@ -66,6 +66,11 @@ describe('--at', () => {
     assert.deepEqual(await pinned(`${STAGING} prod ${early}`, two), [STAGING, OTHER_ID]);
   });
 
+  it('warns if two times select the same backup', async () => {
+    const { err } = await call('diff prod --at 2026-11-18 --at 2026-11-19T10:00');
+    assert.match(err, /Warning: Two times select the same backup/);
+  });
+
   it('takes the cluster from --to, unless another one is named', async () => {
     for (const [named, id] of [
       ['', STAGING],

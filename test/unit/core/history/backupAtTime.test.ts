@@ -99,4 +99,25 @@ describe('The backup for a time', () => {
     );
     assert.match(JSON.stringify(choose([], '09:00:00')), /no backup of .*Make a backup/);
   });
+
+  it('is an imported file only at the time of its content', () => {
+    const origin = { kind: 'adopted' } as const;
+    const backups = [
+      made('A', '10:00:00'),
+      made('verified', '10:30:00', { origin, snapshot: { time: iso('08:00:00') } }),
+      made('encrypted', '10:31:00', { origin, snapshot: undefined }),
+    ].map(vaultCandidate);
+    const [late, early] = [choose(backups, '11:00:00'), choose(backups, '09:00:00')];
+    assert.ok('used' in late && 'used' in early);
+    assert.deepEqual([late.used.id, early.used.id], ['A', 'verified']);
+    assert.equal(late.warning, 'Skipped 1 backup: encrypted (undated).');
+  });
+
+  it('is not replaced by a new backup if all were skipped', () => {
+    const choice = choose(
+      [vaultCandidate(made('P', '10:00:00', { incomplete: ['a'] }))],
+      '11:00:00',
+    );
+    assert.match(JSON.stringify(choice), /select it by its ID/);
+  });
 });
