@@ -8,7 +8,8 @@ import { STDIN } from '../../app/stdinSource';
 import { configErrors } from '../../core/config/configErrors';
 import { isRemote, parseCopyAddress, splitAddress } from '../../core/copies/copyAddress';
 import type { ClusterConfig } from '../../core/config/parse';
-import { coreErrors } from '../../core/errors';
+import { coreErrors, hasCode, rewordError } from '../../core/errors';
+import { noNotesWithoutKeyText } from '../../core/notes/takeNotes';
 import type { DecryptionSecrets } from '../../core/ports';
 import { listBackups, tryFindBackup } from './vaultBackups';
 import type { FoundBackup } from './vaultBackups';
@@ -138,6 +139,19 @@ export async function resolveSourceDecryption(
   }
   cli.out.maskSecret(passphrase);
   return { passphrase };
+}
+
+/** Like `resolveSourceDecryption`, for a question that the notes answer. */
+export function resolveNotesDecryption(
+  cli: Cli,
+  source: ResolvedSource,
+  options: DecryptionOptions,
+): Promise<DecryptionSecrets> {
+  return resolveSourceDecryption(cli, source, options).catch((error: unknown) => {
+    const cluster = source.backup?.backup.manifest.cluster;
+    if (cluster === undefined || !hasCode(error, 'core.needsKey')) throw error;
+    throw rewordError(error, () => ({ message: noNotesWithoutKeyText(cluster) }));
+  });
 }
 
 /** Standard input can only be read once, so its encryption is inferred from the options until it is opened. */

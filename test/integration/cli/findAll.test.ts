@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { temporaryFolder } from '../../programs/folders';
 import { keysContent, writeBackupOfDay } from '../../support/snapshots/inVault';
 import { swarmArchive, tarWith } from '../../support/snapshots/swarm';
 import { CliWorkspace } from './support/cliWorkspace';
+import { onTerminal } from './support/onTerminal';
+import type { Answer } from './support/onTerminal';
 
 const PASSWORD = 'correct-horse';
 const UNLOCKED = { PASS: 'open sesame' };
@@ -95,6 +97,23 @@ describe('Searching all backups from the command line', function () {
       if (!file.isFile() || file.name.endsWith('.swarm.tar')) continue;
       assert.ok(!(await readFile(join(file.parentPath, file.name))).includes(PASSWORD), file.name);
     }
+  });
+
+  it('asks for the text and a passphrase on a terminal, and shows neither', async () => {
+    const line = 'cluster-backup find --all --show-secrets --config asking.jsonc';
+    const config = await readFile(at.config, 'utf8');
+    await writeFile(join(at.folder, 'asking.jsonc'), config.replace('"env"', '"secret"'));
+    const search: Answer = [/Text to find \(not shown\): /, PASSWORD];
+    const prompt = /Passphrase for backups of cluster "sealed": /;
+    const { code, text } = await onTerminal(at, line, [search, [prompt, UNLOCKED.PASS]]);
+    assert.equal(code, 0, text);
+    assert.match(text, /sealed {2}kv\/dsn/);
+    assert.ok(!text.includes(PASSWORD) && !text.includes(UNLOCKED.PASS), text);
+
+    const skipped = await onTerminal(at, line, [search, [prompt, '']]);
+    assert.equal(skipped.code, 1, skipped.text);
+    assert.match(skipped.text, /prod {2}kv\/db\/password.*Not searched in sealed/s);
+    assert.equal((await onTerminal(at, line, [search, [prompt, '\x03']])).code, 130);
   });
 
   it('refuses a missing or a second text, and still needs both arguments without --all', async () => {

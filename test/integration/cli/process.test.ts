@@ -1,20 +1,19 @@
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import { mkdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
-import { ensureDebianPackage } from '../../programs/debian';
 import { exists, repositoryRoot, temporaryFolder } from '../../programs/folders';
 import { ensureGpg } from '../../programs/tools/gpg';
-import { noLog } from '../../programs/log';
 import { run } from '../../programs/processes';
 import { waitFor } from '../../programs/wait';
 import { seed } from '../../sandbox/seed';
 import { startFaultProxy } from '../../support/faultProxy';
 import type { FaultProxy } from '../../support/faultProxy';
+import { onTerminal } from './support/onTerminal';
+import type { Answer } from './support/onTerminal';
 import { outputSchemas } from './support/outputSchemas';
 import { CLI, CliWorkspace } from './support/cliWorkspace';
 
@@ -151,7 +150,6 @@ describe('The command line as a process', function () {
   });
 
   it('asks on a terminal: the secret unseen, the name of the cluster typed, a bar for the progress', async () => {
-    const script = await ensureDebianPackage('bsdutils', 'script', noLog);
     await at.configure({
       prod: {
         system: 'consul',
@@ -159,32 +157,12 @@ describe('The command line as a process', function () {
         encryption: { passphrase: { secret: 'backups' } },
       },
     });
-    const onTerminal = async (args: string[], answers: [RegExp, string][]) => {
-      const command = [process.execPath, CLI, ...args].map((a) => `'${a}'`).join(' ');
-      const child = spawn(script, ['-qec', command, '/dev/null'], {
-        cwd: at.folder,
-        env: { ...at.environment(), TERM: 'xterm', NO_COLOR: '' },
-      });
-      let text = '';
-      let from = 0;
-      child.stdout.setEncoding('utf8').on('data', (chunk: string) => {
-        text += chunk;
-        const [next] = answers;
-        if (next === undefined || !next[0].test(text.slice(from))) return;
-        from = text.length;
-        answers.shift();
-        child.stdin.write(`${next[1]}\r`);
-      });
-      // An unexpected question must not block the test.
-      const watchdog = setTimeout(() => child.stdin.end('\x03\x03'), 120_000);
-      const [code] = (await once(child, 'close')) as [number];
-      clearTimeout(watchdog);
-      return { code, text };
-    };
-    const secret: [RegExp, string] = [/Passphrase for backups of cluster "prod": /, PASSPHRASE];
+    const typing = (args: string[], answers: Answer[]) =>
+      onTerminal(at, `cluster-backup ${args.join(' ')}`, answers);
+    const secret: Answer = [/Passphrase for backups of cluster "prod": /, PASSPHRASE];
     // A new passphrase is typed twice.
-    const again: [RegExp, string] = [/Enter the new passphrase again: /, PASSPHRASE];
-    const made = await onTerminal(['create', 'prod'], [secret, again]);
+    const again: Answer = [/Enter the new passphrase again: /, PASSPHRASE];
+    const made = await typing(['create', 'prod'], [secret, again]);
     assert.equal(made.code, 0, made.text);
     assert.ok(!made.text.includes(PASSPHRASE));
     assert.ok(made.text.includes('\r\x1b[KBacking up  '), made.text);
@@ -194,17 +172,13 @@ describe('The command line as a process', function () {
     const confirm = /Type the cluster's name to confirm: /;
     const args = ['restore', file, '--to', 'prod', '--no-safety-backup'];
     // The name that is typed before the plan appears is no confirmation.
-    const refused = await onTerminal(args, [
-      secret,
-      [/Checking|Reading/, 'prod'],
-      [confirm, 'pord'],
-    ]);
+    const refused = await typing(args, [secret, [/Checking|Reading/, 'prod'], [confirm, 'pord']]);
     assert.equal(refused.code, 130, refused.text);
-    const restored = await onTerminal(args, [secret, [confirm, 'prod']]);
+    const restored = await typing(args, [secret, [confirm, 'prod']]);
     assert.equal(restored.code, 0, restored.text);
     assert.match(restored.text, /Restored "prod"/);
     // Ctrl-C at a question.
-    const cancelled = await onTerminal(args, [[secret[0], '\x03']]);
+    const cancelled = await typing(args, [[secret[0], '\x03']]);
     assert.equal(cancelled.code, 130, cancelled.text);
   });
 

@@ -10,7 +10,7 @@ import type { ComparedSide } from '../../../app/operations/notesOperations';
 import { resolveClusterSecrets } from '../../secrets';
 import {
   resolveSource,
-  resolveSourceDecryption,
+  resolveNotesDecryption,
   sourceDocument,
   SOURCE_HELP,
   withDecryptionOptions,
@@ -96,7 +96,7 @@ async function storedSide(
   const source = await resolveSource(cli, text);
   const side = {
     source: source.ref,
-    decryption: await resolveSourceDecryption(cli, source, options),
+    decryption: await resolveNotesDecryption(cli, source, options),
   };
   return { side, source, name: source.name, document: sourceDocument(source) };
 }

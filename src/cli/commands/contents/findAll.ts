@@ -15,7 +15,7 @@ import { utcTimeText } from '../../../text/terminal';
 import type { Cli } from '../../cli';
 import { cliErrors, EXIT } from '../../cliErrors';
 import { invalidConfigError, requireCluster } from '../../configuration';
-import { backupSource, resolveSourceDecryption } from '../../lookup/source';
+import { backupSource, resolveNotesDecryption } from '../../lookup/source';
 import type { DecryptionOptions } from '../../lookup/source';
 import { promptLine } from '../../terminal/prompt';
 
@@ -33,8 +33,8 @@ interface ClusterResult {
   /** The paths that were announced before their periods were known. */
   announced: Set<string>;
   notSearched: NotSearched[];
-  /** Why its passphrase or key is not available. */
-  lockError?: ErrorInfo;
+  /** Why a passphrase or key is not available, by the ID of the backup that needs it. */
+  lockErrors?: Map<string, ErrorInfo>;
 }
 
 /** `find --all` and `find --cluster`. */
@@ -83,11 +83,10 @@ export async function findInAllBackups(
       onFound: onResult((result, { matches, isFinal }) =>
         (isFinal ? printMatches : announceMatches)(cli, result, matches),
       ),
-      onNotSearched: onResult(({ notSearched, lockError }, parts) => {
+      onNotSearched: onResult(({ notSearched, lockErrors }, parts) => {
         for (const part of parts) {
-          notSearched.push(
-            part.reason === 'locked' ? { ...part, error: lockError ?? part.error } : part,
-          );
+          const error = part.reason === 'locked' && lockErrors?.get(part.backups[0] ?? '');
+          notSearched.push(error ? { ...part, error } : part);
         }
       }),
     },
@@ -128,31 +127,36 @@ async function readSearchText(cli: Cli, argument: string | undefined): Promise<s
 }
 
 /** A cluster without its secrets is still searched, because some of its backups may not be encrypted. */
-async function findDecryption(
-  cli: Cli,
-  { vault, name }: ClusterConfig,
-  options: FindOptions,
-): Promise<{ decryption: DecryptionSecrets; lockError?: ErrorInfo }> {
-  try {
-    const backups = await (await cli.services.openVault(vault, cli.context.log)).list(name);
-    const backup = backups.find(
-      ({ state, manifest }) => state === 'present' && manifest.encryption.kind !== 'none',
+async function findDecryption(cli: Cli, { vault, name }: ClusterConfig, options: FindOptions) {
+  const listing = async () => (await cli.services.openVault(vault, cli.context.log)).list(name);
+  // The search reports a vault that can't be read.
+  const backups = await listing().catch(() => []);
+  const decryption: DecryptionSecrets = {};
+  const lockErrors = new Map<string, ErrorInfo>();
+  // A cluster may have changed from a passphrase to keys, or back.
+  for (const kind of ['openpgp', 'passphrase'] as const) {
+    const encrypted = backups.filter(
+      ({ state, manifest }) => state === 'present' && manifest.encryption.kind === kind,
     );
-    if (backup === undefined) return { decryption: {} };
-    const source = backupSource({ vault, backup });
-    // The options name one secret, which must not replace those of all other clusters.
-    const configured =
-      options.cluster === undefined
-        ? await resolveSourceDecryption({ ...cli, interactive: false }, source, {}).catch(
-            () => undefined,
-          )
-        : undefined;
-    return { decryption: configured ?? (await resolveSourceDecryption(cli, source, options)) };
-  } catch (error) {
-    const lockError = toErrorInfo(error);
-    if (lockError.category === 'cancelled' || lockError.code === 'cli.variableMissing') throw error;
-    return { decryption: {}, lockError };
+    const [backup] = encrypted;
+    if (backup === undefined) continue;
+    try {
+      const source = backupSource({ vault, backup });
+      // The options name one secret, which must not replace those of all other clusters.
+      const configured =
+        options.cluster === undefined
+          ? await resolveNotesDecryption({ ...cli, interactive: false }, source, {}).catch(
+              () => undefined,
+            )
+          : undefined;
+      Object.assign(decryption, configured ?? (await resolveNotesDecryption(cli, source, options)));
+    } catch (cause) {
+      const error = toErrorInfo(cause);
+      if (error.category === 'cancelled' || error.code === 'cli.variableMissing') throw cause;
+      for (const { manifest } of encrypted) lockErrors.set(manifest.id, error);
+    }
   }
+  return { decryption, lockErrors };
 }
 
 function printMatches({ out }: Cli, { name, found }: ClusterResult, matches: HistoryMatch[]): void {
