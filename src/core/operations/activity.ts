@@ -141,7 +141,10 @@ export async function recordActivity<T>(
     await writer.finish({
       ...(resultError === undefined
         ? { state: 'done' }
-        : { state: 'failed', error: maskedInfo(resultError) }),
+        : {
+            state: resultError.category === 'cancelled' ? 'cancelled' : 'failed',
+            error: maskedInfo(resultError),
+          }),
       ...defined({ backupId: id }),
     });
     return result;

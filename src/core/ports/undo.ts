@@ -45,8 +45,15 @@ export interface PreparedUndo {
   /**
    * Writes the objects that have no `cannot`, each only if it is still as in `now`, and reports each at once. One
    * failure does not stop the others.
+   *
+   * @param stop no further object is started. Only the context's signal ends a running request, whose result is then
+   *   unknown
    */
-  write(report: (outcome: UndoOutcome) => void, context: RunContext): Promise<void>;
+  write(
+    report: (outcome: UndoOutcome) => void,
+    context: RunContext,
+    stop: AbortSignal,
+  ): Promise<void>;
   /**
    * After `write`: whether the object at a written path is still as it was written. Default: it equals the one in
    * `from`.

@@ -1,24 +1,28 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { IncomingMessage, Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { delimiter, join } from 'node:path';
+import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { promisify } from 'node:util';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { stripVTControlCharacters } from 'node:util';
+import { generateKey } from 'openpgp';
 import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
 import { createOperations } from '../../../src/app/operations';
 import type { Operations } from '../../../src/app/operations';
-import type { UndoPlan } from '../../../src/core/operations/undo/undoPlan';
+import type { Backup } from '../../../src/core/model';
+import type { UndoPlan, UndoResult } from '../../../src/core/operations/undo/undoPlan';
 import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
 import { expectStored } from '../../support/expectResult';
 import { seedsOf } from '../../support/random/rounds';
 import { emptyTally, playHistory } from '../../support/random/undoHistory';
 import type { HistoryCluster, Turns } from '../../support/random/undoHistory';
-import { CLI, CliWorkspace } from '../cli/support/cliWorkspace';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
+import { onTerminal } from '../cli/support/onTerminal';
+import { outputSchemas } from '../cli/support/outputSchemas';
 import { clusterAt, createTestFolders } from '../operations/support';
 import type { TestFolders } from '../operations/support';
 import { context, MASTER_TOKEN, requestOk } from './support';
@@ -54,6 +58,9 @@ describe('Consul: undo', function () {
   let cluster: ResolvedCluster;
   let operations: Operations;
   let cli: CliWorkspace;
+  let prod: Json;
+  /** Runs when Consul has carried out a transaction, before the response is sent. */
+  let afterTransaction: (() => Promise<unknown>) | undefined;
   /** An undo reads three snapshots: the current state, and the two safety backups. */
   let secondWriter: Partial<Turns> & { snapshots: number } = { snapshots: 0 };
 
@@ -150,6 +157,7 @@ describe('Consul: undo', function () {
     const token = String(request.headers['x-consul-token']);
     const reply = await consul.request(method, url, { token, ...(body.length > 0 && { body }) });
     if (snapshot === 2) await secondWriter.beforeWriting?.();
+    if (url.startsWith('/v1/txn')) await afterTransaction?.();
     return reply;
   }
 
@@ -177,9 +185,8 @@ describe('Consul: undo', function () {
     const state = join(folder, 'state');
     operations = createOperations({ activities, state, by: 'test', env: {} });
     cli = new CliWorkspace(join(folder, 'cli'), { TOKEN: MASTER_TOKEN });
-    await cli.configure({
-      prod: { system: 'consul', address, token: { env: 'TOKEN' }, vault: cluster.vault },
-    });
+    prod = { system: 'consul', address, token: { env: 'TOKEN' } };
+    await cli.configure({ prod: { ...prod, vault: cluster.vault } });
   });
 
   after(async () => {
@@ -309,6 +316,15 @@ describe('Consul: undo', function () {
     await send('DELETE', '/v1/kv/big/?recurse');
   });
 
+  /** Runs the command that an undo has printed, on a terminal and in another folder. */
+  async function runPrinted(at: CliWorkspace, output: string, env?: Record<string, string>) {
+    const [command] = /cluster-backup undo .*/.exec(stripVTControlCharacters(output)) ?? [];
+    assert.ok(command, output);
+    const { code, text } = await onTerminal(at, `cd bin; ${command}`, [[/confirm: /, 'prod']], env);
+    assert.equal(code, 0, text);
+    return text;
+  }
+
   it('shows conflicts on the command line, and prints the command that undoes the undo', async () => {
     const setAll = async (value: string, ...keys: string[]) => {
       for (const key of keys) await set(`app/${key}`, value);
@@ -356,20 +372,104 @@ describe('Consul: undo', function () {
       'app/limit': 'value-one',
     });
 
-    const bin = join(cli.folder, 'bin');
-    await mkdir(bin);
-    // The command asks for a confirmation, which a test without a terminal can't type.
-    const script = `#!/bin/sh\nexec "${process.execPath}" "${CLI}" "$@" --yes\n`;
-    await writeFile(join(bin, 'cluster-backup'), script, { mode: 0o755 });
-    const [command = ''] = /cluster-backup undo .*/.exec(done.out) ?? [];
-    const PATH = `${bin}${delimiter}${process.env['PATH'] ?? ''}`;
-    const env = cli.environment({ PATH, CLUSTER_BACKUP_CONFIG: '' });
-    await promisify(execFile)('sh', ['-c', command], { cwd: bin, env });
+    await runPrinted(cli, done.out, { CLUSTER_BACKUP_CONFIG: '' });
     assert.deepEqual(await valuesBelow('app/'), {
       ...kept,
       "app/it's $HOME": 'value-two',
       'app/limit': 'value-three',
       'app/added': 'value-two',
     });
+  });
+
+  it('reports exactly what it has written before Ctrl+C, and prints the command that undoes it', async () => {
+    const keys = Array.from({ length: 100 }, (_, at) => `stop/${at}`);
+    const from = await backUp();
+    for (const half of [keys.slice(0, 50), keys.slice(50)])
+      await transact(...half.map((Key) => ({ Verb: 'set', Key, Value: btoa(Key) })));
+    const before = await valuesBelow('stop/');
+    const args = ['undo', from, await backUp(), '--only', 'kv/stop/', '--yes'];
+    const { child, result } = cli.start(args);
+    afterTransaction = () => {
+      afterTransaction = undefined;
+      child.kill('SIGINT');
+      return sleep(200);
+    };
+    const { code, out, err } = await result;
+    assert.equal(code, 130, err);
+    const left = await valuesBelow('stop/');
+    const deleted = keys.filter((key) => !(key in left)).sort();
+    const reported = [...out.matchAll(/done: kv\/(.*)/g)].map(([, key]) => key);
+    assert.deepEqual(reported, deleted, out + err);
+    assert.match(err, /cancelled after 32 of 100 changes/);
+    const { activities } = outputSchemas.activities.parse(await cli.json(['activities']));
+    assert.equal(activities[0]?.state, 'cancelled');
+
+    await runPrinted(cli, out);
+    assert.deepEqual(await valuesBelow('stop/'), before);
+  });
+
+  it('works by time and with a private key, and copies its two labelled safety backups', async () => {
+    const at = new CliWorkspace(join(folders.folder, 'keys'), cli.env);
+    const backUpValue = async (value: string) => {
+      await set('locked/url', value);
+      const { manifest } = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup;
+      // A time selects a backup to the second.
+      await sleep(Math.max(0, 1000 - (Date.now() - Date.parse(manifest.created))));
+      return ['--at', manifest.created];
+    };
+    // The oldest backup is from a time when the cluster had a passphrase.
+    await at.configure({ prod: { ...prod, encryption: { passphrase: { env: 'TOKEN' } } } });
+    await backUpValue('db.oldest');
+    const { publicKey, privateKey } = await generateKey({ userIDs: [{ name: 'Operator' }] });
+    await writeFile(join(at.folder, 'public.asc'), publicKey);
+    await writeFile(join(at.folder, 'private.asc'), privateKey);
+    const copies = join(at.folder, 'copies');
+    await mkdir(copies);
+    await at.configure({
+      prod: { ...prod, encryption: { publicKeys: ['./public.asc'] }, copies: [copies] },
+    });
+    const [early, late] = [await backUpValue('db.old'), await backUpValue('db.new')];
+    const undo = ['undo', 'prod', ...early, ...late, '--only', 'kv/locked/', '--yes'];
+    const find = ['find', '--all', 'db.old'];
+    const history = ['history', 'prod', 'kv/locked/url'];
+    const key = ['--private-key', 'private.asc'];
+
+    for (const args of [find, history, ['diff', 'prod', ...early, ...late]]) {
+      const { code, err } = await at.run(args);
+      assert.notEqual(code, 0);
+      assert.match(err, /no notes without that key.*--private-key/s, err);
+    }
+    assert.match((await at.run(undo)).err, /no private key was given.*--private-key/s);
+    const found = await at.run([...find, ...key]);
+    assert.match(found.out, /kv\/locked\/url {2}\(in its value; not in the newest/, found.err);
+    assert.match(found.err, /1 locked backup.*passphrase/);
+    const older = await at.run([...find, '--passphrase-env', 'TOKEN']);
+    assert.match(older.out, /kv\/locked\/url/, older.err);
+    assert.match((await at.run(find)).err, /1 locked backup.*no passphrase was given/);
+    assert.match((await at.run([...history, ...key])).out, /there.*\n.*changed/);
+    const same = await at.run(['undo', 'prod', ...late, ...late, '--yes', ...key]);
+    assert.equal(same.code, 2, same.out);
+    assert.match(same.err, /same backup/);
+
+    const { revert, usedBackups } = (await at.json([...undo, ...key])) as UndoResult & {
+      revert: { command: string };
+      usedBackups: { created: string }[];
+    };
+    assert.deepEqual(
+      usedBackups.map(({ created }) => created),
+      [early[1], late[1]],
+    );
+    assert.deepEqual(await valuesBelow('locked/'), { 'locked/url': 'db.old' });
+    const copied = await readdir(join(copies, 'prod'));
+    for (const [id, label] of [
+      [revert.from, 'before-undo'],
+      [revert.to, 'after-undo'],
+    ] as const) {
+      const { manifest } = ((await at.json(['show', id])) as { backup: Backup }).backup;
+      assert.equal(manifest.label, label);
+      assert.ok(copied.includes(manifest.file), label);
+    }
+    await runPrinted(at, revert.command);
+    assert.deepEqual(await valuesBelow('locked/'), { 'locked/url': 'db.new' });
   });
 });

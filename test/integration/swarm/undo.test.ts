@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { UndoPlan, UndoResult } from '../../../src/core/operations/undo/undoPlan';
 import { startEngine } from '../../programs/docker/engine';
 import type { RunningEngine } from '../../programs/docker/engine';
@@ -234,6 +235,61 @@ describe('Docker Swarm: undo', function () {
     assert.deepEqual(await swarm.read(), state('bye'));
     assert.equal((await at.run(args)).code, 0);
     assert.deepEqual(await swarm.read(), state('hello'));
+  });
+
+  it('gives services their ports back after a swap, or keeps their current ports', async () => {
+    const state = (a: number, b: number): SimpleState => ({
+      configs: {},
+      services: { a: { value: '1', port: a }, b: { value: '1', port: b } },
+    });
+    const from = await backUp(state(8081, 8082));
+    await swarm.write(EMPTY);
+    const to = await backUp(state(8082, 8081));
+
+    const { code, outcomes, change, revert } = await undo(from, to);
+    assert.equal(code, 0, JSON.stringify(outcomes));
+    assert.deepEqual(await swarm.read(), state(8081, 8082));
+    assert.match(change('service/a')?.reason ?? '', /first gives up port 8082\/tcp.*service b/);
+    assert.equal((await undoAgain(revert?.command)).code, 0);
+    assert.deepEqual(await swarm.read(), state(8082, 8081));
+
+    const theirs = { value: 'theirs', port: 8081 };
+    const updateOfB = `POST /services/${(await swarm.service('b'))?.ID ?? ''}/update`;
+    proxy.before = async (call) => {
+      if (call === updateOfB) await swarm.writeService('b', theirs);
+      return undefined;
+    };
+    const raced = await undo(from, to, '--no-safety-backup');
+    assert.deepEqual(raced.results, { 'service/a': 'failed', 'service/b': 'conflict' });
+    assert.deepEqual((await swarm.read()).services, { ...state(8082, 8081).services, b: theirs });
+  });
+
+  it('reports a config that only some services use after Ctrl+C, and can undo that', async () => {
+    const user = { value: '1', configs: { site: 'site' } };
+    const state = (data: string) => ({
+      configs: { site: { data } },
+      services: { a: user, b: user },
+    });
+    const [from, to] = [await backUp(state('old')), await backUp(state('new'))];
+    const { child, result } = at.start(['undo', from, to, '--yes', '--json']);
+    proxy.before = async (call) => {
+      if (!/^POST \/services\/.*\/update/.test(call)) return;
+      proxy.before = undefined;
+      child.kill('SIGINT');
+      return sleep(200, undefined);
+    };
+    const { code, out, err } = await result;
+    assert.equal(code, 130, err);
+    const { outcomes: [outcome] = [], revert } = JSON.parse(out || '{}') as UndoDocument;
+    const { services } = await swarm.read();
+    const moved = ['a', 'b'].filter((name) => services[name]?.configs?.['site'] !== 'site');
+    assert.equal(moved.length, 1);
+    assert.match(
+      outcome?.message ?? err,
+      new RegExp(`service ${moved.join()} restarts.*cancelled`),
+    );
+    assert.equal((await undoAgain(revert?.command)).code, 0);
+    assert.deepEqual(await swarm.read(), state('new'));
   });
 
   it('undoes what a partial backup covers, and reports a missing network', async () => {

@@ -80,6 +80,13 @@ async function confirmAndUndo(
     });
   }
   const [first, second] = [await resolveSource(cli, texts[0]), await resolveSource(cli, texts[1])];
+  // An empty plan would suggest that nothing has changed.
+  if (first.path === second.path) {
+    throw cliErrors.usage({
+      message: `An undo needs two backups, but the same backup was given twice: ${first.name}.`,
+      next: 'Choose a backup from before the change, and one from after it. If the change is newer than all backups, make a backup first.',
+    });
+  }
   const name = options.to ?? (await commonClusterName(cli, first, second));
   const config = requireCluster(await cli.configuration(), name);
   const backupOf = async (source: ResolvedSource) => ({
@@ -125,7 +132,7 @@ async function confirmAndUndo(
   out.text('\n');
   out.sheet(undoResultSheet(plan, result, repeated));
   const id = revert?.to ?? result.safetyBackup;
-  if (id !== undefined)
+  if (id !== undefined && error?.category !== 'cancelled')
     await copyNewBackups(cli, [{ config, id, isHosted: false, isSafety: true }]);
   if (error !== undefined) throw fromErrorInfo(error);
   const isPartial =

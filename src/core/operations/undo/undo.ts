@@ -1,4 +1,4 @@
-import { counted, truncatedListText } from '../../../text/figures';
+import { counted, countText, truncatedListText } from '../../../text/figures';
 import { coreErrors, toErrorInfo } from '../../errors';
 import type { ErrorInfo } from '../../errors';
 import type { PreparedUndo, RunContext, UndoNote, UndoOutcome } from '../../ports';
@@ -15,10 +15,12 @@ import { isWritten } from './undoPlan';
 import type { UndoChange, UndoPlan, UndoResult } from './undoPlan';
 
 const CHANGED_SINCE_PLAN = 'It was changed after the plan was made.';
+/** After a cancel, the time to finish a write and to make the second backup. The editor kills an operation after 10 s. */
+const CANCEL_GRACE_MS = 8000;
 
 /**
  * Carries out a confirmed plan under the cluster's lock. An object that was changed since the plan is reported as a
- * conflict, and the rest is still undone.
+ * conflict, and the rest is still undone. An undo that is cancelled while it writes has a result too, with an `error`.
  *
  * @throws `core.planChanged` if a backup has changed; `core.notRestorable` if the plan has blockers
  */
@@ -34,7 +36,7 @@ export async function undo(
     });
   }
   assertNotBlocked(plan);
-  return withClusterLock(parts, 'restore', context, async (locked) => {
+  return withClusterLock(parts, 'restore', context, async (locked, lock) => {
     const comparison = await compareWithCluster(sources, parts, locked);
     const planned = plan.changes.filter(isWritten);
     const { prepared, conflicts } = await prepareUnchanged(planned, comparison, locked);
@@ -44,17 +46,36 @@ export async function undo(
     const safety = plan.safetyBackup
       ? await makeSafetyBackupOrFail(parts, { scope, label: 'before-undo' }, locked)
       : undefined;
-    const outcomes = await writeAll(prepared, planned, conflicts, locked, safety?.previous);
+    const finishing = {
+      ...locked,
+      signal: AbortSignal.any([lock.signal, afterGrace(context.signal)]),
+    };
+    const outcomes = await writeAll(prepared, planned, conflicts, finishing, locked.signal);
     const written = outcomes.flatMap(
       (one) => one.written ?? (one.result === 'done' ? one.path : []),
     );
     const revert =
       safety && written.length > 0
-        ? await recordRevert(safety.id, written, { sources, parts, comparison, prepared }, locked)
+        ? await recordRevert(
+            safety.id,
+            written,
+            { sources, parts, comparison, prepared },
+            finishing,
+          )
         : undefined;
-    const error = incompleteError(plan, outcomes, safety?.previous);
+    const error =
+      (locked.signal.aborted ? cancelledError(outcomes, safety?.previous) : undefined) ??
+      incompleteError(plan, outcomes, safety?.previous);
     return { outcomes, ...defined({ safetyBackup: safety?.id, revert, error }) };
   });
+}
+
+function afterGrace(cancel: AbortSignal): AbortSignal {
+  const late = new AbortController();
+  const start = () => setTimeout(() => late.abort(), CANCEL_GRACE_MS).unref();
+  if (cancel.aborted) start();
+  else cancel.addEventListener('abort', start, { once: true });
+  return late.signal;
 }
 
 /** @throws `core.notRestorable` */
@@ -94,13 +115,13 @@ async function prepareUnchanged(
   }
 }
 
-/** Logs each write at once, so that the activity log shows what a cancelled undo has written. */
+/** Logs each write at once, so that the activity log shows what a killed undo has written. */
 async function writeAll(
   prepared: PreparedUndo,
   planned: readonly UndoChange[],
   conflicts: readonly UndoOutcome[],
   context: RunContext,
-  safetyHint = '',
+  stop: AbortSignal,
 ): Promise<UndoOutcome[]> {
   const outcomes: UndoOutcome[] = [];
   const report = (outcome: UndoOutcome) => {
@@ -111,15 +132,10 @@ async function writeAll(
   };
   conflicts.forEach(report);
   try {
-    await prepared.write(report, context);
+    await prepared.write(report, context, stop);
     return inPlanOrder(planned, outcomes);
   } catch (error) {
-    if (!context.signal.aborted) return inPlanOrder(planned, outcomes, toErrorInfo(error).message);
-    const { length } = outcomes.filter(({ result }) => result === 'done');
-    throw coreErrors.cancelled({
-      message: `The undo was cancelled after at least ${length} of ${counted(planned.length, 'change')}.`,
-      next: `To finish it, run the same undo again. ${safetyHint}`.trim(),
-    });
+    return inPlanOrder(planned, outcomes, toErrorInfo(error).message);
   }
 }
 
@@ -178,12 +194,28 @@ async function recordRevert(
   }
 }
 
+const isUnfinished = ({ result }: UndoOutcome) => result === 'failed' || result === 'notReached';
+
+/** Returns undefined if the cancel came too late to leave anything out. */
+function cancelledError(outcomes: readonly UndoOutcome[], safetyHint = ''): ErrorInfo | undefined {
+  if (!outcomes.some(isUnfinished)) return undefined;
+  const { length } = outcomes.filter(({ result }) => result === 'done');
+  const hasFailed = outcomes.some(({ result }) => result === 'failed');
+  const hint = hasFailed ? ' Changes that are listed as failed may be partly written.' : '';
+  return toErrorInfo(
+    coreErrors.cancelled({
+      message: `The undo was cancelled after ${countText(length)} of ${counted(outcomes.length, 'change')}.${hint}`,
+      next: `To finish it, run the same undo again. ${safetyHint}`.trim(),
+    }),
+  );
+}
+
 function incompleteError(
   { cluster }: UndoPlan,
   outcomes: readonly UndoOutcome[],
   safetyHint = '',
 ): ErrorInfo | undefined {
-  const failed = outcomes.filter(({ result }) => result === 'failed' || result === 'notReached');
+  const failed = outcomes.filter(isUnfinished);
   if (failed.length === 0) return undefined;
   const list = failed.map(({ path, message }) => `${path} (${message ?? 'not started'})`);
   return toErrorInfo(

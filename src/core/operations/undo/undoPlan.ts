@@ -86,7 +86,7 @@ export interface UndoResult {
   safetyBackup?: string;
   /** The undo that reverts exactly what this one wrote: the IDs of two backups, and its choices. */
   revert?: { from: string; to: string; only: string[]; except: string[] };
-  /** Set if an object could not be written. A conflict is not an error. */
+  /** Set if an object could not be written, or if the undo was cancelled. A conflict is not an error. */
   error?: ErrorInfo;
 }
 

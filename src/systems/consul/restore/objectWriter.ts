@@ -88,7 +88,7 @@ export class ObjectWriter {
   }
 
   /**
-   * Consul 1.8 ignores `cas` here, so the index is also checked just before.
+   * Consul before 1.11 ignores `cas` here, so the index is also checked just before.
    *
    * @returns false if the entry no longer has this index
    */

@@ -1,4 +1,4 @@
-import { hasCode, throwIfCancelled, toErrorInfo } from '../../../core/errors';
+import { hasCode, isCancellation, toErrorInfo } from '../../../core/errors';
 import { pathBytes } from '../../../core/contents/pathName';
 import type { ContentsObject, UndoOutcome, UndoWrite } from '../../../core/ports';
 import { setKeyStep } from '../restore/objectWriter';
@@ -23,6 +23,10 @@ export function outcomeOf(path: string, isWritten: boolean): UndoOutcome {
 }
 
 export function failureOf(path: string, error: unknown): UndoOutcome {
+  if (isCancellation(error)) {
+    const message = 'It may have been written: the undo was cancelled before Consul responded.';
+    return { path, result: 'failed', message, written: [path] };
+  }
   const { message, next } = toErrorInfo(error);
   const advice = hasCode(error, 'consul.tooLarge') ? ` ${next}` : '';
   // A request without a response may have been carried out.
@@ -32,7 +36,7 @@ export function failureOf(path: string, error: unknown): UndoOutcome {
 
 /** After such an error, each further request would wait and fail too. */
 export function isUnreachable(error: unknown): boolean {
-  return hasCode(error, /^(http\.|consul\.noLeader$)/);
+  return isCancellation(error) || hasCode(error, /^(http\.|consul\.noLeader$)/);
 }
 
 /** Writes and deletes keys with check-and-set, many in each transaction. */
@@ -41,11 +45,11 @@ export async function undoKeys(
   writes: readonly UndoWrite[],
   report: (outcome: UndoOutcome) => void,
   signal: AbortSignal,
+  stop: AbortSignal,
 ): Promise<void> {
   const send = async (batch: readonly UndoWrite[]): Promise<void> => {
     const [first] = batch;
-    if (first === undefined) return;
-    throwIfCancelled(signal);
+    if (first === undefined || stop.aborted) return;
     let rest: (readonly UndoWrite[])[] = [];
     try {
       if (batch.length === 1 && first.from !== undefined) {
@@ -53,7 +57,6 @@ export async function undoKeys(
         report(outcomeOf(first.path, await writer.writeKey(entry, indexOf(first.now), signal)));
       } else rest = [await transact(writer, batch, report, signal)];
     } catch (error) {
-      throwIfCancelled(signal);
       if (batch.length > 1 && hasCode(error, /^consul\.tooLarge/)) {
         rest = [batch.slice(0, batch.length >> 1), batch.slice(batch.length >> 1)];
       } else {

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { hasCode, throwIfCancelled } from '../../../core/errors';
+import { hasCode } from '../../../core/errors';
 import { applicableLines, blocker, info, warning } from '../../../core/planLines';
 import type {
   Contents,
@@ -12,7 +12,8 @@ import type {
   UndoWrite,
 } from '../../../core/ports';
 import type { ConsulClient } from '../api/client';
-import { IntentionRestore, withoutLegacyFields, writableFields } from '../restore/intentions';
+import { IntentionRestore, writableFields } from '../restore/intentions';
+import { withoutEmptyValues } from '../restore/differences';
 import { ObjectWriter, writableConfig } from '../restore/objectWriter';
 import { findUnwritableKey } from '../testAccess';
 import {
@@ -43,7 +44,7 @@ export function createConsulUndoer(openClient: () => Promise<ConsulClient>): Und
   return {
     version: (now) => String(indexOf(now)),
     same: async (one, other) =>
-      one.kind !== 'key' && (await writableText(one)) === (await writableText(other)),
+      (await areWrittenAlike(one, other)) && !(await differInLegacyMetadata(one, other)),
     wasRewritten: (to, now) => indexOf(to) !== indexOf(now),
     prepare: async (request, { signal }) => prepare(await openClient(), request, signal),
   };
@@ -58,7 +59,7 @@ async function prepare(
   const isMigrated = someHave(INTENTION_FOLDER) && someHave(INTENTION_ENTRY_FOLDER);
   const notes = new Map<string, UndoNote>();
   for (const write of all) {
-    const obstacle = obstacleOf(write, isMigrated);
+    const obstacle = await obstacleOf(write, isMigrated);
     const reason = obstacle ?? (await remarkOf(write));
     if (reason !== undefined)
       notes.set(write.path, { reason, ...(obstacle !== undefined && { cannot: true }) });
@@ -88,13 +89,13 @@ async function prepare(
       records.some((one) => one.kind === 'config' && one.from === undefined) &&
         readAgainLine(
           'consul.entriesReadAgain',
-          'Consul 1.8 ignores check-and-set when it deletes a configuration entry',
+          'Consul before 1.11 ignores check-and-set when it deletes a configuration entry',
           'deleted',
         ),
     ),
-    async write(report, context) {
-      await undoKeys(new ObjectWriter(client), keys, report, context.signal);
-      await undoRecords(client, records, report, context.signal);
+    async write(report, context, stop) {
+      await undoKeys(new ObjectWriter(client), keys, report, context.signal, stop);
+      await undoRecords(client, records, report, context.signal, stop);
     },
   };
 }
@@ -109,11 +110,16 @@ function hasObjects(contents: Contents, folder: string): boolean {
 }
 
 /** Returns why an object can't be written. */
-function obstacleOf({ path, kind, now }: UndoWrite, isMigrated: boolean): string | undefined {
+async function obstacleOf(
+  { path, kind, from, now }: UndoWrite,
+  isMigrated: boolean,
+): Promise<string | undefined> {
   if (![KV_FOLDER, 'config/', INTENTION_FOLDER].some((folder) => path.startsWith(folder)))
     return 'Undo does not support objects in a namespace or partition.';
   if (isMigrated && (kind === 'intention' || path.startsWith(INTENTION_ENTRY_FOLDER)))
     return 'Consul has changed how it stores intentions.';
+  if (from && now && (await areWrittenAlike(from, now)))
+    return 'Only the metadata of its intentions differs. Consul does not accept that metadata in a configuration entry.';
   if (kind !== 'key') return undefined;
   if (!isUtf8(keyNameOf(path)))
     return 'Its name is not valid UTF-8. Consul accepts that only in a complete snapshot.';
@@ -125,7 +131,12 @@ function obstacleOf({ path, kind, now }: UndoWrite, isMigrated: boolean): string
 
 async function remarkOf({ kind, from, now }: UndoWrite): Promise<string | undefined> {
   if (from === undefined) return undefined;
-  if (kind === 'config') return withoutLegacyFields(await jsonOf(from)).cut;
+  if (kind === 'config') {
+    const legacy = [...(await legacySourcesOf(from)), ...(await legacySourcesOf(now))];
+    return legacy.length === 0
+      ? undefined
+      : 'Its intentions lose their IDs and metadata. After that, Consul accepts changes to them only by name.';
+  }
   if (kind === 'intention') return now === undefined ? 'It gets a new ID.' : undefined;
   return from.facts['Session'] === undefined ? undefined : 'Its lock is not restored.';
 }
@@ -139,15 +150,16 @@ async function undoRecords(
   records: readonly UndoWrite[],
   report: (outcome: UndoOutcome) => void,
   signal: AbortSignal,
+  stop: AbortSignal,
 ): Promise<void> {
   let pending = records.toSorted((a, b) => rankOf(a) - rankOf(b));
   while (pending.length > 0) {
     const rejected = new Map<UndoWrite, unknown>();
     for (const write of pending) {
+      if (stop.aborted) return;
       try {
         report(outcomeOf(write.path, await writeRecord(client, write, signal)));
       } catch (error) {
-        throwIfCancelled(signal);
         if (hasCode(error, /^consul\.(serverError|notConsul)$/)) rejected.set(write, error);
         else report(failureOf(write.path, error));
         if (isUnreachable(error)) throw error;
@@ -186,6 +198,29 @@ async function writeRecord(
 async function jsonOf(object: ContentsObject | undefined): Promise<Record<string, unknown>> {
   const text = (await object?.content(true))?.bytes.toString() ?? '{}';
   return JSON.parse(text) as Record<string, unknown>;
+}
+
+/** Lists the intentions of an entry that were written with the API from before Consul 1.9. */
+async function legacySourcesOf(entry: ContentsObject | undefined) {
+  const { Sources } = await jsonOf(entry);
+  const sources = Array.isArray(Sources) ? (Sources as Record<string, unknown>[]) : [];
+  return sources.filter(({ LegacyID }) => LegacyID !== undefined);
+}
+
+/** Only intentions with an ID have their own metadata, so an entry that an undo has written never differs in it. */
+async function differInLegacyMetadata(...entries: ContentsObject[]): Promise<boolean> {
+  const texts = new Set<string>();
+  for (const entry of entries) {
+    const metadata = (await legacySourcesOf(entry)).map(({ LegacyMeta }) =>
+      withoutEmptyValues(LegacyMeta),
+    );
+    if (metadata.length > 0) texts.add(JSON.stringify(metadata));
+  }
+  return texts.size > 1;
+}
+
+async function areWrittenAlike(one: ContentsObject, other: ContentsObject): Promise<boolean> {
+  return one.kind !== 'key' && (await writableText(one)) === (await writableText(other));
 }
 
 /** Leaves out the IDs, times and hashes that Consul sets itself. */

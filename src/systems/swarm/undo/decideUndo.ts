@@ -4,8 +4,9 @@ import { listText } from '../../../text/figures';
 import { serviceSchema } from '../../shared/docker/cluster/apiSchemas';
 import type { UnresolvedReference } from '../archive/createRequest';
 import type { Definition } from '../archive/layout';
-import { isJob, modeText, publishedPorts } from '../restore/plan/decideService';
+import { isJob, modeText } from '../restore/plan/decideService';
 import { mountedVolumes } from '../volumes';
+import { inPortOrder, portsInTheWay, portsOf } from './ports';
 import { configPath, haveSameData, newNameOf, pathOf, type SwarmState } from './swarmState';
 
 /** A service as the undo leaves it. */
@@ -274,6 +275,8 @@ class Attempt {
   private *remarks(service: FutureService): Iterable<string> {
     const { definition } = service;
     if (isJob(definition)) yield 'It is a job: it runs again.';
+    for (const { port, taker } of portsInTheWay(service, this.steps.writeServices))
+      yield `It is updated twice: it first gives up port ${port}, so that the service ${taker.name} can take that port.`;
     for (const { name } of this.missing(service))
       yield `Its placement names the node ${name}, which is no longer in the swarm.`;
     const hasVolume = (state: SwarmState, volume: string) =>
@@ -294,23 +297,4 @@ export function newConfigText(name: string, target: string, users: readonly Futu
 function fileRefusal({ node }: Definition): string | undefined {
   if (node === undefined) return undefined;
   return 'It is a file that a Compose project mounts, not a config of the swarm. Restore it from the earlier backup instead.';
-}
-
-function portsOf(service: Definition | undefined): string[] {
-  return publishedPorts(service?.value.Spec);
-}
-
-/** Puts a service that gives up a port before the service that takes it. */
-function inPortOrder(services: readonly FutureService[]): FutureService[] {
-  const owners = new Map(services.flatMap((one) => portsOf(one.now).map((port) => [port, one])));
-  const seen = new Set<FutureService>();
-  const withOwners = (service: FutureService | undefined): FutureService[] => {
-    if (service === undefined || seen.has(service)) return [];
-    seen.add(service);
-    return [
-      ...portsOf(service.definition).flatMap((port) => withOwners(owners.get(port))),
-      service,
-    ];
-  };
-  return services.flatMap(withOwners);
 }

@@ -1,5 +1,6 @@
-import { messageOf, throwIfCancelled } from '../../../core/errors';
+import { messageOf } from '../../../core/errors';
 import type { RunContext, UndoOutcome } from '../../../core/ports';
+import { listText } from '../../../text/figures';
 import type { ClusterEngines } from '../../shared/docker/cluster/engines';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { EngineStatusError, isStatus, unlessNotFound } from '../../shared/docker/engine/errors';
@@ -10,13 +11,14 @@ import { isStaleVersion, objectVersion } from '../restore/apply/applyObjects';
 import { NO_IDS } from '../restore/plan/decideSwarm';
 import { newConfigText } from './decideUndo';
 import type { ChangedConfig, FutureService, NewConfig, UndoSteps } from './decideUndo';
+import { portsInTheWay, whenPortsAreFree, withoutPorts } from './ports';
 import { createConfig, deleteObject, replaceConfig } from './replaceConfig';
 import { comparableText, configPath, idOf, pathOf, withSpec, type SwarmState } from './swarmState';
 
 /** The engine raises the version for each step of a rolling update. */
 const MAX_UPDATE_ATTEMPTS = 10;
 
-type Result = Pick<UndoOutcome, 'result' | 'message'>;
+type Result = Omit<UndoOutcome, 'path'>;
 
 /** An object is not as it was when the undo was planned. */
 class ChangedSincePlan extends Error {}
@@ -27,12 +29,15 @@ export class UndoRun {
   readonly written = new Map<string, JsonObject>();
   /** The IDs of the configs that exist at this point, by name. */
   private readonly configIds: Map<string, string>;
+  /** The services that have given up ports and wait for their turn, as they are meanwhile. */
+  private readonly waiting = new Map<FutureService, { now: Definition; ports: string[] }>();
 
   constructor(
     private readonly connections: Pick<ClusterEngines, 'journals'>,
     private readonly manager: DockerEngine,
     private readonly now: SwarmState,
     private readonly context: RunContext,
+    private readonly stop: AbortSignal,
   ) {
     this.configIds = new Map([...now.names.config].map(([id, name]) => [name, id]));
   }
@@ -48,12 +53,24 @@ export class UndoRun {
     for (const one of steps.replaceBefore) await step(one.now, () => this.replaceConfig(one));
     const notAdded = [...added].flatMap(([one, { result }]) => (result === 'done' ? [] : one));
     const services = new Map<FutureService, Result>();
+    const swaps = steps.writeServices.map((owner) => ({
+      owner,
+      taken: portsInTheWay(owner, steps.writeServices),
+    }));
     for (const service of steps.writeServices) {
       const configs = new Map(service.configs);
       for (const { from, target } of notAdded)
         if (configs.get(from.name) === target) configs.set(from.name, from.name);
       if (!service.isUndone && [...configs].every(([named, used]) => named === used)) continue;
-      const result = await this.attempt(() => this.writeService({ ...service, configs }));
+      for (const { owner, taken } of swaps)
+        if (taken[0]?.taker === service)
+          await this.giveUpPorts(
+            owner,
+            taken.map(({ port }) => port),
+          );
+      const now = this.waiting.get(service)?.now ?? service.now;
+      const write = () => whenPortsAreFree(() => this.writeService({ ...service, configs, now }));
+      const result = await this.endWaiting(service, await this.attempt(write));
       services.set(service, result);
       if (service.isUndone) report({ path: service.path, ...result });
     }
@@ -66,12 +83,18 @@ export class UndoRun {
   }
 
   private async attempt(work: () => Promise<unknown>): Promise<Result> {
-    throwIfCancelled(this.context.signal);
+    const { signal } = this.context;
+    // A cancel does not leave a service without its ports.
+    if (this.stop.aborted && (this.waiting.size === 0 || signal.aborted))
+      return { result: 'notReached' };
     try {
       await work();
       return { result: 'done' };
     } catch (error) {
-      throwIfCancelled(this.context.signal);
+      if (signal.aborted) {
+        const message = 'It may have been written: the undo was cancelled before Docker responded.';
+        return { result: 'failed', message };
+      }
       if (error instanceof ChangedSincePlan) return { result: 'conflict' };
       // The plan has made sure that no service is left that uses the config.
       if (error instanceof EngineStatusError && /\bis in use by\b/.test(error.engineMessage)) {
@@ -79,6 +102,32 @@ export class UndoRun {
       }
       return { result: 'failed', message: messageOf(error) };
     }
+  }
+
+  /** Docker updates one service at a time, so services can't exchange ports in one step. */
+  private async giveUpPorts(service: FutureService, ports: string[]): Promise<void> {
+    const { now } = service;
+    if (now === undefined) return;
+    // If this fails, the write of the service that needs the port reports the problem.
+    await this.attempt(async () => {
+      await this.update(now, (spec) => withoutPorts(spec, ports));
+      const spec = withoutPorts(objectAt(now.value, 'Spec'), ports);
+      this.waiting.set(service, { now: withSpec(now, spec), ports });
+    });
+  }
+
+  /** A service that could not be written gets back the ports that it has given up. */
+  private async endWaiting(service: FutureService, result: Result): Promise<Result> {
+    const waiting = this.waiting.get(service);
+    if (waiting === undefined) return result;
+    const EndpointSpec = objectAt(service.now?.value, 'Spec', 'EndpointSpec');
+    const putBack = () => this.update(waiting.now, (spec) => ({ ...spec, EndpointSpec }));
+    const back = result.result === 'done' ? result : await this.attempt(putBack);
+    this.waiting.delete(service);
+    if (back.result === 'done') return result;
+    const lost = `The undo has removed port ${listText(waiting.ports)} from it. Check its ports.`;
+    const message = `${reasonOf(result)} ${lost}`;
+    return { result: 'failed', message, written: [service.path] };
   }
 
   private configBody(config: Definition, name: string): JsonObject {
@@ -194,23 +243,29 @@ function unlessNameTaken<T>(creating: Promise<T>): Promise<T> {
   });
 }
 
+function reasonOf({ result, message }: Partial<Result> = {}): string {
+  if (message !== undefined) return message;
+  return result === 'notReached'
+    ? 'The undo was cancelled.'
+    : 'It was changed after the plan was made.';
+}
+
 /** A config with a new name is undone once all its services use it. */
 function usersOutcome(
   { from, target, users }: NewConfig,
   created: readonly string[],
   results: ReadonlyMap<FutureService, Result>,
-): Omit<UndoOutcome, 'path'> {
+): Result {
   const moved = users.filter((one) => results.get(one)?.result === 'done');
   const left = users.filter((one) => results.get(one)?.result !== 'done');
   const sentences = [
     `Its previous value is in the new config ${target}.`,
     ...(moved.length > 0 ? [newConfigText(from.name, target, moved)] : []),
     ...left.map((one) => {
-      const reason = results.get(one)?.message ?? 'It was changed after the plan was made.';
-      return `The service ${one.name} does not use ${target}. ${reason}`;
+      return `The service ${one.name} does not use ${target}. ${reasonOf(results.get(one))}`;
     }),
   ];
-  const hasFailed = left.some((one) => results.get(one)?.result === 'failed');
+  const hasFailed = left.some((one) => results.get(one)?.result !== 'conflict');
   return {
     result: hasFailed ? 'failed' : left.length > 0 ? 'conflict' : 'done',
     message: sentences.join(' '),

@@ -70,8 +70,8 @@ async function prepare(
   return {
     items: undoLines(steps, now, images),
     notes,
-    async write(report, writing) {
-      run = new UndoRun(connections, await reachManager(connections, writing), now, writing);
+    async write(report, writing, stop) {
+      run = new UndoRun(connections, await reachManager(connections, writing), now, writing, stop);
       await run.run(steps, report);
     },
     isAsWritten(path, after) {

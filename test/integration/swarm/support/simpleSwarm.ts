@@ -12,6 +12,8 @@ export interface SimpleService {
   /** The names of its configs, by the file that it sees. */
   configs?: Record<string, string>;
   replicas?: number;
+  /** Its published port. */
+  port?: number;
 }
 
 /** A swarm's services and configs, with the few settings that tests change. */
@@ -29,6 +31,7 @@ interface Listed<Spec> {
 type ListedConfig = Listed<{ Data: string; Labels?: { label?: string } }>;
 type ListedService = Listed<{
   Mode: { Replicated: { Replicas: number } };
+  EndpointSpec?: { Ports?: { PublishedPort: number }[] };
   TaskTemplate: {
     ForceUpdate: number;
     ContainerSpec: { Env: string[]; Configs?: { ConfigName: string; File: { Name: string } }[] };
@@ -50,10 +53,12 @@ export class SimpleSwarm {
       const { Env, Configs } = Spec.TaskTemplate.ContainerSpec;
       const replicas = Spec.Mode.Replicated.Replicas;
       const files = Configs?.map(({ File, ConfigName }) => [File.Name, ConfigName] as const);
+      const port = Spec.EndpointSpec?.Ports?.[0]?.PublishedPort;
       state.services[Spec.Name] = {
         value: Env[0]?.slice('VALUE='.length) ?? '',
         ...(files && { configs: Object.fromEntries(files) }),
         ...(replicas > 0 && { replicas }),
+        ...(port !== undefined && { port }),
       };
     }
     return state;
@@ -86,7 +91,7 @@ export class SimpleSwarm {
   }
 
   async writeService(Name: string, service: SimpleService): Promise<void> {
-    const { value, configs = {}, replicas = 0 } = service;
+    const { value, configs = {}, replicas = 0, port } = service;
     const listed = await this.configs();
     const Configs = Object.entries(configs).map(([file, ConfigName]) => ({
       ConfigName,
@@ -98,7 +103,8 @@ export class SimpleSwarm {
       ...{ Env: [`VALUE=${value}`], Configs },
     };
     const Mode = { Replicated: { Replicas: replicas } };
-    const spec = { Name, Mode, TaskTemplate: { ContainerSpec } };
+    const Ports = port === undefined ? undefined : [{ TargetPort: 80, PublishedPort: port }];
+    const spec = { Name, Mode, TaskTemplate: { ContainerSpec }, EndpointSpec: Ports && { Ports } };
     const live = await this.service(Name);
     if (live === undefined) await this.send('POST', '/services/create', spec);
     else await this.update(live, spec);

@@ -18,23 +18,49 @@ interface Step {
   Value?: string;
 }
 
-/** A mock of Consul's keys and transactions, with a mock vault. The core and Consul's undoer are the real ones. */
+const KEYS = [
+  'kv/a',
+  'kv/a/',
+  'kv/a/b',
+  'kv/a/b/',
+  'kv/a/b/c',
+  'kv/a/d',
+  'kv/e',
+  'kv/f/g',
+] as const;
+const INTENTIONS = '/v1/connect/intentions';
+
+interface Stored {
+  value: number;
+  index: number;
+  /** The write has used the API of intentions from before Consul 1.9, which adds an ID. */
+  id?: string;
+  meta?: Record<string, string>;
+}
+
+interface Body {
+  Kind?: string;
+  Name?: string;
+  SourceName?: string;
+  DestinationName?: string;
+  Description?: string;
+  ExternalSNI?: string;
+  Sources?: Record<string, string>[];
+}
+
+/**
+ * A mock of Consul's keys, configuration entries and intentions, with a mock vault. The core and Consul's undoer are the
+ * real ones. It follows agent/config_endpoint.go and agent/structs/config_entry_intentions.go of hashicorp/consul.
+ */
 export class MockConsul implements HistoryCluster {
-  readonly paths = [
-    'kv/a',
-    'kv/a/',
-    'kv/a/b',
-    'kv/a/b/',
-    'kv/a/b/c',
-    'kv/a/d',
-    'kv/e',
-    'kv/f/g',
-  ] as const;
+  readonly paths: HistoryCluster['paths'];
+  /** In 1.9 and later: the metadata that intentions get when they are written with an ID. */
+  legacyMeta: Record<string, string> = {};
   readonly backups = new Map<string, OpenedBackup>();
   context = coreContext();
   /** Runs before each transaction. */
   onTransaction = (): void => undefined;
-  private readonly keys = new Map<string, { value: number; index: number }>();
+  private readonly keys = new Map<string, Stored>();
   private index = 0;
   private turns: Partial<Turns> = {};
   private safetyBackups = 0;
@@ -42,7 +68,7 @@ export class MockConsul implements HistoryCluster {
 
   private readonly parts = {
     name: 'prod',
-    definition: lettersSystem({ undo: { kinds: ['key'] } }),
+    definition: lettersSystem({ undo: { kinds: ['key', 'config', 'intention'] } }),
     adapter: {
       undoer: () => createConsulUndoer(() => Promise.resolve(this.client)),
       backup: async () => {
@@ -74,17 +100,39 @@ export class MockConsul implements HistoryCluster {
   } as unknown as ClusterParts;
 
   private readonly client = {
-    write: (path: string, body: Buffer) => {
-      if (path !== '/v1/txn') return Promise.resolve({ status: 200, text: '[]' });
+    getText: (path: string) => {
+      if (path === INTENTIONS) {
+        const all = [...this.keys].filter(([one]) => one.startsWith('intention/'));
+        return reply(all.map(([one, now]) => ({ ...jsonOf(one, now), ModifyIndex: now.index })));
+      }
+      const now = this.keys.get(path.slice('/v1/'.length));
+      return reply({ ModifyIndex: now?.index }, now ? 200 : 404);
+    },
+    write: (path: string, body: Buffer, { method = 'PUT', query = { cas: '' } }) => {
+      const sent: unknown = JSON.parse(body.toString() || '{}');
+      if (path.startsWith('/v1/config'))
+        return this.writeEntry(path, sent as Body, method, query.cas);
+      if (path.startsWith(INTENTIONS)) return this.writeIntention(path, sent as Body, method);
+      if (path !== '/v1/txn') return reply([]);
       this.onTransaction();
-      const steps = (JSON.parse(body.toString()) as { KV: Step }[]).map(({ KV }) => KV);
-      return Promise.resolve(this.transact(steps));
+      return Promise.resolve(this.transact((sent as { KV: Step }[]).map(({ KV }) => KV)));
     },
   } as unknown as ConsulClient;
 
-  write(path: string, value: number): Promise<void> {
+  /** @param version since 1.9, intentions are configuration entries; since 1.11, deleting an entry has check-and-set */
+  constructor(private readonly version: '1.8' | '1.9' | '1.11' = '1.8') {
+    const intentions =
+      version === '1.8'
+        ? ['intention/a/b', 'intention/*/b', 'intention/b/a']
+        : ['config/service-intentions/a', 'config/service-intentions/b'];
+    this.paths = [...KEYS, 'config/service-defaults/a', 'config/service-defaults/b', ...intentions];
+  }
+
+  write(path: string, value: number, hasId = true): Promise<void> {
+    const index = ++this.index;
+    const legacy = hasId && { id: this.keys.get(path)?.id ?? `id-${index}`, meta: this.legacyMeta };
     if (value === 0) this.keys.delete(path);
-    else this.keys.set(path, { value, index: ++this.index });
+    else this.keys.set(path, { value, index, ...legacy });
     return Promise.resolve();
   }
 
@@ -107,6 +155,26 @@ export class MockConsul implements HistoryCluster {
   undo(backups: [string, string], plan: UndoPlan, turns: Partial<Turns> = {}) {
     [this.turns, this.safetyBackups] = [turns, 0];
     return undo(this.sources(backups), this.parts, plan, this.context);
+  }
+
+  private async writeEntry(url: string, body: Body, method: string, cas: string) {
+    const isDelete = method === 'DELETE';
+    const path = isDelete ? url.slice('/v1/'.length) : `config/${body.Kind}/${body.Name}`;
+    const checksIndex = cas !== '' && (!isDelete || this.version === '1.11');
+    if (checksIndex && Number(cas) !== (this.keys.get(path)?.index ?? 0)) return reply(false);
+    const [source] = body.Sources ?? [];
+    if (source && 'LegacyMeta' in source) throw new Error('Sources[0].LegacyMeta must be omitted');
+    await this.write(path, Number(source?.['Description'] ?? body.ExternalSNI ?? 0), false);
+    return reply(isDelete && !checksIndex ? {} : true);
+  }
+
+  private async writeIntention(url: string, body: Body, method: string) {
+    const [byId] = [...this.keys].find(([, { id }]) => url === `${INTENTIONS}/${id}`) ?? [];
+    const path = method === 'POST' ? `intention/${body.SourceName}/${body.DestinationName}` : byId;
+    if (path === undefined) throw new Error('Cannot modify non-existent intention');
+    if (method === 'POST' && this.keys.has(path)) throw new Error('duplicate intention found');
+    await this.write(path, Number(body.Description ?? 0));
+    return reply({});
   }
 
   private transact(steps: readonly Step[]) {
@@ -142,18 +210,25 @@ export class MockConsul implements HistoryCluster {
   private contents(): Contents {
     const objects = [...this.keys]
       .sort(([a], [b]) => (a < b ? -1 : 1))
-      .map(([path, { value, index }]): ContentsObject => {
+      .map(([path, stored]): ContentsObject => {
+        const { value, index } = stored;
+        const [folder = ''] = path.split('/');
+        const text = folder === 'kv' ? String(value) : JSON.stringify(jsonOf(path, stored));
         const facts = { ModifyIndex: index };
         return {
-          ...{ path, kind: path.startsWith('kv/') ? 'key' : 'node', size: 1, secret: false, facts },
+          ...{ path, kind: folder === 'kv' ? 'key' : folder, size: 1, secret: false, facts },
           changed: index,
-          fingerprint: String(value),
+          fingerprint: text,
           contains: () => false,
-          content: () => Promise.resolve({ bytes: Buffer.from(String(value)), facts }),
+          content: () => Promise.resolve({ bytes: Buffer.from(text), facts }),
         };
       });
     return {
-      list: () => ({ entries: [] }),
+      list: (folder) => ({
+        entries: objects.flatMap(({ path, kind }) =>
+          path.startsWith(folder) ? { path, kind, size: 1, secret: false } : [],
+        ),
+      }),
       find: (wanted) => objects.find(({ path }) => path === wanted),
       // eslint-disable-next-line @typescript-eslint/require-await -- the port is asynchronous
       async *walk() {
@@ -162,4 +237,20 @@ export class MockConsul implements HistoryCluster {
       },
     };
   }
+}
+
+function reply(body: unknown, status = 200) {
+  return Promise.resolve({ status, text: JSON.stringify(body) });
+}
+
+/** A record as a snapshot has it. The index stands for the time of the write. */
+function jsonOf(path: string, { value, index, id, meta }: Stored): object {
+  const [folder, first, second] = path.split('/');
+  const rule = { Action: 'allow', Description: String(value) };
+  if (folder === 'intention')
+    return { ID: id, SourceName: first, DestinationName: second, ...rule, UpdatedAt: index };
+  if (first !== 'service-intentions')
+    return { Kind: first, Name: second, ExternalSNI: String(value) };
+  const legacy = id && { LegacyID: id, LegacyMeta: meta, LegacyUpdateTime: index };
+  return { Kind: first, Name: second, Sources: [{ Name: 'web', ...rule, ...legacy }] };
 }

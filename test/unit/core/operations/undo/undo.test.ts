@@ -21,7 +21,8 @@ describe('an undo', () => {
     this.timeout(120_000);
     const tally = emptyTally();
     const seeds = seedsOf(1000);
-    for (const seed of seeds) await playHistory(new MockConsul(), seed, tally);
+    const versions = ['1.8', '1.9', '1.11'] as const;
+    for (const seed of seeds) await playHistory(new MockConsul(versions[seed % 3]), seed, tally);
     if (seeds.length < 1000) return;
     for (const [name, count] of Object.entries(tally)) assert.ok(count > 50, `${name}: ${count}`);
   });
@@ -69,9 +70,40 @@ describe('an undo', () => {
     const stop = new AbortController();
     cluster.context = coreContext(stop.signal);
     cluster.onTransaction = () => stop.abort();
-    const undoing = cluster.undo(backups, await cluster.plan(backups));
-    const { next } = await assertFails(undoing, 'core.cancelled', /at least 32 of 100 changes/);
-    assert.match(next, /safety backup/);
+    const { error, revert } = await cluster.undo(backups, await cluster.plan(backups));
+    assert.equal(error?.code, 'core.cancelled');
+    assert.match(`${error.message} ${error.next}`, /after 32 of 100 changes.*safety backup/);
+    assert.deepEqual(revert?.only, ['kv/many/']);
+  });
+
+  it('says what intentions lose since Consul 1.9, and that their metadata alone is not undone', async () => {
+    const cluster = new MockConsul('1.9');
+    const [a, b] = ['config/service-intentions/a', 'config/service-intentions/b'];
+    for (const path of [a, b]) await cluster.write(path, 1);
+    const from = await cluster.backUp();
+    cluster.legacyMeta = { owner: 'me' };
+    await cluster.write(a, 2);
+    await cluster.write(b, 1);
+    const backups: [string, string] = [from, await cluster.backUp()];
+    const plan = await cluster.plan(backups);
+    const [first, second] = plan.changes.map(({ action, reason }) => `${action}: ${reason}`);
+    assert.match(first ?? '', /^update: Its intentions lose their IDs and metadata/);
+    assert.match(second ?? '', /^cannot: Only the metadata/);
+    assert.deepEqual((await cluster.undo(backups, plan)).revert?.only, [a]);
+    assert.equal((await cluster.plan(backups)).changes[0]?.action, 'leave');
+  });
+
+  it('reports a write that the cancel has ended as possibly written', async () => {
+    const { cluster, backups } = await withAdded(['kv/a']);
+    const stop = new AbortController();
+    cluster.context = coreContext(stop.signal);
+    cluster.onTransaction = () => {
+      stop.abort();
+      stop.signal.throwIfAborted();
+    };
+    const { outcomes, error } = await cluster.undo(backups, await cluster.plan(backups));
+    assert.match(outcomes[0]?.message ?? '', /may have been written/);
+    assert.equal(error?.code, 'core.cancelled');
   });
 
   it('selects many objects by their folder', () => {

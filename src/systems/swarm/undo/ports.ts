@@ -1,0 +1,65 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { EngineStatusError } from '../../shared/docker/engine/errors';
+import { listAt, objectAt, type JsonObject } from '../archive/jsonValues';
+import type { Definition } from '../archive/layout';
+import { publishedPorts } from '../restore/plan/decideService';
+
+/** A service with its definition after the undo, and its current one. */
+interface Publisher {
+  definition: Definition;
+  now: Definition | undefined;
+}
+
+const MAX_PORT_ATTEMPTS = 20;
+const PORT_RETRY_MS = 100;
+
+export function portsOf(service: Definition | undefined): string[] {
+  return publishedPorts(service?.value.Spec);
+}
+
+/** Puts a service that gives up a port before the service that takes it. */
+export function inPortOrder<T extends Publisher>(services: readonly T[]): T[] {
+  const owners = new Map(services.flatMap((one) => portsOf(one.now).map((port) => [port, one])));
+  const seen = new Set<T>();
+  const withOwners = (service: T | undefined): T[] => {
+    if (service === undefined || seen.has(service)) return [];
+    seen.add(service);
+    return [
+      ...portsOf(service.definition).flatMap((port) => withOwners(owners.get(port))),
+      service,
+    ];
+  };
+  return services.flatMap(withOwners);
+}
+
+/** Lists the ports that a service must give up before its turn, because it has swapped them with an earlier one. */
+export function portsInTheWay<T extends Publisher>(service: T, ordered: readonly T[]) {
+  const current = portsOf(service.now);
+  return ordered
+    .slice(0, ordered.indexOf(service))
+    .flatMap((taker) =>
+      portsOf(taker.definition).flatMap((port) => (current.includes(port) ? { port, taker } : [])),
+    );
+}
+
+export function withoutPorts(spec: JsonObject, ports: readonly string[]): JsonObject {
+  const Ports = listAt(spec, 'EndpointSpec', 'Ports').filter(
+    (one) =>
+      !publishedPorts({ EndpointSpec: { Ports: [one] } }).some((port) => ports.includes(port)),
+  );
+  return { ...spec, EndpointSpec: { ...objectAt(spec, 'EndpointSpec'), Ports } };
+}
+
+/** The swarm frees a port a moment after the update that gives it up. */
+export async function whenPortsAreFree<T>(write: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await write();
+    } catch (error) {
+      const isTaken =
+        error instanceof EngineStatusError && /port .* is already in use/.test(error.engineMessage);
+      if (!isTaken || attempt >= MAX_PORT_ATTEMPTS) throw error;
+      await sleep(PORT_RETRY_MS);
+    }
+  }
+}
