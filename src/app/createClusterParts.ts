@@ -87,8 +87,13 @@ export async function withClusterParts<T>(
 /** Returns `ClusterParts.openLister`. @param state this user's state folder */
 export function listerOf(format: SnapshotFormat, state: string): ClusterParts['openLister'] {
   if (format.reader === undefined) return undefined;
-  return async (purpose) =>
-    (await import('./notes/lister')).openLister(format, join(state, 'scratch'), purpose);
+  return async (purpose, notedBlocks) =>
+    (await import('./notes/lister')).openLister(
+      format,
+      join(state, 'scratch'),
+      purpose,
+      notedBlocks,
+    );
 }
 
 /** Returns the format of a system's backups, or a placeholder that throws if the system stores none in a vault. */

@@ -49,7 +49,8 @@ export interface CheckerData {
   /** The format is detected from the bytes, and `format` is only the fallback. */
   byBytes: boolean;
   /** Set to list the objects as well. `scratch` is the folder for temporary files. */
-  list?: { scratch: string; purpose: ListerPurpose } | undefined;
+  list?:
+    { scratch: string; purpose: ListerPurpose; notedBlocks: Uint8Array | undefined } | undefined;
 }
 
 /** The environment that operations run in. It is plain data, because it is sent between processes. */

@@ -26,9 +26,10 @@ export async function openLister(
   format: SnapshotFormat,
   scratch: string,
   purpose: ListerPurpose,
+  notedBlocks?: Uint8Array,
 ): Promise<Lister> {
   const limit = purpose === 'answer' ? undefined : MAX_OBJECTS_ON_THE_WAY;
-  if (format.lister !== undefined) return format.lister(limit);
+  if (format.lister !== undefined) return format.lister(limit, notedBlocks);
   const { openTempFile, close } = createTempFileSet(scratch);
   const noValues = () => Promise.reject(new Error('A listing reads no values.'));
   const checker = purpose === 'verify' ? format.checker() : undefined;

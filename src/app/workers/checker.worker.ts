@@ -15,7 +15,9 @@ const opened = formatById(id).then(async (named) => {
   const format = byBytes ? autoDetectingFormat(named) : named;
   const lister =
     list &&
-    (await (await import('../notes/lister')).openLister(format, list.scratch, list.purpose));
+    (await (
+      await import('../notes/lister')
+    ).openLister(format, list.scratch, list.purpose, list.notedBlocks));
   return { checker: lister ?? format.checker(), lister, borrows: format.borrows === true };
 });
 // Messages are handled in order, even if a push has to wait.

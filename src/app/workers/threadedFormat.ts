@@ -33,8 +33,8 @@ export function threadedParts(
   scratch: string,
 ): Pick<ClusterParts, 'format' | 'openLister'> {
   const file = join(workerFolder, WORKER_FILE);
-  const openLister = (purpose: ListerPurpose) =>
-    Promise.resolve(new ThreadedChecker(file, format, { scratch, purpose }));
+  const openLister = (purpose: ListerPurpose, notedBlocks?: Uint8Array) =>
+    Promise.resolve(new ThreadedChecker(file, format, { scratch, purpose, notedBlocks }));
   return { format: threadedFormat(format, workerFolder), openLister: format.reader && openLister };
 }
 

@@ -1,6 +1,8 @@
 import { contentsErrors } from '../contents/errors';
 import { throwIfCancelled } from '../errors';
 import type { Contents, ContentsObject, CoverageRule, Listing } from '../ports';
+import { packBlocks } from './blocks';
+import type { Block } from './blocks';
 
 /** The bytes of an object's SHA-256 that are kept: one AES block. */
 export const DIGEST_BYTES = 16;
@@ -15,18 +17,16 @@ export class ListingBuilder {
   #facts = new Float64Array(1 << 9);
   #count = 0;
   #pathBytes = 0;
+  readonly #blocks: Block[] = [];
+  /** The first object that is in no block yet. */
+  #blockStart = 0;
 
   /** @param limit the maximum number of objects */
   constructor(private readonly limit = Infinity) {}
 
   add(object: Pick<ContentsObject, 'path' | 'kind' | 'size' | 'secret' | 'fingerprint'>): void {
     const { path, kind, size, secret, fingerprint } = object;
-    if (this.#count === this.limit) {
-      throw contentsErrors.tooLarge({
-        message: `The backup has more than ${this.limit} objects.`,
-        next: 'Its notes are made when they are first needed.',
-      });
-    }
+    this.#assertBelowLimit(this.#count);
     this.#makeRoom(path.length * 3);
     let kindIndex = this.#kinds.indexOf(kind);
     if (kindIndex < 0) kindIndex = this.#kinds.push(kind) - 1;
@@ -38,14 +38,36 @@ export class ListingBuilder {
     this.#facts[at + 2] = size;
   }
 
+  /** Ends a block with the objects that were added since the previous one. */
+  endBlock(digest: string): void {
+    const first = this.#blockStart;
+    this.#blockStart = this.#count;
+    if (this.#count > first) this.#blocks.push({ digest, first, count: this.#count - first });
+  }
+
+  /** Stands for the objects of a block that the notes already have. */
+  skipBlock(digest: string): void {
+    this.#assertBelowLimit(this.#blocks.length);
+    this.#blocks.push({ digest, first: 0, count: 0 });
+  }
+
   finish(coverage?: readonly CoverageRule[]): Listing {
     return {
       kinds: this.#kinds,
       paths: this.#paths.subarray(0, this.#pathBytes),
       digests: this.#digests.subarray(0, this.#count * DIGEST_BYTES),
       facts: this.#facts.subarray(0, this.#count * FACTS),
+      blocks: packBlocks(this.#blocks),
       coverage,
     };
+  }
+
+  #assertBelowLimit(count: number): void {
+    if (count < this.limit) return;
+    throw contentsErrors.tooLarge({
+      message: `The backup has more than ${this.limit} objects.`,
+      next: 'Its notes are made when they are first needed.',
+    });
   }
 
   #makeRoom(pathBytes: number): void {

@@ -6,13 +6,13 @@ import { NotesTable } from './table';
  * The file with a cluster's notes:
  *
  *   header   one line of JSON
- *   body     AES-256-GCM with the file's key: one line of JSON, then the rows
+ *   body     AES-256-GCM with the file's key: one line of JSON, the blocks, then the rows
  *
  * The header has the file's key several times, each encrypted with the secret of one backup. So the notes open only for
  * someone who can open such a backup, and they need no passphrase or key of their own.
  */
 
-const VERSION = 1;
+const VERSION = 2;
 const CIPHER = 'aes-256-gcm';
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
@@ -39,13 +39,15 @@ const bodySchema = z.object({
   ),
   kinds: z.array(z.string()),
   key: z.base64().length(44),
+  blockBytes: z.int().min(0),
 });
 
 export function sealNotes(table: NotesTable, keys: NotesHeader['keys'], fileKey: Buffer): Buffer {
-  const { backups, kinds, rows } = table;
+  const { backups, kinds, rows, blocks } = table;
   const header = jsonLine({ version: VERSION, noted: backups.map(({ id }) => id), keys });
-  const body = jsonLine({ backups, kinds, key: table.key.toString('base64') });
-  return Buffer.concat([header, ...encrypt(fileKey, [body, rows], header)]);
+  const key = table.key.toString('base64');
+  const body = jsonLine({ backups, kinds, key, blockBytes: blocks.length });
+  return Buffer.concat([header, ...encrypt(fileKey, [body, blocks, rows], header)]);
 }
 
 /** Returns undefined if the file is damaged, or from a later version. */
@@ -59,8 +61,11 @@ export function unsealNotes(file: Buffer, fileKey: Buffer): NotesTable | undefin
   const plain = decrypt(fileKey, file.subarray(headerEnd), file.subarray(0, headerEnd));
   const body = plain && parseLine(bodySchema, plain);
   if (body === undefined) return undefined;
-  const { backups, kinds, key } = body.value;
-  return new NotesTable(backups, kinds, body.rest, Buffer.from(key, 'base64'));
+  const { backups, kinds, key, blockBytes } = body.value;
+  // A copy, because sending a view to a thread would copy the rows too.
+  const blocks = Buffer.from(body.rest.subarray(0, blockBytes));
+  const rows = body.rest.subarray(blockBytes);
+  return new NotesTable(backups, kinds, rows, Buffer.from(key, 'base64'), blocks);
 }
 
 /** Encrypts the file's key with the secret of a backup. */

@@ -4,17 +4,9 @@ import type { Difference } from '../contents/compare';
 import { indexedContents } from '../contents/indexedContents';
 import { PathIndex } from '../contents/pathIndex';
 import type { Contents, CoverageRule, Listing } from '../ports';
+import { BlockMerge, NO_BLOCK } from './blocks';
 import { compareBytes, DIGEST_BYTES, FACTS, inPathOrder, pathEnd, pathStart } from './listing';
-import {
-  ABSENT,
-  isSameContent,
-  isSameState,
-  NO_OBJECT,
-  RowReader,
-  RowWriter,
-  runOf,
-  stateAt,
-} from './rows';
+import { ABSENT, isSameContent, isSameState, NO_OBJECT, RowReader, RowWriter, runOf } from './rows';
 import type { Run, State } from './rows';
 
 /** A backup in the notes. */
@@ -43,19 +35,25 @@ export class NotesTable {
   /**
    * @param backups oldest first
    * @param key the secret key of the fingerprints
+   * @param blocks those of the newest backup, packed by `packBlocks`
    */
   constructor(
     readonly backups: readonly NotedBackup[] = [],
     readonly kinds: readonly string[] = [],
     readonly rows: Buffer = Buffer.alloc(0),
     readonly key: Buffer = randomBytes(32),
+    readonly blocks: Buffer = Buffer.alloc(0),
   ) {}
 
   has(id: string): boolean {
     return this.backups.some((backup) => backup.id === id);
   }
 
-  /** Returns a table with one more backup, at its place in time. */
+  /**
+   * Returns a table with one more backup, at its place in time.
+   *
+   * @throws if the listing has skipped a block that this table does not have
+   */
   with(backup: Omit<NotedBackup, 'coverage'>, listing: Listing): NotesTable {
     if (this.has(backup.id)) return this.without([backup.id]).with(backup, listing);
     const position = this.backups.findLastIndex((other) => isOlder(other, backup)) + 1;
@@ -64,13 +62,25 @@ export class NotesTable {
     const stateOf = this.#statesOf(listing, kinds);
     const { paths, digests } = listing;
     const writer = new RowWriter(backups.length, this.rows.length + digests.length);
+    const blocks = new BlockMerge(
+      listing,
+      digests.length / DIGEST_BYTES,
+      this.blocks,
+      this.rows.length,
+    );
+    const isNewest = position === this.backups.length;
     const row = new RowReader(this.rows);
     let hasRow = row.next();
-    const isNewest = position === this.backups.length;
-    const copyRow = (state: State) => {
-      const { path, length, runs } = row;
-      const isUnchanged = isNewest && isSameState(runs[runs.length - 1] ?? NO_OBJECT, state);
-      writer.add(path, 0, length, isUnchanged ? runs : inserted(runs, position, state));
+    let notedObjects = 0;
+    const copyRow = (object?: number) => {
+      const listedIn = object === undefined ? NO_BLOCK : blocks.ofListed(object);
+      const skippedIn = row.newest.type === ABSENT ? NO_BLOCK : blocks.ofNoted(notedObjects++);
+      // Of two objects with the same path, the later one counts.
+      const listed = object === undefined ? NO_OBJECT : stateOf(object);
+      const state = skippedIn > listedIn ? row.newest : listed;
+      if (state.type !== ABSENT) blocks.place(Math.max(listedIn, skippedIn));
+      if (isNewest && isSameState(row.newest, state)) writer.copy(row);
+      else writer.add(row.path, 0, row.length, inserted(row.runs(), position, state));
       hasRow = row.next();
     };
     const compareRow = (start: number, end: number) =>
@@ -79,12 +89,16 @@ export class NotesTable {
       const start = pathStart(listing, object);
       const end = pathEnd(listing, object);
       let order = compareRow(start, end);
-      for (; order < 0; order = compareRow(start, end)) copyRow(NO_OBJECT);
-      if (order === 0) copyRow(stateOf(object));
-      else writer.add(paths, start, end, inserted([], position, stateOf(object)));
+      for (; order < 0; order = compareRow(start, end)) copyRow();
+      if (order === 0) copyRow(object);
+      else {
+        blocks.place(blocks.ofListed(object));
+        writer.add(paths, start, end, inserted([], position, stateOf(object)));
+      }
     }
-    while (hasRow) copyRow(NO_OBJECT);
-    return new NotesTable(backups, kinds, writer.finish(), this.key);
+    while (hasRow) copyRow();
+    const ofNewest = isNewest ? blocks.finish() : this.blocks;
+    return new NotesTable(backups, kinds, writer.finish(), this.key, ofNewest);
   }
 
   /** Adds a file or a live cluster, to compare with. */
@@ -103,10 +117,12 @@ export class NotesTable {
     if (backups.length === this.backups.length) return this;
     const writer = new RowWriter(backups.length, this.rows.length);
     for (const row = new RowReader(this.rows); row.next();) {
-      for (const run of row.runs) run.from = positions[run.from] ?? Infinity;
-      writer.add(row.path, 0, row.length, row.runs);
+      const runs = row.runs();
+      for (const run of runs) run.from = positions[run.from] ?? Infinity;
+      writer.add(row.path, 0, row.length, runs);
     }
-    return new NotesTable(backups, this.kinds, writer.finish(), this.key);
+    const blocks = backups.at(-1) === this.backups.at(-1) ? this.blocks : undefined;
+    return new NotesTable(backups, this.kinds, writer.finish(), this.key, blocks);
   }
 
   /** Iterates over the objects of all backups, in path order. */
@@ -115,7 +131,7 @@ export class NotesTable {
   ): Generator<{ path: string; spans: Span[] }, undefined> {
     for (const row = new RowReader(this.rows); row.next();) {
       const path = row.text();
-      if (matchesPath(path)) yield { path, spans: this.#spansOf(row.runs) };
+      if (matchesPath(path)) yield { path, spans: this.#spansOf(row.runs()) };
     }
   }
 
@@ -124,7 +140,7 @@ export class NotesTable {
     const wanted = Buffer.from(path);
     for (const row = new RowReader(this.rows); row.next();) {
       const order = compareBytes(row.path, 0, row.length, wanted, 0, wanted.length);
-      if (order === 0) return this.#spansOf(row.runs);
+      if (order === 0) return this.#spansOf(row.runs());
       if (order > 0) break;
     }
     return [];
@@ -137,8 +153,8 @@ export class NotesTable {
     const differences: Difference[] = [];
     let notCompared = 0;
     for (const row = new RowReader(this.rows); row.next();) {
-      const was = stateAt(row.runs, before);
-      const is = stateAt(row.runs, after);
+      const was = row.stateAt(before);
+      const is = row.stateAt(after);
       if (isSameContent(was, is)) continue;
       const path = row.text();
       const change = is.type === ABSENT ? 'removed' : was.type === ABSENT ? 'added' : 'changed';
@@ -154,7 +170,7 @@ export class NotesTable {
     const position = this.#positionOf(id);
     const index = new PathIndex();
     for (const row = new RowReader(this.rows); row.next();) {
-      const { type, size } = stateAt(row.runs, position);
+      const { type, size } = row.stateAt(position);
       if (type !== ABSENT) index.add(row.path, row.length, { offset: type, length: size });
     }
     return indexedContents(index, (path, { offset: type, length: size }) => ({

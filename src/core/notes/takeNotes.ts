@@ -9,7 +9,7 @@ import { readNotesHeader } from './sealedNotes';
 /**
  * Returns the secrets that open the cluster's new backups. Undefined if it takes a private key that is not here.
  */
-export function secretsOfNewBackups({
+function secretsOfNewBackups({
   encryption,
   decryption,
 }: Pick<ClusterParts, 'encryption' | 'decryption'>): NotesParts['decryption'] | undefined {
@@ -19,6 +19,33 @@ export function secretsOfNewBackups({
 
 export function noNotesWithoutKeyText(cluster: string): string {
   return `Only a private key opens the backups of "${cluster}", so there are no notes without that key.`;
+}
+
+/** Takes the notes of a backup that is being made. */
+export interface NoteTaker {
+  /** Undefined if no notes are taken. */
+  openLister: ClusterParts['openLister'];
+  /** Call this when the backup is committed. It does not fail. */
+  save(backup: Backup, lister: Lister | undefined): Promise<void>;
+}
+
+/** Prepares the notes while the cluster is busy. The caller has the cluster's lock, which keeps the list of backups valid. */
+export function noteTakerOf(cluster: ClusterParts, log: Log): NoteTaker {
+  const { openLister, format, vault, name } = cluster;
+  const decryption = secretsOfNewBackups(cluster);
+  if (decryption === undefined || openLister === undefined) {
+    const save = () => Promise.resolve(openLister && log.info(noNotesWithoutKeyText(name)));
+    return { openLister: undefined, save };
+  }
+  const parts = { ...cluster, decryption };
+  const earlier = vault.list(name);
+  earlier.catch(() => undefined);
+  const notedBlocks = async () => (await Notes.open(parts, log, await earlier)).table.blocks;
+  return {
+    openLister: async (purpose) =>
+      openLister(purpose, format.lister && (await notedBlocks().catch(() => undefined))),
+    save: async (backup, lister) => lister && saveNotesOf(backup, lister, parts, log, earlier),
+  };
 }
 
 /**

@@ -22,8 +22,8 @@ export interface ClusterParts {
   encryptor: Encryptor;
   encryption: EncryptionRequest;
   decryption: DecryptionSecrets;
-  /** Absent if the format's contents can't be listed. */
-  openLister?: ((purpose: ListerPurpose) => Promise<Lister>) | undefined;
+  /** Absent if the format's contents can't be listed. `notedBlocks`: see `SnapshotFormat.lister`. */
+  openLister?: ((purpose: ListerPurpose, notedBlocks?: Uint8Array) => Promise<Lister>) | undefined;
 }
 
 /**

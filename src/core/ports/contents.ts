@@ -183,6 +183,8 @@ export interface Listing {
   paths: Uint8Array;
   digests: Uint8Array;
   facts: Float64Array;
+  /** The blocks that were listed or skipped, packed by `packBlocks`. */
+  blocks: Uint8Array;
   coverage?: readonly CoverageRule[] | undefined;
 }
 

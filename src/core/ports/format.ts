@@ -39,6 +39,7 @@ export interface SnapshotFormat {
   /**
    * Lists the same objects as `reader`, faster and without a temporary file.
    * @param limit the maximum number of objects
+   * @param notedBlocks blocks that may be skipped, because the notes have their objects
    */
-  lister?: ((limit?: number) => Promise<Lister>) | undefined;
+  lister?: ((limit?: number, notedBlocks?: Uint8Array) => Promise<Lister>) | undefined;
 }

@@ -4,7 +4,7 @@ import { coreErrors, throwIfCancelled } from '../../errors';
 import type { ErrorOccurrence } from '../../errors';
 import { labelProblem } from '../../model';
 import type { Backup, BackupScope, Manifest, MadeBackup, BackupChoices } from '../../model';
-import { noNotesWithoutKeyText, saveNotesOf, secretsOfNewBackups } from '../../notes/takeNotes';
+import { noteTakerOf } from '../../notes/takeNotes';
 import { isHostedMode } from '../../policy/hostedPolicy';
 import type {
   BackupPlan,
@@ -113,10 +113,8 @@ async function writeAndCommit(
   const { capabilities, format } = definition;
   // Wait for the source only if the system may encrypt the backup itself.
   const sealed = capabilities.seals === true && (await pendingSource).sealed === true;
-  const decryption = secretsOfNewBackups(parts);
-  // For the notes. The vault is listed while the cluster is busy, and the lock keeps the list valid.
-  const earlier = decryption && parts.openLister && vault.list(parts.name);
-  earlier?.catch(() => undefined);
+  const notes = noteTakerOf(parts, context.log);
+  const writing = { ...parts, openLister: notes.openLister };
   const kind = sealed ? 'passphrase' : encryption.kind;
   const writer = await vault.create({
     id: options.id,
@@ -127,8 +125,8 @@ async function writeAndCommit(
   });
   try {
     const { report, content, keyIds, lister } = sealed
-      ? await writePreEncrypted(parts, await pendingSource, writer, context)
-      : await writePlain(parts, pendingSource, writer, context);
+      ? await writePreEncrypted(writing, await pendingSource, writer, context)
+      : await writePlain(writing, pendingSource, writer, context);
     const source = await pendingSource;
     source.validate?.(report);
     context.progress({ phase: 'Syncing to disk' });
@@ -155,9 +153,7 @@ async function writeAndCommit(
       ...(source.readLive?.length && { readLive: source.readLive }),
       verification: { at: finished, by: VERSION, result: 'ok' },
     });
-    if (decryption === undefined) context.log.info(noNotesWithoutKeyText(parts.name));
-    else if (lister)
-      await saveNotesOf(backup, lister, { ...parts, decryption }, context.log, earlier);
+    await notes.save(backup, lister);
     return backup;
   } catch (error) {
     await writer.abort();

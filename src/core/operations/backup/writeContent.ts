@@ -3,7 +3,6 @@ import { PassThrough, Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { defined } from '../../util/defined';
 import { coreErrors, throwIfCancelled } from '../../errors';
-import { secretsOfNewBackups } from '../../notes/takeNotes';
 import { releaseBuffer } from '../../util/bufferPool';
 import { AS_STORED } from '../../ports';
 import type {
@@ -177,14 +176,13 @@ interface Verifier {
   lister: Lister | undefined;
 }
 
-/** Returns what verifies the bytes, and takes notes on the way if they can be kept. */
+/** Returns what verifies the bytes, and takes notes on the way. */
 async function openVerifier(
   parts: ClusterParts,
   source: Pick<BackupSource, 'report'>,
 ): Promise<Verifier> {
   const report = source.report?.bind(source);
-  const canKeepNotes = secretsOfNewBackups(parts) !== undefined;
-  const lister = canKeepNotes ? await parts.openLister?.(report ? 'note' : 'verify') : undefined;
+  const lister = await parts.openLister?.(report ? 'note' : 'verify');
   if (report === undefined) return { checker: lister ?? parts.format.checker(), lister };
   // The source verifies its own bytes, so a failure here only costs the notes.
   const ignore = () => undefined;

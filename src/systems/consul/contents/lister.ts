@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { blockDigest, unpackBlocks } from '../../../core/notes/blocks';
 import { ListingBuilder } from '../../../core/notes/listing';
 import type { Lister, Listing, SnapshotReport } from '../../../core/ports';
 import { asError } from '../../../core/util/catchErrors';
@@ -16,9 +17,10 @@ export class ConsulLister implements Lister {
   readonly #records: RecordLister;
   readonly #reader: SnapshotReader;
 
-  /** @param limit the maximum number of objects */
-  constructor(limit?: number) {
-    this.#records = new RecordLister(new ListingBuilder(limit));
+  /** For the parameters, see `SnapshotFormat.lister`. */
+  constructor(limit?: number, notedBlocks?: Uint8Array) {
+    const noted = new Set(unpackBlocks(notedBlocks).map(({ digest }) => digest));
+    this.#records = new RecordLister(new ListingBuilder(limit), noted);
     this.#reader = new SnapshotReader(this.#records);
   }
 
@@ -28,6 +30,7 @@ export class ConsulLister implements Lister {
 
   async finish(): Promise<SnapshotReport> {
     await this.#reader.finish();
+    this.#records.endBlock();
     return this.partial();
   }
 
@@ -47,52 +50,104 @@ export class ConsulLister implements Lister {
   }
 }
 
-/** Counts records like the checker, and lists each when it is complete. A failure to list is not damage. */
+/** A block has at least this many keys, and twice as many on average. Longer blocks list more keys for each change. */
+const MIN_BLOCK_KEYS = 24;
+/** A block also ends once it has this many bytes. */
+const MAX_BLOCK_BYTES = 256 * 1024;
+
+/**
+ * Counts records like the checker, and lists them block by block. A block is a series of keys, or any other record. A
+ * failure to list is not damage.
+ */
 class RecordLister extends RecordFacts {
-  /** The chunks since the start of the current record, and how many bytes of them are not taken yet. */
+  /** The chunks since the start of the current block, and their bytes. */
   #chunks: Buffer[] = [];
   #pending = 0;
+  /** The sizes of the block's complete records, and their sum. */
+  #sizes: number[] = [];
+  #blockBytes = 0;
   #isFirst = true;
 
-  constructor(public builder: ListingBuilder | Error) {
-    super();
+  /** @param noted the digests of the blocks to skip */
+  constructor(
+    public builder: ListingBuilder | Error,
+    private readonly noted: ReadonlySet<string>,
+  ) {
+    super((buffer, start, end, size) => this.#addKey(buffer, start, end, size));
   }
 
   bytes(buffer: Buffer, start: number, end: number): void {
-    if (this.builder instanceof Error) return;
-    this.#chunks.push(buffer.subarray(start, end));
-    this.#try(() => assertRecordSize(this.#pending));
-    this.#pending += end - start;
+    this.#try(() => {
+      assertRecordSize(this.#pending - this.#blockBytes);
+      this.#chunks.push(buffer.subarray(start, end));
+      this.#pending += end - start;
+    });
   }
 
   override record(type: number, size: number): void {
     super.record(type, size);
-    const { builder } = this;
-    if (builder instanceof Error) return;
-    this.#try(() => {
-      const record = this.#take(size);
-      if (type === KVS) builder.add(plainKey(record) ?? anyKey(record));
-      else if (isBrowsableType(type)) builder.add(new RecordObject(record));
+    if (type === KVS) return;
+    this.endBlock();
+    this.#add(size);
+    this.endBlock();
+  }
+
+  /** Lists the records since the previous block, unless the notes have them. */
+  endBlock(): void {
+    const sizes = this.#sizes;
+    const blockBytes = this.#blockBytes;
+    if (sizes.length === 0) return;
+    this.#sizes = [];
+    this.#blockBytes = 0;
+    this.#try((builder) => {
+      const whole = this.#take(blockBytes);
+      // The size of the first record includes the file's header, which differs in every snapshot.
+      const block = this.#isFirst ? whole.subarray(decodeMsgpack(whole).end) : whole;
+      this.#isFirst = false;
+      if (!isBrowsableType(block[0] as number) && block[0] !== KVS) return;
+      const digest = blockDigest(hash('sha256', block, 'binary'));
+      if (this.noted.has(digest)) return builder.skipBlock(digest);
+      let end = block.length - whole.length;
+      for (const size of sizes) {
+        const record = block.subarray(Math.max(end, 0), (end += size));
+        builder.add(
+          record[0] === KVS ? (plainKey(record) ?? anyKey(record)) : new RecordObject(record),
+        );
+      }
+      builder.endBlock(digest);
     });
   }
 
-  /** Returns the next record. The size of the first includes the file's header, which is skipped. */
-  #take(size: number): Buffer {
-    const last = this.#chunks.at(-1) as Buffer;
-    const end = last.length - (this.#pending -= size);
-    const earlier = this.#chunks.length > 1 ? this.#chunks.splice(0, this.#chunks.length - 1) : [];
-    const bytes =
-      size <= end
-        ? last.subarray(end - size, end)
-        : joinEnd([...earlier, last.subarray(0, end)], size);
-    if (!this.#isFirst) return bytes;
-    this.#isFirst = false;
-    return bytes.subarray(decodeMsgpack(bytes).end);
+  /** The name decides where a block ends, so that adding or deleting a key leaves most other blocks as they are. */
+  #addKey(buffer: Buffer, start: number, end: number, size: number): void {
+    this.#add(size);
+    const mayEnd = this.#sizes.length >= MIN_BLOCK_KEYS;
+    const isLast = mayEnd && nameHash(buffer, start, end) % MIN_BLOCK_KEYS === 0;
+    if (isLast || this.#blockBytes >= MAX_BLOCK_BYTES) this.endBlock();
   }
 
-  #try(work: () => void): void {
+  #add(size: number): void {
+    this.#sizes.push(size);
+    this.#blockBytes += size;
+  }
+
+  /** Returns the next bytes. */
+  #take(size: number): Buffer {
+    const parts: Buffer[] = [];
+    this.#pending -= size;
+    for (let left = size; left > 0;) {
+      const chunk = this.#chunks.shift() as Buffer;
+      parts.push(chunk.subarray(0, left));
+      if (chunk.length > left) this.#chunks.unshift(chunk.subarray(left));
+      left -= chunk.length;
+    }
+    return parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts);
+  }
+
+  #try(work: (builder: ListingBuilder) => void): void {
+    if (this.builder instanceof Error) return;
     try {
-      work();
+      work(this.builder);
     } catch (error) {
       this.builder = asError(error);
       this.#chunks = [];
@@ -100,10 +155,11 @@ class RecordLister extends RecordFacts {
   }
 }
 
-/** Returns the last bytes of these chunks. */
-function joinEnd(chunks: readonly Buffer[], size: number): Buffer {
-  const surplus = chunks.reduce((sum, { length }) => sum + length, -size);
-  return Buffer.concat(chunks.map((chunk, at) => (at === 0 ? chunk.subarray(surplus) : chunk)));
+/** FNV-1a, without its weakest bits. */
+function nameHash(buffer: Buffer, start: number, end: number): number {
+  let value = 0x811c9dc5 | 0;
+  for (let at = start; at < end; at++) value = Math.imul(value ^ (buffer[at] as number), 0x1000193);
+  return value >>> 8;
 }
 
 function anyKey(record: Buffer): KeyObject {

@@ -98,5 +98,6 @@ export const consulFormat: SnapshotFormat = {
   keyed: true,
   reader: async (tempFile) =>
     new (await import('../contents/reader')).ConsulContentsReader(tempFile),
-  lister: async (limit) => new (await import('../contents/lister')).ConsulLister(limit),
+  lister: async (limit, notedBlocks) =>
+    new (await import('../contents/lister')).ConsulLister(limit, notedBlocks),
 };

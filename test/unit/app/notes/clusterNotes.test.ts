@@ -20,6 +20,7 @@ import type {
   ContentsEntry,
   DecryptionSecrets,
   EncryptionRequest,
+  Lister,
 } from '../../../../src/core/ports';
 import { systemById } from '../../../../src/systems/registry';
 import { openFolderVault } from '../../../../src/vault/folderVault';
@@ -40,6 +41,7 @@ describe('the notes of a cluster', () => {
   let [vault, state, notesFile] = ['', '', ''];
   let logged: string[] = [];
   let minutes = 0;
+  let newestLister: Lister | undefined;
   const record = (line: string) => void logged.push(line);
   const log = { debug: () => undefined, info: record, warn: record, error: record };
   const clock = { now: () => new Date(Date.UTC(2026, 0, 1, 0, minutes)) };
@@ -70,7 +72,10 @@ describe('the notes of a cluster', () => {
     const source = { stream: Readable.from([bytes]), notes: [] };
     const adapter = { backup: () => Promise.resolve(source) } as unknown as Adapter;
     const parts = { ...vaultParts(), name: 'prod', definition, adapter, format };
-    const all = { ...parts, encryption, decryption, openLister: listerOf(format, state) };
+    const open = listerOf(format, state);
+    assert.ok(open);
+    const openLister: typeof open = async (...given) => (newestLister = await open(...given));
+    const all = { ...parts, encryption, decryption, openLister };
     const { backup } = await backUp(all, { knownPassphrase: true }, context);
     assert.ok(backup);
     return backup;
@@ -132,6 +137,15 @@ describe('the notes of a cluster', () => {
     // Once a backup is known to be damaged, its notes no longer count.
     await operations.verify(sideOf(last), context);
     await assert.rejects(operations.contentsDiff(sides, context), { code: /^(snapshot|verify)\./ });
+  });
+
+  it('let the next backup skip what has not changed', async () => {
+    const backups = [];
+    for (const value of ['a', 'bb', 'bb'])
+      backups.push(await backUpValue(value, passphraseOf(NEW)));
+    assert.equal(newestLister?.listing().paths.length, 0);
+    assert.deepEqual(await noted({ passphrase: NEW }), idsOf(...backups));
+    assert.deepEqual(await history({ passphrase: NEW }), [1, 2]);
   });
 
   it('are taken of a swarm, and list its files as the backup does', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import * as fc from 'fast-check';
-import { listingOf } from '../../../../../src/core/notes/listing';
+import { DIGEST_BYTES, listingOf } from '../../../../../src/core/notes/listing';
 import { NotesTable } from '../../../../../src/core/notes/table';
 import { ConsulLister } from '../../../../../src/systems/consul/contents/lister';
 import { RaftChecker } from '../../../../../src/systems/consul/snapshot/checker';
@@ -52,6 +52,84 @@ describe('the lister of Consul snapshots', () => {
     const sizes = [3_000_000, 10, 1_048_000, 700, 0, 70_000];
     const records = sizes.map((size, at) => kv(`k${at}`, randomBytes(size)));
     await assertListsLikeTheReader(await snapOf(stateBin(records)));
+  });
+
+  describe('with the blocks of the previous backup', () => {
+    type Records = Parameters<typeof stateBin>[0];
+    const backupOn = (day: number) => ({
+      id: `${day}`,
+      created: new Date(day * 86_400_000).toISOString(),
+      sha256: '',
+    });
+    const keys = (count: number) =>
+      Array.from({ length: count }, (_, at) => kv(`app/${10_000 + at}`, `${at}`));
+    async function list(records: Records, notedBlocks?: Buffer) {
+      const lister = new ConsulLister(undefined, notedBlocks);
+      await lister.push(await snapOf(stateBin(records)));
+      await lister.finish();
+      return lister.listing();
+    }
+
+    it('lists only the keys near a change', async () => {
+      const records = [...mixedRecords(), ...keys(5000)];
+      const first = new NotesTable().with(backupOn(1), await list(records));
+      const changed = records.toSpliced(4000, 1).toSpliced(2000, 0, kv('app/11950a', 'new'));
+      const listing = await list(changed, first.blocks);
+      assert.ok(listing.digests.length / DIGEST_BYTES < 500);
+      const second = first.with(backupOn(2), listing);
+      assert.deepEqual(
+        second.compare('1', '2').differences.map(({ change }) => change),
+        ['added', 'removed'],
+      );
+      assert.deepEqual(second.rows, first.with(backupOn(2), await list(changed)).rows);
+    });
+
+    it('refuses notes that no longer have a skipped block', async () => {
+      const first = new NotesTable().with(backupOn(1), await list(keys(100)));
+      const second = first.with(backupOn(2), await list([]));
+      const listing = await list(keys(100), first.blocks);
+      for (const table of [second, first.without(['1']), second.without(['2'])]) {
+        assert.throws(() => table.with(backupOn(3), listing), /The notes changed/);
+      }
+    });
+
+    it('makes the same notes as a full listing, also of keys that are out of order or occur twice', async () => {
+      const name = fc.tuple(
+        fc.integer({ min: 10_000, max: 10_300 }),
+        fc.constantFrom('', '\n', 'é'),
+      );
+      const record = fc.oneof(
+        fc.tuple(name, fc.string()).map(([[at, end], value]) => kv(`app/${at}${end}`, value)),
+        fc.constantFrom(...mixedRecords()),
+      );
+      const edit = fc.tuple(
+        fc.nat(300),
+        fc.constantFrom(0, 0, 1, 60),
+        fc.array(record, { maxLength: 2 }),
+      );
+      const step = fc.tuple(
+        fc.nat(9),
+        fc.array(edit, { maxLength: 3 }),
+        fc.option(fc.nat(9), { freq: 2 }),
+      );
+      const property = fc.asyncProperty(
+        fc.array(step, { minLength: 2, maxLength: 6 }),
+        async (steps) => {
+          const records: Records[number][] = keys(300);
+          let ours = new NotesTable();
+          let full = ours;
+          for (const [at, [day, edits, deleted]] of steps.entries()) {
+            for (const [start, removed, added] of edits) records.splice(start, removed, ...added);
+            // A clock may go back, so a new backup is not always the newest.
+            const backup = { ...backupOn(day < 2 ? 0 : at), id: `${at}` };
+            ours = ours.with(backup, await list(records, ours.blocks)).without([`${deleted}`]);
+            full = full.with(backup, await list(records)).without([`${deleted}`]);
+            assert.deepEqual([...ours.objects()], [...full.objects()]);
+          }
+        },
+      );
+      await fc.assert(property, { numRuns: 60 });
+    });
   });
 
   it('still verifies a snapshot that has too many objects to list', async () => {
