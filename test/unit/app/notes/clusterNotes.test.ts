@@ -24,6 +24,7 @@ import type {
 } from '../../../../src/core/ports';
 import { systemById } from '../../../../src/systems/registry';
 import { openFolderVault } from '../../../../src/vault/folderVault';
+import { MANIFEST_SUFFIX } from '../../../../src/vault/names';
 import { temporaryFolder } from '../../../programs/folders';
 import { snapOf } from '../../../support/snapshots/archives';
 import { kv, stateBin } from '../../../support/snapshots/records';
@@ -180,6 +181,16 @@ describe('the notes of a cluster', () => {
     }
   });
 
+  it('are not used for a backup whose file has been replaced', async () => {
+    const [first, second] = [await backUpValue('a'), await backUpValue('bb')];
+    const manifest = await readFile(first.path + MANIFEST_SUFFIX, 'utf8');
+    await writeFile(
+      first.path + MANIFEST_SUFFIX,
+      manifest.replaceAll(first.manifest.sha256.stored, 'a'.repeat(64)),
+    );
+    assert.deepEqual(await noted(), idsOf(second));
+  });
+
   it('are taken while a backup without notes is verified', async () => {
     const backup = await backUpValue('a');
     await rm(notesFile);
@@ -268,6 +279,9 @@ describe('the notes of a cluster', () => {
     const current = await backUpValue('dddd', passphraseOf(NEW), both);
     assert.deepEqual(await history(both), [1, 2, 3, 4]);
     assert.match(logged.join('\n'), /3 backups of "prod" are encrypted differently/);
+    assert.deepEqual(readNotesHeader(await readFile(notesFile))?.noted, idsOf(current));
+    await rm(notesFile);
+    await history(both);
     assert.deepEqual(readNotesHeader(await readFile(notesFile))?.noted, idsOf(current));
 
     const plain = await backUpValue('eeeee');

@@ -84,6 +84,19 @@ describe('the lister of Consul snapshots', () => {
       assert.deepEqual(second.rows, first.with(backupOn(2), await list(changed)).rows);
     });
 
+    it('lists a key again that a later record with its name had hidden', async () => {
+      const twice = [
+        ...keys(100),
+        ...mixedRecords().filter(({ type }) => type !== 2),
+        kv('app/10000', 'later'),
+      ];
+      const first = new NotesTable().with(backupOn(1), await list(twice));
+      const second = first.with(backupOn(2), await list(twice.slice(0, -1), first.blocks));
+      assert.deepEqual(second.compare('1', '2').differences, [
+        { change: 'changed', path: 'kv/app/10000', kind: 'key' },
+      ]);
+    });
+
     it('refuses notes that no longer have a skipped block', async () => {
       const first = new NotesTable().with(backupOn(1), await list(keys(100)));
       const second = first.with(backupOn(2), await list([]));
