@@ -67,14 +67,12 @@ export async function withClusterParts<T>(
   const openTempFile = () => openEncryptedTempFile(join(state, 'scratch'));
   const adapter = create(connected, env, { state, vault: cluster.vault, openTempFile });
   try {
-    const format = await formatOfSystem(definition);
     return await run({
       name: connected.name,
       definition,
       adapter,
       vault: openFolderVault(vaultOptions(cluster.vault, log)),
-      format,
-      openLister: listerOf(format, state),
+      format: await formatOfSystem(definition),
       encryptor: await loadEncryptor(),
       encryption: cluster.encryption,
       decryption: cluster.decryption,
@@ -82,18 +80,6 @@ export async function withClusterParts<T>(
   } finally {
     await adapter.close();
   }
-}
-
-/** Returns `ClusterParts.openLister`. @param state this user's state folder */
-export function listerOf(format: SnapshotFormat, state: string): ClusterParts['openLister'] {
-  if (format.reader === undefined) return undefined;
-  return async (purpose, notedBlocks) =>
-    (await import('./notes/lister')).openLister(
-      format,
-      join(state, 'scratch'),
-      purpose,
-      notedBlocks,
-    );
 }
 
 /** Returns the format of a system's backups, or a placeholder that throws if the system stores none in a vault. */

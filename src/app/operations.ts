@@ -172,7 +172,7 @@ export function createOperations(options: OperationsOptions) {
       const plan = { ...planOptions, known: known && !isHostedPlan(known) ? known : undefined };
       const stored = await openSource(source, context.log);
       return withClusterParts(cluster, options, context.log, (parts) =>
-        planWithDifferences(stored, threaded(parts, decryption), plan, options, context),
+        planWithDifferences(stored, threaded(parts, decryption), plan, context),
       );
     },
 

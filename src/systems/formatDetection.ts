@@ -1,8 +1,11 @@
-import { openContentsReader } from '../core/contents/openReader';
+import { notListableError, openContentsReader, openLister } from '../core/contents/openReader';
 import type {
   Contents,
   ContentsReader,
   FileKind,
+  Lister,
+  ListerOptions,
+  Listing,
   SnapshotChecker,
   SnapshotFormat,
   SnapshotReport,
@@ -25,7 +28,6 @@ const HEAD_BYTES = 8192;
 export function autoDetectingFormat(assumed: SnapshotFormat): SnapshotFormat {
   return {
     ...assumed,
-    lister: undefined,
     byBytes: true,
     borrows: false,
     checker: () => new DetectingChecker(assumed, (format) => format.checker()),
@@ -35,6 +37,8 @@ export function autoDetectingFormat(assumed: SnapshotFormat): SnapshotFormat {
           openContentsReader(format, tempFile, plain, files),
         ),
       ),
+    lister: (options) =>
+      Promise.resolve(new DetectingLister(assumed, (format) => listerOrChecker(format, options))),
   };
 }
 
@@ -95,6 +99,23 @@ class DetectingReader extends DetectingChecker<ContentsReader> implements Conten
     if (this.chosen === undefined) throw new Error('Nothing was read.');
     return this.chosen.contents();
   }
+}
+
+class DetectingLister extends DetectingChecker<Lister> implements Lister {
+  listing(): Listing {
+    if (this.chosen === undefined) throw new Error('Nothing was read.');
+    return this.chosen.listing();
+  }
+}
+
+/** A listing with a limit is made on the way, so a file that can't be listed must still be verified. */
+function listerOrChecker(format: SnapshotFormat, options: ListerOptions): Lister | Promise<Lister> {
+  if (format.lister !== undefined || options.limit === undefined)
+    return openLister(format, options);
+  const listing = () => {
+    throw notListableError(format);
+  };
+  return Object.assign(format.checker(), { listing });
 }
 
 /** Kinds that do not identify a system. The assumed format has the best messages for them. */

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { build } from 'esbuild';
 import { withClusterParts } from '../../src/app/createClusterParts';
-import { threadedParts } from '../../src/app/workers/threadedFormat';
+import { threadedFormat } from '../../src/app/workers/threadedFormat';
 import type { Backup } from '../../src/core/model';
 import { backUp } from '../../src/core/operations/backup/backup';
 import { VERSION } from '../../src/core/version';
@@ -29,7 +29,7 @@ const CLI = join(repositoryRoot, 'dist', 'cli.js');
 const keyName = (i: number) =>
   `teams/${String(Math.floor(i / 1000)).padStart(5, '0')}/services/config-${i}`;
 
-/** Makes an encrypted backup with the packaged thread. Without `openLister`, it takes no notes. */
+/** Makes an encrypted backup with the packaged thread. Without a lister, it takes no notes. */
 async function makeBackup(address: string, folder: string, notes = 'with'): Promise<Backup> {
   const state = join(folder, 'state');
   const remove = () => Promise.resolve();
@@ -40,9 +40,9 @@ async function makeBackup(address: string, folder: string, notes = 'with'): Prom
   const clock = { now: () => new Date() };
   const context = { signal, clock, log: silentLog, progress: () => undefined };
   const { backup } = await withClusterParts(cluster, { env: {}, state }, silentLog, (parts) => {
-    const threaded = threadedParts(parts.format, join(repositoryRoot, 'dist', 'workers'), state);
-    const openLister = notes === 'with' ? threaded.openLister : undefined;
-    return backUp({ ...parts, ...threaded, openLister }, {}, context);
+    const format = threadedFormat(parts.format, join(repositoryRoot, 'dist', 'workers'));
+    const lister = notes === 'with' ? format.lister : undefined;
+    return backUp({ ...parts, format: { ...format, lister } }, {}, context);
   });
   if (backup === undefined) throw new Error('No backup was made.');
   return backup;

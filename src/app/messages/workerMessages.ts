@@ -1,6 +1,5 @@
 import type { ErrorInfo } from '../../core/errors';
-import type { ListerPurpose } from '../../core/operations/clusterParts';
-import type { Listing, ProgressUpdate, SnapshotReport } from '../../core/ports';
+import type { ListerOptions, Listing, ProgressUpdate, SnapshotReport } from '../../core/ports';
 
 /** From the caller to the operations process. */
 export type WorkerRequest =
@@ -48,9 +47,8 @@ export interface CheckerData {
   format: string;
   /** The format is detected from the bytes, and `format` is only the fallback. */
   byBytes: boolean;
-  /** Set to list the objects as well. `scratch` is the folder for temporary files. */
-  list?:
-    { scratch: string; purpose: ListerPurpose; notedBlocks: Uint8Array | undefined } | undefined;
+  /** Set to list the objects as well. */
+  list?: ListerOptions | undefined;
 }
 
 /** The environment that operations run in. It is plain data, because it is sent between processes. */

@@ -1,4 +1,4 @@
-import { join } from 'node:path';
+import { openLister } from '../../core/contents/openReader';
 import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import type { Backup } from '../../core/model';
@@ -10,10 +10,8 @@ import type { StoredSource } from '../../core/operations/storedSource';
 import type { Contents, DecryptionSecrets, Listing, RunContext } from '../../core/ports';
 import { counted } from '../../text/figures';
 import { formatOfSource, loadEncryptor, openSource } from '../createClusterParts';
-import type { OperationsOptions } from '../messages/workerMessages';
 import { openVault } from '../openVault';
 import { readToEnd } from '../readToEnd';
-import { openLister } from './lister';
 
 /** While many backups are read, the notes are saved this often, so that a crash loses little. */
 const SAVE_INTERVAL_MS = 10_000;
@@ -25,8 +23,6 @@ export interface NotesLocation {
   decryption: DecryptionSecrets;
 }
 
-type Folders = Pick<OperationsOptions, 'state'>;
-
 /** A backup that could not be read, and why. */
 export interface UnreadBackup {
   id: string;
@@ -36,13 +32,12 @@ export interface UnreadBackup {
 /** @throws if the vault can't be listed */
 export async function openClusterNotes(
   location: NotesLocation,
-  folders: Folders,
   context: RunContext,
 ): Promise<ClusterNotes> {
   const { cluster: name, decryption } = location;
   const vault = await openVault(location.vault, context.log);
   const parts = { vault, name, decryption, encryptor: await loadEncryptor() };
-  return new ClusterNotes(await Notes.open(parts, context.log), location, folders, context);
+  return new ClusterNotes(await Notes.open(parts, context.log), location, context);
 }
 
 /** The notes of a cluster, and the means to make those that are missing. */
@@ -53,7 +48,6 @@ export class ClusterNotes {
   constructor(
     private readonly notes: Notes,
     private readonly location: NotesLocation,
-    private readonly folders: Folders,
     private readonly context: RunContext,
   ) {}
 
@@ -89,10 +83,7 @@ export class ClusterNotes {
             { kind: 'backup', vault: location.vault, id },
             context.log,
           );
-          await this.add(
-            backup,
-            await readListing(stored, location.decryption, this.folders, reading),
-          );
+          await this.add(backup, await readListing(stored, location.decryption, reading));
         } catch (error) {
           throwIfCancelled(context.signal);
           unread.push({ id, error: toErrorInfo(error) });
@@ -126,15 +117,14 @@ export class ClusterNotes {
 /**
  * Reads a backup to its end, and lists its objects.
  *
- * @throws its damage, `core.unsupported`, `contents.noScratch`, and the errors of `readToEnd`
+ * @throws its damage, `core.unsupported`, and the errors of `readToEnd`
  */
 export async function readListing(
   stored: StoredSource,
   decryption: DecryptionSecrets,
-  { state }: Folders,
   context: RunContext,
 ): Promise<Listing> {
-  const lister = await openLister(await formatOfSource(stored), join(state, 'scratch'), 'answer');
+  const lister = await openLister(await formatOfSource(stored));
   const reading = readToEnd(stored, decryption, lister, context);
   const { error } = await reading.finally(() => lister.destroy());
   if (error !== undefined) throw fromErrorInfo(error);

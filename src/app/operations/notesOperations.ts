@@ -55,17 +55,17 @@ export function createNotesOperations({ options }: Runtime) {
       if (vault !== undefined && cluster !== undefined) {
         own ??= {
           vault,
-          notes: await openClusterNotes({ vault, cluster, decryption }, options, context),
+          notes: await openClusterNotes({ vault, cluster, decryption }, context),
         };
       }
       const notes = own?.vault === vault ? own?.notes : undefined;
       const backup = notes?.backups.find(({ manifest }) => manifest.id === id);
       if (notes === undefined || backup === undefined) {
-        other(await readListing(stored, decryption, options, context));
+        other(await readListing(stored, decryption, context));
         continue;
       }
       if (!notes.table.has(backup.manifest.id)) {
-        await notes.add(backup, await readListing(stored, decryption, options, context));
+        await notes.add(backup, await readListing(stored, decryption, context));
       }
       await notes.save();
       ids.push(backup.manifest.id);
@@ -124,7 +124,7 @@ export function createNotesOperations({ options }: Runtime) {
       context: RunContext,
     ) {
       const { cluster, path } = p;
-      const notes = await openClusterNotes(p, options, context);
+      const notes = await openClusterNotes(p, context);
       const { unread } = await notes.complete();
       const spans = notes.table.spans(path);
       const byId = new Map(notes.backups.map((backup) => [backup.manifest.id, backup]));
@@ -159,7 +159,7 @@ export function createNotesOperations({ options }: Runtime) {
       context: RunContext,
     ): Promise<(Differences | undefined)[]> {
       const { ids, maxBytes = Infinity } = p;
-      const notes = await openClusterNotes(p, options, context);
+      const notes = await openClusterNotes(p, context);
       const { unread } = await notes.complete(
         notes.backups.filter(
           ({ manifest }) => ids.includes(manifest.id) && manifest.bytes <= maxBytes,

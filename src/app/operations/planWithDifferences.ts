@@ -2,6 +2,7 @@ import { countByKind } from '../../core/contents/compare';
 import { readLiveListing } from '../../core/contents/liveContents';
 import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { Backup } from '../../core/model';
+import { MAX_OBJECTS_ON_THE_WAY } from '../../core/notes/listing';
 import { NotesTable } from '../../core/notes/table';
 import type { ClusterParts } from '../../core/operations/clusterParts';
 import { planRestore } from '../../core/operations/restore/planRestore';
@@ -11,7 +12,6 @@ import { isDamageCode } from '../../core/operations/verify/verifySource';
 import type { DifferingPaths, RestorePlan } from '../../core/plan';
 import { isItemised } from '../../core/ports';
 import type { Lister, RunContext } from '../../core/ports';
-import type { OperationsOptions } from '../messages/workerMessages';
 import { openClusterNotes } from '../notes/clusterNotes';
 import type { ClusterNotes } from '../notes/clusterNotes';
 
@@ -28,12 +28,11 @@ export async function planWithDifferences(
   source: StoredSource,
   parts: ClusterParts,
   options: PlanOptions,
-  folders: Pick<OperationsOptions, 'state'>,
   context: RunContext,
 ): Promise<RestorePlan> {
-  const { adapter, format, openLister, vault, name, decryption } = parts;
+  const { adapter, format, vault, name, decryption } = parts;
   const { choices, known } = options;
-  if (known !== undefined || isItemised(adapter, choices) || openLister === undefined) {
+  if (known !== undefined || isItemised(adapter, choices) || format.lister === undefined) {
     const plan = await planRestore(source, parts, options, context);
     const { differences, differingPaths, comparedWith } = known ?? {};
     return {
@@ -45,9 +44,9 @@ export async function planWithDifferences(
   }
   const location = { vault: vault.location, cluster: name, decryption };
   // The vault may be lost.
-  const notes = await openClusterNotes(location, folders, context).catch(() => undefined);
+  const notes = await openClusterNotes(location, context).catch(() => undefined);
   const isNoted = notes?.table.has(source.backup?.manifest.id ?? '') === true;
-  const lister = isNoted ? undefined : await openLister('verify');
+  const lister = isNoted ? undefined : await format.lister({ limit: MAX_OBJECTS_ON_THE_WAY });
   const reading = lister ? { ...parts, format: { ...format, checker: () => lister } } : parts;
   const plan = await planRestore(source, reading, options, context).finally(() =>
     lister?.destroy(),

@@ -1,4 +1,3 @@
-import { join } from 'node:path';
 import { defined } from '../../core/util/defined';
 import type { ErrorInfo } from '../../core/errors';
 import { recordActivity } from '../../core/operations/activity';
@@ -6,11 +5,11 @@ import type { Activity } from '../../core/operations/activity';
 import type { ClusterParts } from '../../core/operations/clusterParts';
 import type { RunContext, SnapshotFormat, DecryptionSecrets } from '../../core/ports';
 import type { OperationsOptions } from '../messages/workerMessages';
-import { listerOf, withClusterParts } from '../createClusterParts';
+import { withClusterParts } from '../createClusterParts';
 import { secretValues } from '../config/resolvedCluster';
 import type { ResolvedCluster } from '../config/resolvedCluster';
 import { openActivityFolder } from '../state/activityFolder';
-import { threadedParts } from '../workers/threadedFormat';
+import { threadedFormat } from '../workers/threadedFormat';
 
 /** A caller that wants to cancel a recorded operation passes the ID for its activity. */
 export interface ActivityParams {
@@ -78,13 +77,9 @@ export function createRuntime(options: OperationsOptions) {
   function threaded<P extends { format: SnapshotFormat }>(
     parts: P,
     decryption?: DecryptionSecrets,
-  ): P & Pick<ClusterParts, 'openLister'> {
-    const { state } = options;
-    const verifying =
-      workers === undefined
-        ? { openLister: listerOf(parts.format, state) }
-        : threadedParts(parts.format, workers, join(state, 'scratch'));
-    return { ...parts, ...verifying, ...defined({ decryption }) };
+  ): P {
+    const format = workers === undefined ? parts.format : threadedFormat(parts.format, workers);
+    return { ...parts, format, ...defined({ decryption }) };
   }
 
   return { options, record, onCluster, asActivity, threaded };

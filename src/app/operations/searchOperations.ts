@@ -69,7 +69,7 @@ export function createSearchOperations({ options }: Runtime) {
   }
 
   async function openBackups({ vault, cluster, decryption }: SearchedCluster, context: RunContext) {
-    const notes = await openClusterNotes({ vault, cluster, decryption }, options, context);
+    const notes = await openClusterNotes({ vault, cluster, decryption }, context);
     let readCount = 0;
     const start = (id: string) => {
       const phase = `Searching ${cluster}, backup ${++readCount} of up to ${notes.backups.length}`;
@@ -94,7 +94,7 @@ export function createSearchOperations({ options }: Runtime) {
       async note(id) {
         const { ref, reading } = start(id);
         const stored = await openSource(ref, context.log);
-        await addNotes(id, await readListing(stored, decryption, options, reading));
+        await addNotes(id, await readListing(stored, decryption, reading));
       },
       async read(id, files, use) {
         const { ref, reading } = start(id);

@@ -13,11 +13,7 @@ const send = (reply: CheckerReply) => port.postMessage(reply);
 const { format: id, byBytes, list } = workerData as CheckerData;
 const opened = formatById(id).then(async (named) => {
   const format = byBytes ? autoDetectingFormat(named) : named;
-  const lister =
-    list &&
-    (await (
-      await import('../notes/lister')
-    ).openLister(format, list.scratch, list.purpose, list.notedBlocks));
+  const lister = list && (await format.lister?.(list));
   return { checker: lister ?? format.checker(), lister, borrows: format.borrows === true };
 });
 // Messages are handled in order, even if a push has to wait.
@@ -38,11 +34,14 @@ async function handleRequest(message: CheckerRequest): Promise<void> {
     } else if (message.type === 'partial') {
       send({ type: 'partial', partial: await checker.partial() });
     } else {
-      send({
-        type: 'report',
-        report: await checker.finish(),
-        listing: lister && listingOrError(lister),
-      });
+      const report = await checker.finish();
+      const listing = lister && listingOrError(lister);
+      const arrays =
+        listing && 'paths' in listing ? [listing.paths, listing.digests, listing.facts] : [];
+      port?.postMessage(
+        { type: 'report', report, listing } satisfies CheckerReply,
+        arrays.map(({ buffer }) => buffer as ArrayBuffer),
+      );
     }
   } catch (error) {
     failed = true;

@@ -2,8 +2,13 @@ import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { coreErrors, fromErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
-import type { ClusterParts, ListerPurpose } from '../../core/operations/clusterParts';
-import type { Lister, Listing, SnapshotFormat, SnapshotReport } from '../../core/ports';
+import type {
+  Lister,
+  ListerOptions,
+  Listing,
+  SnapshotFormat,
+  SnapshotReport,
+} from '../../core/ports';
 import type { CheckerData, CheckerReply, CheckerRequest } from '../messages/workerMessages';
 
 const WORKER_FILE = 'checker.worker.js';
@@ -13,29 +18,19 @@ const BATCH_BYTES = 1 << 20;
 const MAX_IN_FLIGHT_BYTES = 4 << 20;
 
 /**
- * Returns a format whose checker runs in a separate thread, so that verifying and encrypting use different cores.
+ * Returns a format whose checker and lister run in a separate thread, so that verifying and encrypting use different cores.
  *
  * @param workerFolder the folder that contains `checker.worker.js`
  */
 export function threadedFormat(format: SnapshotFormat, workerFolder: string): SnapshotFormat {
   const file = join(workerFolder, WORKER_FILE);
-  return { ...format, checker: () => new ThreadedChecker(file, format) };
-}
-
-/**
- * Returns the parts of a cluster that verify and list in a separate thread.
- *
- * @param scratch the folder for temporary files
- */
-export function threadedParts(
-  format: SnapshotFormat,
-  workerFolder: string,
-  scratch: string,
-): Pick<ClusterParts, 'format' | 'openLister'> {
-  const file = join(workerFolder, WORKER_FILE);
-  const openLister = (purpose: ListerPurpose, notedBlocks?: Uint8Array) =>
-    Promise.resolve(new ThreadedChecker(file, format, { scratch, purpose, notedBlocks }));
-  return { format: threadedFormat(format, workerFolder), openLister: format.reader && openLister };
+  const lister = (options: ListerOptions) =>
+    Promise.resolve(new ThreadedChecker(file, format, options));
+  return {
+    ...format,
+    checker: () => new ThreadedChecker(file, format),
+    lister: format.lister && lister,
+  };
 }
 
 function checkerData({ id, byBytes = false }: SnapshotFormat): CheckerData {
@@ -58,7 +53,7 @@ class ThreadedChecker implements Lister {
   constructor(
     file: string,
     private readonly format: SnapshotFormat,
-    list?: CheckerData['list'],
+    list?: ListerOptions,
   ) {
     this.#worker = new Worker(file, { workerData: { ...checkerData(format), list } });
     this.#worker.on('message', (reply: CheckerReply) => this.#receive(reply));

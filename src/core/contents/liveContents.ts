@@ -42,11 +42,11 @@ export async function readLiveContents(
  * @throws `core.unsupported`, and the errors of a backup
  */
 export async function readLiveListing(
-  parts: Pick<ClusterParts, 'adapter' | 'definition' | 'openLister'>,
+  parts: Pick<ClusterParts, 'adapter' | 'definition' | 'format'>,
   context: RunContext,
 ): Promise<Listing> {
-  if (parts.openLister === undefined) throw notComparableError(parts.definition);
-  const lister = await parts.openLister('answer');
+  if (parts.format.lister === undefined) throw notComparableError(parts.definition);
+  const lister = await parts.format.lister({});
   try {
     const source = await startLiveBackup(parts, context);
     // Leaving the loop destroys the stream.

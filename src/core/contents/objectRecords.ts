@@ -38,6 +38,8 @@ export interface ObjectRecord {
   sameAs?: string;
 }
 
+export type AddRecord = (path: string, record: ObjectRecord) => void;
+
 /**
  * Creates the record of a text object.
  * @param masked the text with its secrets masked

@@ -1,6 +1,8 @@
 import { contentsErrors } from '../contents/errors';
+import type { ObjectRecord } from '../contents/objectRecords';
 import { throwIfCancelled } from '../errors';
 import type { Contents, ContentsObject, CoverageRule, Listing } from '../ports';
+import { asError } from '../util/catchErrors';
 import { packBlocks } from './blocks';
 import type { Block } from './blocks';
 
@@ -8,6 +10,9 @@ import type { Block } from './blocks';
 export const DIGEST_BYTES = 16;
 /** The numbers of each object in `Listing.facts`: the end of its path, its type and its size. */
 export const FACTS = 3;
+
+/** Limits the memory that notes add to a backup or a verification. */
+export const MAX_OBJECTS_ON_THE_WAY = 1_000_000;
 
 /** Collects the objects of a backup in any order. */
 export class ListingBuilder {
@@ -20,9 +25,31 @@ export class ListingBuilder {
   readonly #blocks: Block[] = [];
   /** The first object that is in no block yet. */
   #blockStart = 0;
+  /** The hard links, by the path of their file. */
+  readonly #hardLinks = new Map<string, number[]>();
+  #failure: Error | undefined;
 
   /** @param limit the maximum number of objects */
   constructor(private readonly limit = Infinity) {}
+
+  /** Runs a step of the listing. A failure to list is not damage, so it only skips later steps, and `finish` throws it. */
+  attempt(step: () => void): void {
+    if (this.#failure !== undefined) return;
+    try {
+      step();
+    } catch (error) {
+      this.#failure = asError(error);
+    }
+  }
+
+  /** Adds an object as `ObjectRecords` would list it. */
+  addRecord(path: string, { kind, size, fingerprint, masked, sameAs }: ObjectRecord): void {
+    this.add({ path, kind, size, fingerprint, secret: masked !== undefined });
+    if (sameAs === undefined) return;
+    const links = this.#hardLinks.get(sameAs) ?? [];
+    links.push(this.#count - 1);
+    this.#hardLinks.set(sameAs, links);
+  }
 
   add(object: Pick<ContentsObject, 'path' | 'kind' | 'size' | 'secret' | 'fingerprint'>): void {
     const { path, kind, size, secret, fingerprint } = object;
@@ -52,7 +79,8 @@ export class ListingBuilder {
   }
 
   finish(coverage?: readonly CoverageRule[]): Listing {
-    return {
+    if (this.#failure !== undefined) throw this.#failure;
+    const listing = {
       kinds: this.#kinds,
       paths: this.#paths.subarray(0, this.#pathBytes),
       digests: this.#digests.subarray(0, this.#count * DIGEST_BYTES),
@@ -60,6 +88,27 @@ export class ListingBuilder {
       blocks: packBlocks(this.#blocks),
       coverage,
     };
+    if (this.#hardLinks.size > 0) this.#resolveHardLinks(listing);
+    return listing;
+  }
+
+  /** Gives each hard link the size and the digest of its file. */
+  #resolveHardLinks(listing: Listing): void {
+    const facts = this.#facts;
+    for (let file = 0; file < this.#count; file++) {
+      const path = this.#paths.toString('utf8', pathStart(listing, file), pathEnd(listing, file));
+      const type = facts[file * FACTS + 1] as number;
+      for (const link of this.#hardLinks.get(path) ?? []) {
+        this.#digests.copyWithin(
+          link * DIGEST_BYTES,
+          file * DIGEST_BYTES,
+          (file + 1) * DIGEST_BYTES,
+        );
+        facts[link * FACTS + 2] = facts[file * FACTS + 2] as number;
+        // Another name for a symbolic link or a device is of that kind too.
+        if (this.#kinds[type >> 1] !== 'file') facts[link * FACTS + 1] = type;
+      }
+    }
   }
 
   #assertBelowLimit(count: number): void {
@@ -89,12 +138,8 @@ export function withRoom(buffer: Buffer<ArrayBuffer>, length: number): Buffer<Ar
 }
 
 /** Lists contents that are open. */
-export async function listingOf(
-  contents: Contents,
-  signal?: AbortSignal,
-  limit?: number,
-): Promise<Listing> {
-  const builder = new ListingBuilder(limit);
+export async function listingOf(contents: Contents, signal?: AbortSignal): Promise<Listing> {
+  const builder = new ListingBuilder();
   for await (const object of contents.walk()) {
     if (signal) throwIfCancelled(signal);
     builder.add(object);

@@ -1,7 +1,8 @@
 import { toErrorInfo } from '../errors';
 import type { Backup } from '../model';
 import type { ClusterParts } from '../operations/clusterParts';
-import type { Lister, Log } from '../ports';
+import type { BackupSource, Lister, Log } from '../ports';
+import { MAX_OBJECTS_ON_THE_WAY } from './listing';
 import { Notes } from './notes';
 import type { NotesParts } from './notes';
 import { readNotesHeader } from './sealedNotes';
@@ -23,27 +24,35 @@ export function noNotesWithoutKeyText(cluster: string): string {
 
 /** Takes the notes of a backup that is being made. */
 export interface NoteTaker {
-  /** Undefined if no notes are taken. */
-  openLister: ClusterParts['openLister'];
+  /** Returns undefined if no notes are taken. */
+  openLister(source: Promise<BackupSource>): Promise<Lister | undefined>;
   /** Call this when the backup is committed. It does not fail. */
   save(backup: Backup, lister: Lister | undefined): Promise<void>;
 }
 
 /** Prepares the notes while the cluster is busy. The caller has the cluster's lock, which keeps the list of backups valid. */
 export function noteTakerOf(cluster: ClusterParts, log: Log): NoteTaker {
-  const { openLister, format, vault, name } = cluster;
+  const { format, vault, name } = cluster;
+  const { lister: open } = format;
   const decryption = secretsOfNewBackups(cluster);
-  if (decryption === undefined || openLister === undefined) {
-    const save = () => Promise.resolve(openLister && log.info(noNotesWithoutKeyText(name)));
-    return { openLister: undefined, save };
+  if (decryption === undefined || open === undefined) {
+    return {
+      openLister: () => Promise.resolve(undefined),
+      save: () => Promise.resolve(open && log.info(noNotesWithoutKeyText(name))),
+    };
   }
   const parts = { ...cluster, decryption };
   const earlier = vault.list(name);
   earlier.catch(() => undefined);
   const notedBlocks = async () => (await Notes.open(parts, log, await earlier)).table.blocks;
   return {
-    openLister: async (purpose) =>
-      openLister(purpose, format.lister && (await notedBlocks().catch(() => undefined))),
+    async openLister(source) {
+      const limit = MAX_OBJECTS_ON_THE_WAY;
+      // Only some formats save time if the source verifies its own bytes. The others need not wait for it.
+      if (format.unchangedChecker && (await source).report)
+        return open({ limit, isVerified: true });
+      return open({ limit, notedBlocks: await notedBlocks().catch(() => undefined) });
+    },
     save: async (backup, lister) => lister && saveNotesOf(backup, lister, parts, log, earlier),
   };
 }

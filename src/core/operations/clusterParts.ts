@@ -3,7 +3,6 @@ import type {
   DecryptionSecrets,
   EncryptionRequest,
   Encryptor,
-  Lister,
   SnapshotFormat,
   SystemDefinition,
   Vault,
@@ -22,15 +21,7 @@ export interface ClusterParts {
   encryptor: Encryptor;
   encryption: EncryptionRequest;
   decryption: DecryptionSecrets;
-  /** Absent if the format's contents can't be listed. `notedBlocks`: see `SnapshotFormat.lister`. */
-  openLister?: ((purpose: ListerPurpose, notedBlocks?: Uint8Array) => Promise<Lister>) | undefined;
 }
-
-/**
- * `answer`: a user waits for the listing, so it has no limit. `verify`: the lister is also the checker, so it fails only
- * for damage. `note`: the bytes are verified elsewhere.
- */
-export type ListerPurpose = 'answer' | 'verify' | 'note';
 
 /** Where the backups of a cluster are stored. Backups in a vault need no connection and no secret. */
 export interface BackupStorage {

@@ -2,6 +2,7 @@ import type {
   ContentsReader,
   FileListener,
   Lister,
+  ListerOptions,
   ReadPlainRanges,
   EncryptedTempFile,
 } from './contents';
@@ -36,10 +37,6 @@ export interface SnapshotFormat {
     plain: ReadPlainRanges,
     files?: FileListener,
   ): Promise<ContentsReader>;
-  /**
-   * Lists the same objects as `reader`, faster and without a temporary file.
-   * @param limit the maximum number of objects
-   * @param notedBlocks blocks that may be skipped, because the notes have their objects
-   */
-  lister?: ((limit?: number, notedBlocks?: Uint8Array) => Promise<Lister>) | undefined;
+  /** Lists the same objects as `reader`, faster and without a temporary file. A format has both or neither. */
+  lister?: ((options: ListerOptions) => Promise<Lister>) | undefined;
 }

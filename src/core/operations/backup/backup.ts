@@ -114,7 +114,6 @@ async function writeAndCommit(
   // Wait for the source only if the system may encrypt the backup itself.
   const sealed = capabilities.seals === true && (await pendingSource).sealed === true;
   const notes = noteTakerOf(parts, context.log);
-  const writing = { ...parts, openLister: notes.openLister };
   const kind = sealed ? 'passphrase' : encryption.kind;
   const writer = await vault.create({
     id: options.id,
@@ -125,8 +124,8 @@ async function writeAndCommit(
   });
   try {
     const { report, content, keyIds, lister } = sealed
-      ? await writePreEncrypted(writing, await pendingSource, writer, context)
-      : await writePlain(writing, pendingSource, writer, context);
+      ? await writePreEncrypted(parts, await pendingSource, writer, notes, context)
+      : await writePlain(parts, pendingSource, writer, notes, context);
     const source = await pendingSource;
     source.validate?.(report);
     context.progress({ phase: 'Syncing to disk' });

@@ -3,6 +3,7 @@ import { PassThrough, Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { defined } from '../../util/defined';
 import { coreErrors, throwIfCancelled } from '../../errors';
+import type { NoteTaker } from '../../notes/takeNotes';
 import { releaseBuffer } from '../../util/bufferPool';
 import { AS_STORED } from '../../ports';
 import type {
@@ -37,12 +38,12 @@ export async function writePlain(
   parts: ClusterParts,
   pendingSource: Promise<BackupSource>,
   writer: VaultWriter,
+  notes: NoteTaker,
   context: RunContext,
 ): Promise<WrittenContent> {
   const { encryptor, encryption } = parts;
-  // A format with its own lister needs nothing from the source, so its thread starts while the cluster is busy.
-  const reporting = parts.format.lister ? Promise.resolve({}) : pendingSource;
-  const verifier = reporting.then((source) => openVerifier(parts, source));
+  // Not awaited: its thread starts while the cluster is busy.
+  const verifier = openVerifier(parts, pendingSource, notes);
   verifier.catch(() => undefined);
   // Unencrypted content has the checksum of the stored file, so it needs no second hash.
   const content = encryption.kind === 'none' ? undefined : createHash('sha256');
@@ -103,9 +104,10 @@ export async function writePreEncrypted(
   parts: ClusterParts,
   source: BackupSource,
   writer: VaultWriter,
+  notes: NoteTaker,
   context: RunContext,
 ): Promise<WrittenContent> {
-  const { checker, lister } = await openVerifier(parts, source);
+  const { checker, lister } = await openVerifier(parts, Promise.resolve(source), notes);
   const content = createHash('sha256');
   const message = new PassThrough({ highWaterMark: MAX_AHEAD_BYTES });
   // The decryption may end before everything is written. `reading` reports its errors.
@@ -179,17 +181,21 @@ interface Verifier {
 /** Returns what verifies the bytes, and takes notes on the way. */
 async function openVerifier(
   parts: ClusterParts,
-  source: Pick<BackupSource, 'report'>,
+  pendingSource: Promise<BackupSource>,
+  notes: NoteTaker,
 ): Promise<Verifier> {
-  const report = source.report?.bind(source);
-  const lister = await parts.openLister?.(report ? 'note' : 'verify');
-  if (report === undefined) return { checker: lister ?? parts.format.checker(), lister };
+  const lister = await notes.openLister(pendingSource);
+  const own = lister ?? parts.format.checker();
+  // The caller reports a failure of the source, and destroys the checker.
+  const source = await pendingSource.catch(() => undefined);
+  const report = source?.report?.bind(source);
+  if (report === undefined) return { checker: own, lister };
   // The source verifies its own bytes, so a failure here only costs the notes.
   const ignore = () => undefined;
   const checker = {
     push: async (chunk: Uint8Array) => lister?.push(chunk).catch(ignore),
     finish: async () => (await Promise.all([report(), lister?.finish().catch(ignore)]))[0],
-    destroy: () => lister?.destroy(),
+    destroy: () => own.destroy(),
   };
   return { checker, lister };
 }

@@ -1,8 +1,7 @@
 import { hash } from 'node:crypto';
 import { blockDigest, unpackBlocks } from '../../../core/notes/blocks';
 import { ListingBuilder } from '../../../core/notes/listing';
-import type { Lister, Listing, SnapshotReport } from '../../../core/ports';
-import { asError } from '../../../core/util/catchErrors';
+import type { Lister, ListerOptions, Listing, SnapshotReport } from '../../../core/ports';
 import { SnapshotReader } from '../snapshot/checker';
 import { RecordFacts } from '../snapshot/recordFacts';
 import { KVS } from '../snapshot/recordTypes';
@@ -17,8 +16,7 @@ export class ConsulLister implements Lister {
   readonly #records: RecordLister;
   readonly #reader: SnapshotReader;
 
-  /** For the parameters, see `SnapshotFormat.lister`. */
-  constructor(limit?: number, notedBlocks?: Uint8Array) {
+  constructor({ limit, notedBlocks }: ListerOptions = {}) {
     const noted = new Set(unpackBlocks(notedBlocks).map(({ digest }) => digest));
     this.#records = new RecordLister(new ListingBuilder(limit), noted);
     this.#reader = new SnapshotReader(this.#records);
@@ -40,9 +38,7 @@ export class ConsulLister implements Lister {
   }
 
   listing(): Listing {
-    const { builder } = this.#records;
-    if (builder instanceof Error) throw builder;
-    return builder.finish();
+    return this.#records.builder.finish();
   }
 
   destroy(): void {
@@ -56,8 +52,7 @@ const MIN_BLOCK_KEYS = 24;
 const MAX_BLOCK_BYTES = 256 * 1024;
 
 /**
- * Counts records like the checker, and lists them block by block. A block is a series of keys, or any other record. A
- * failure to list is not damage.
+ * Counts records like the checker, and lists them block by block. A block is a series of keys, or any other record.
  */
 class RecordLister extends RecordFacts {
   /** The chunks since the start of the current block, and their bytes. */
@@ -70,14 +65,14 @@ class RecordLister extends RecordFacts {
 
   /** @param noted the digests of the blocks to skip */
   constructor(
-    public builder: ListingBuilder | Error,
+    readonly builder: ListingBuilder,
     private readonly noted: ReadonlySet<string>,
   ) {
     super((buffer, start, end, size) => this.#addKey(buffer, start, end, size));
   }
 
   bytes(buffer: Buffer, start: number, end: number): void {
-    this.#try(() => {
+    this.builder.attempt(() => {
       assertRecordSize(this.#pending - this.#blockBytes);
       this.#chunks.push(buffer.subarray(start, end));
       this.#pending += end - start;
@@ -99,7 +94,8 @@ class RecordLister extends RecordFacts {
     if (sizes.length === 0) return;
     this.#sizes = [];
     this.#blockBytes = 0;
-    this.#try((builder) => {
+    const { builder } = this;
+    builder.attempt(() => {
       const whole = this.#take(blockBytes);
       // The size of the first record includes the file's header, which differs in every snapshot.
       const block = this.#isFirst ? whole.subarray(decodeMsgpack(whole).end) : whole;
@@ -142,16 +138,6 @@ class RecordLister extends RecordFacts {
       left -= chunk.length;
     }
     return parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts);
-  }
-
-  #try(work: (builder: ListingBuilder) => void): void {
-    if (this.builder instanceof Error) return;
-    try {
-      work(this.builder);
-    } catch (error) {
-      this.builder = asError(error);
-      this.#chunks = [];
-    }
   }
 }
 

@@ -98,6 +98,5 @@ export const consulFormat: SnapshotFormat = {
   keyed: true,
   reader: async (tempFile) =>
     new (await import('../contents/reader')).ConsulContentsReader(tempFile),
-  lister: async (limit, notedBlocks) =>
-    new (await import('../contents/lister')).ConsulLister(limit, notedBlocks),
+  lister: async (options) => new (await import('../contents/lister')).ConsulLister(options),
 };

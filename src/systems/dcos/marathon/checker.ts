@@ -189,4 +189,5 @@ export const marathonFormat: SnapshotFormat = {
   texts: async () => new (await import('./sheet')).MarathonTexts(),
   reader: async (tempFile) =>
     new (await import('./contentsReader')).MarathonContentsReader(tempFile),
+  lister: async () => new (await import('./contentsReader')).MarathonLister(),
 };

@@ -1,10 +1,13 @@
 import { ObjectRecords, textRecord } from '../../../core/contents/objectRecords';
+import type { ObjectRecord } from '../../../core/contents/objectRecords';
 import { pathName } from '../../../core/contents/pathName';
+import { ListingBuilder } from '../../../core/notes/listing';
 import type {
   Contents,
   ContentsReader,
   EncryptedTempFile,
-  SnapshotReport,
+  Lister,
+  Listing,
 } from '../../../core/ports';
 import { MarathonChecker } from './checker';
 import { walkTree, canonicalJson } from './tree';
@@ -13,44 +16,32 @@ import { walkTree, canonicalJson } from './tree';
 const SECRET_VARIABLE = /"(?=[^"]*(?:pass|secret|token|credential))([^"]*)": "(?:[^"\\]|\\.)+"/gi;
 
 /** Reads an export for browsing its groups, apps and pods. */
-export class MarathonContentsReader implements ContentsReader {
-  private readonly checker = new MarathonChecker();
-  private readonly notes: ObjectRecords;
-
-  constructor(tempFile: EncryptedTempFile) {
-    this.notes = new ObjectRecords(tempFile);
-  }
-
-  push(chunk: Uint8Array): Promise<void> {
-    return this.checker.push(chunk);
-  }
-
-  async finish(): Promise<SnapshotReport> {
-    const report = await this.checker.finish();
-    const { document } = this.checker;
-    for (const { kind, id, object } of document === undefined ? [] : walkTree(document.groups)) {
-      // The children of a group are separate entries.
-      const text = canonicalJson({
-        ...object,
-        apps: undefined,
-        groups: undefined,
-        pods: undefined,
-      });
-      const masked = text.replace(SECRET_VARIABLE, '"$1": "********"');
-      this.notes.add(pathName(Buffer.from(id)), textRecord(kind, text, masked));
-    }
-    return report;
-  }
-
-  partial(): SnapshotReport {
-    return this.checker.partial();
-  }
-
-  destroy(): void {
-    this.checker.destroy();
+export class MarathonContentsReader extends MarathonChecker implements ContentsReader {
+  constructor(private readonly tempFile: EncryptedTempFile) {
+    super();
   }
 
   contents(): Contents {
-    return this.notes.contents(() => Promise.reject(new Error('All of it is text.')));
+    const records = new ObjectRecords(this.tempFile);
+    for (const [path, record] of recordsOf(this)) records.add(path, record);
+    return records.contents(() => Promise.reject(new Error('All of it is text.')));
+  }
+}
+
+/** It needs no limit, because the checker keeps the whole export in memory anyway. */
+export class MarathonLister extends MarathonChecker implements Lister {
+  listing(): Listing {
+    const builder = new ListingBuilder();
+    for (const [path, record] of recordsOf(this)) builder.addRecord(path, record);
+    return builder.finish();
+  }
+}
+
+function* recordsOf({ document }: MarathonChecker): Generator<[string, ObjectRecord]> {
+  for (const { kind, id, object } of document === undefined ? [] : walkTree(document.groups)) {
+    // The children of a group are separate entries.
+    const text = canonicalJson({ ...object, apps: undefined, groups: undefined, pods: undefined });
+    const masked = text.replace(SECRET_VARIABLE, '"$1": "********"');
+    yield [pathName(Buffer.from(id)), textRecord(kind, text, masked)];
   }
 }

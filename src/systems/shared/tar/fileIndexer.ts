@@ -1,5 +1,5 @@
 import { createHash, hash, type Hash } from 'node:crypto';
-import type { ObjectRecord } from '../../../core/contents/objectRecords';
+import type { AddRecord } from '../../../core/contents/objectRecords';
 import { pathName } from '../../../core/contents/pathName';
 import type { FileListener } from '../../../core/ports';
 import type { TarEntry } from './tarHeaders';
@@ -20,7 +20,7 @@ export class TarFileIndexer {
    * @param folder the prefix for all paths, including its slash
    */
   constructor(
-    private readonly add: (path: string, note: ObjectRecord) => void,
+    private readonly add: AddRecord,
     what: string,
     private readonly folder = '',
     private readonly listener?: FileListener,

@@ -1,11 +1,18 @@
+import { createHash, type Hash } from 'node:crypto';
 import { ObjectRecords, textRecord } from '../../../core/contents/objectRecords';
+import type { AddRecord } from '../../../core/contents/objectRecords';
 import { pathName } from '../../../core/contents/pathName';
+import { ListingBuilder } from '../../../core/notes/listing';
 import { maskSharePasswords } from '../../../core/util/redact';
 import type {
   Contents,
   ContentsReader,
   CoverageRule,
   FileListener,
+  Lister,
+  ListerOptions,
+  Listing,
+  SnapshotChecker,
   ReadPlainRanges,
   EncryptedTempFile,
   SnapshotReport,
@@ -29,36 +36,47 @@ import { textAt, toJson } from './jsonValues';
 const SECRET_VARIABLE =
   /"([^"=\s]*(?:pass|secret|token|key|credential)[^"=\s]*)=(?:[^"\\]|\\.)+"/gi;
 
-/**
- * Indexes a swarm backup for browsing: its definitions in portable form, and the files of its volumes, which are not
- * extracted.
- */
-export class SwarmContentsReader implements ContentsReader {
-  private readonly notes: ObjectRecords;
+interface IndexerOptions {
+  listener?: FileListener | undefined;
+  /** See `ListerOptions`. */
+  isVerified?: boolean | undefined;
+  /** Runs each step of the indexing. */
+  attempt?: (step: () => void) => void;
+}
+
+/** Verifies a swarm backup and reports its objects: its definitions in portable form, and the files of its volumes. */
+class SwarmIndexer implements SnapshotChecker {
   private readonly checker: SwarmChecker;
   private readonly definitions: Definition[] = [];
   /** The archive offsets of each volume's pieces. -1 marks an all-zero piece that is not stored. */
   private readonly pieces = new Map<string, number[]>();
   /** The current content: a volume with its files, or a dump, which is a single file. */
   private open:
-    | { name: string; files: TarFileIndexer | undefined; pieces: number[]; bytes: number }
+    | {
+        name: string;
+        files: TarFileIndexer | undefined;
+        hash: Hash | undefined;
+        pieces: number[];
+        bytes: number;
+      }
     | undefined;
   private chunk: Buffer = Buffer.alloc(0);
   private bytes = 0;
 
-  /** @param plain gives access to the backup's bytes later */
   constructor(
-    tempFile: EncryptedTempFile,
-    private readonly plain: ReadPlainRanges,
-    private readonly listener?: FileListener,
+    private readonly add: AddRecord,
+    private readonly options: IndexerOptions,
   ) {
-    this.notes = new ObjectRecords(tempFile);
-    this.checker = new SwarmChecker({
-      definition: (definition) => void this.definitions.push(definition),
-      contentBegin: (folder) => this.begin(folder),
-      content: (slice) => this.content(slice),
-      contentEnd: (summary) => this.end(summary),
-    });
+    const { attempt = (step) => step(), isVerified } = options;
+    this.checker = new SwarmChecker(
+      {
+        definition: (definition) => void this.definitions.push(definition),
+        contentBegin: (folder) => attempt(() => this.begin(folder)),
+        content: (slice) => attempt(() => this.content(slice)),
+        contentEnd: (summary) => attempt(() => this.end(summary)),
+      },
+      isVerified === true ? 'believed' : 'taken',
+    );
   }
 
   async push(chunk: Uint8Array): Promise<void> {
@@ -79,7 +97,8 @@ export class SwarmContentsReader implements ContentsReader {
     this.checker.destroy();
   }
 
-  contents(): Contents {
+  /** Call this last, because a definition refers to others by name. */
+  protected addDefinitions(): void {
     const names = nameMapOf(this.definitions);
     for (const definition of this.definitions) {
       const described = portableText(portable(definition, names));
@@ -90,19 +109,17 @@ export class SwarmContentsReader implements ContentsReader {
       const note = textRecord(definition.kind, text, masked);
       const { fingerprint } = note;
       const data = configData(definition);
-      this.notes.add(
+      this.add(
         pathName(Buffer.from(definition.id)),
         data === undefined ? note : { ...textRecord(definition.kind, data, data), fingerprint },
       );
     }
     this.definitions.length = 0;
-    const contents = this.notes.contents(this.plain, (path, from, into) =>
-      this.archiveRanges(path, from, into),
-    );
+  }
+
+  protected get coverage(): CoverageRule[] | undefined {
     const { manifest, summary } = this.checker;
-    return manifest === undefined
-      ? contents
-      : { ...contents, coverage: coverageOf(manifest, summary) };
+    return manifest && coverageOf(manifest, summary);
   }
 
   private begin(folder: string): void {
@@ -114,16 +131,14 @@ export class SwarmContentsReader implements ContentsReader {
     const name = pathName(Buffer.from(id));
     const pieces: number[] = [];
     this.pieces.set(name, pieces);
+    const { listener, isVerified } = this.options;
     const files = isPlainContent(folder)
       ? undefined
-      : new TarFileIndexer(
-          (path, note) => this.notes.add(path, note),
-          `The tar of ${folder}`,
-          `${name}/`,
-          this.listener,
-        );
-    if (files === undefined) this.listener?.begin({ path: name });
-    this.open = { name, files, pieces, bytes: 0 };
+      : new TarFileIndexer(this.add, `The tar of ${folder}`, `${name}/`, listener);
+    if (files === undefined) listener?.begin({ path: name });
+    // The checker's checksum is the fingerprint of a dump, unless the checker takes none.
+    const hash = files === undefined && isVerified === true ? createHash('sha256') : undefined;
+    this.open = { name, files, hash, pieces, bytes: 0 };
   }
 
   private end({ bytes: size, sha256 }: ContentSummary): void {
@@ -133,9 +148,9 @@ export class SwarmContentsReader implements ContentsReader {
       open.files.finish();
       return;
     }
-    this.listener?.end();
-    const fingerprint = Buffer.from(sha256, 'hex').toString('base64');
-    this.notes.add(open.name, { kind: 'file', size, fingerprint, facts: {}, at: 0 });
+    this.options.listener?.end();
+    const fingerprint = (open.hash?.digest() ?? Buffer.from(sha256, 'hex')).toString('base64');
+    this.add(open.name, { kind: 'file', size, fingerprint, facts: {}, at: 0 });
   }
 
   private content(slice: Buffer): void {
@@ -146,13 +161,14 @@ export class SwarmContentsReader implements ContentsReader {
       const isStored = slice.buffer === chunk.buffer;
       open.pieces.push(isStored ? this.bytes + slice.byteOffset - chunk.byteOffset : -1);
     }
-    if (open.files === undefined) this.listener?.data(slice);
+    if (open.files === undefined) this.options.listener?.data(slice);
     else open.files.push(slice);
+    open.hash?.update(slice);
     open.bytes += slice.length;
   }
 
   /** Maps a range of a volume's tar to ranges in the archive. Pieces that are not stored are filled with zeros. */
-  private archiveRanges(path: string, from: number, into: Buffer): ReadRange[] {
+  protected archiveRanges(path: string, from: number, into: Buffer): ReadRange[] {
     const [, pieces = []] =
       [...this.pieces].find(([name]) => path === name || path.startsWith(`${name}/`)) ?? [];
     const stretches: ReadRange[] = [];
@@ -165,6 +181,48 @@ export class SwarmContentsReader implements ContentsReader {
       done += part.length;
     }
     return stretches;
+  }
+}
+
+/** Indexes a swarm backup for browsing. The files of its volumes are not extracted. */
+export class SwarmContentsReader extends SwarmIndexer implements ContentsReader {
+  private readonly records: ObjectRecords;
+
+  /** @param plain gives access to the backup's bytes later */
+  constructor(
+    tempFile: EncryptedTempFile,
+    private readonly plain: ReadPlainRanges,
+    listener?: FileListener,
+  ) {
+    super((path, record) => this.records.add(path, record), { listener });
+    this.records = new ObjectRecords(tempFile);
+  }
+
+  contents(): Contents {
+    this.addDefinitions();
+    const contents = this.records.contents(this.plain, (path, from, into) =>
+      this.archiveRanges(path, from, into),
+    );
+    const { coverage } = this;
+    return coverage === undefined ? contents : { ...contents, coverage };
+  }
+}
+
+export class SwarmLister extends SwarmIndexer implements Lister {
+  private readonly builder: ListingBuilder;
+
+  constructor({ limit, isVerified }: ListerOptions) {
+    const builder = new ListingBuilder(limit);
+    super((path, record) => builder.addRecord(path, record), {
+      isVerified,
+      attempt: (step) => builder.attempt(step),
+    });
+    this.builder = builder;
+  }
+
+  listing(): Listing {
+    this.builder.attempt(() => this.addDefinitions());
+    return this.builder.finish(this.coverage);
   }
 }
 

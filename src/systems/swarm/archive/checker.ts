@@ -274,4 +274,5 @@ export const swarmFormat: SnapshotFormat = {
   texts: async () => new (await import('./textsReader')).SwarmTextsReader(),
   reader: async (tempFile, plain, files) =>
     new (await import('./browseReader')).SwarmContentsReader(tempFile, plain, files),
+  lister: async (options) => new (await import('./browseReader')).SwarmLister(options),
 };

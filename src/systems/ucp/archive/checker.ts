@@ -128,4 +128,5 @@ export const ucpFormat: SnapshotFormat = {
   inspector: async () => (await import('./sheet')).createUcpInspector(),
   reader: async (tempFile, plain, files) =>
     new (await import('./contentsReader')).UcpContentsReader(tempFile, plain, files),
+  lister: async (options) => new (await import('./contentsReader')).UcpLister(options),
 };

@@ -1,8 +1,13 @@
 import { ObjectRecords } from '../../../core/contents/objectRecords';
+import { ListingBuilder } from '../../../core/notes/listing';
 import type {
   Contents,
   ContentsReader,
   FileListener,
+  Lister,
+  ListerOptions,
+  Listing,
+  SnapshotChecker,
   ReadPlainRanges,
   EncryptedTempFile,
   SnapshotReport,
@@ -10,28 +15,13 @@ import type {
 import { TarFileIndexer } from '../../shared/tar/fileIndexer';
 import { UcpChecker } from './checker';
 
-/** Indexes a backup of UCP or MKE, so that its volumes can be browsed by path. The files are not extracted. */
-export class UcpContentsReader implements ContentsReader {
+/** Verifies a backup of UCP or MKE, and passes its bytes to an indexer of files. */
+class UcpIndexer implements SnapshotChecker {
   private readonly checker = new UcpChecker();
-  private readonly notes: ObjectRecords;
-  private readonly files: TarFileIndexer;
   /** Chunks that arrived before the checker detected the file type. */
   private pendingChunks: Buffer[] = [];
 
-  /** @param plain reads the backup's bytes again */
-  constructor(
-    tempFile: EncryptedTempFile,
-    private readonly plain: ReadPlainRanges,
-    listener?: FileListener,
-  ) {
-    this.notes = new ObjectRecords(tempFile);
-    this.files = new TarFileIndexer(
-      (path, note) => this.notes.add(path, note),
-      'The backup',
-      '',
-      listener,
-    );
-  }
+  constructor(private readonly index: (bytes: Buffer) => void) {}
 
   async push(chunk: Uint8Array): Promise<void> {
     const check = this.checker.push(chunk);
@@ -57,17 +47,58 @@ export class UcpContentsReader implements ContentsReader {
     this.checker.destroy();
   }
 
-  contents(): Contents {
-    this.files.finish();
-    return this.notes.contents(this.plain);
-  }
-
   private indexChunk(chunk: Uint8Array): void {
     if (this.checker.detectedType === undefined) {
       this.pendingChunks.push(Buffer.from(chunk));
       return;
     }
-    for (const bytes of this.pendingChunks.splice(0)) this.files.push(bytes);
-    this.files.push(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength));
+    for (const bytes of this.pendingChunks.splice(0)) this.index(bytes);
+    this.index(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength));
+  }
+}
+
+/** Indexes a backup so that its volumes can be browsed by path. The files are not extracted. */
+export class UcpContentsReader extends UcpIndexer implements ContentsReader {
+  private readonly records: ObjectRecords;
+  private readonly files: TarFileIndexer;
+
+  /** @param plain reads the backup's bytes again */
+  constructor(
+    tempFile: EncryptedTempFile,
+    private readonly plain: ReadPlainRanges,
+    listener?: FileListener,
+  ) {
+    super((bytes) => this.files.push(bytes));
+    this.records = new ObjectRecords(tempFile);
+    this.files = new TarFileIndexer(
+      (path, record) => this.records.add(path, record),
+      'The backup',
+      '',
+      listener,
+    );
+  }
+
+  contents(): Contents {
+    this.files.finish();
+    return this.records.contents(this.plain);
+  }
+}
+
+export class UcpLister extends UcpIndexer implements Lister {
+  private readonly builder: ListingBuilder;
+  private readonly files: TarFileIndexer;
+
+  constructor({ limit }: ListerOptions) {
+    super((bytes) => this.builder.attempt(() => this.files.push(bytes)));
+    this.builder = new ListingBuilder(limit);
+    this.files = new TarFileIndexer(
+      (path, record) => this.builder.addRecord(path, record),
+      'The backup',
+    );
+  }
+
+  listing(): Listing {
+    this.builder.attempt(() => this.files.finish());
+    return this.builder.finish();
   }
 }

@@ -5,11 +5,11 @@ import { mkdir, open, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { generateKey } from 'openpgp';
-import { listerOf } from '../../../../src/app/createClusterParts';
 import { openClusterNotes } from '../../../../src/app/notes/clusterNotes';
 import { createOperations } from '../../../../src/app/operations';
 import type { Operations } from '../../../../src/app/operations';
 import { vaultOptions } from '../../../../src/app/vaultOptions';
+import { openLister } from '../../../../src/core/contents/openReader';
 import type { Backup } from '../../../../src/core/model';
 import { readBackupSecret } from '../../../../src/core/notes/backupSecret';
 import { Notes } from '../../../../src/core/notes/notes';
@@ -21,6 +21,7 @@ import type {
   DecryptionSecrets,
   EncryptionRequest,
   Lister,
+  ListerOptions,
 } from '../../../../src/core/ports';
 import { systemById } from '../../../../src/systems/registry';
 import { openFolderVault } from '../../../../src/vault/folderVault';
@@ -72,11 +73,10 @@ describe('the notes of a cluster', () => {
     const format = await definition.format.load();
     const source = { stream: Readable.from([bytes]), notes: [] };
     const adapter = { backup: () => Promise.resolve(source) } as unknown as Adapter;
-    const parts = { ...vaultParts(), name: 'prod', definition, adapter, format };
-    const open = listerOf(format, state);
-    assert.ok(open);
-    const openLister: typeof open = async (...given) => (newestLister = await open(...given));
-    const all = { ...parts, encryption, decryption, openLister };
+    const lister = async (options: ListerOptions) =>
+      (newestLister = await openLister(format, options));
+    const parts = { ...vaultParts(), name: 'prod', definition, adapter, encryption, decryption };
+    const all = { ...parts, format: { ...format, lister } };
     const { backup } = await backUp(all, { knownPassphrase: true }, context);
     assert.ok(backup);
     return backup;
@@ -201,10 +201,8 @@ describe('the notes of a cluster', () => {
   it("fail neither a backup nor a question if they can't be written", async () => {
     await mkdir(notesFile, { recursive: true });
     await backUpValue('a');
-    await writeFile(state, 'There is no folder for temporary files.');
-    await backUpBytes('swarm', await swarmArchive(await smallCluster()));
-    assert.match(logged.join('\n'), /notes of "prod" were not saved[^]*has no notes yet/);
-    assert.deepEqual(await history(), [1, 'contents.noScratch']);
+    assert.match(logged.join('\n'), /notes of "prod" were not saved/);
+    assert.deepEqual(await history(), [1]);
     assert.deepEqual(
       (await readdir(join(vault, 'prod'))).filter((name) => name.endsWith('.tmp')),
       [],
@@ -227,11 +225,7 @@ describe('the notes of a cluster', () => {
     const file = await readFile(notesFile);
     const digest = hash('sha256', 'hunter2', 'buffer').subarray(0, 8);
     assert.ok(!file.includes('colour') && !file.includes(digest));
-    const notes = await openClusterNotes(
-      { vault, cluster: 'prod', decryption: {} },
-      { state },
-      context,
-    );
+    const notes = await openClusterNotes({ vault, cluster: 'prod', decryption: {} }, context);
     assert.ok(notes.table.rows.includes('colour') && !notes.table.rows.includes(digest));
   });
 

@@ -64,7 +64,7 @@ describe('the lister of Consul snapshots', () => {
     const keys = (count: number) =>
       Array.from({ length: count }, (_, at) => kv(`app/${10_000 + at}`, `${at}`));
     async function list(records: Records, notedBlocks?: Buffer) {
-      const lister = new ConsulLister(undefined, notedBlocks);
+      const lister = new ConsulLister({ notedBlocks });
       await lister.push(await snapOf(stateBin(records)));
       await lister.finish();
       return lister.listing();
@@ -143,12 +143,5 @@ describe('the lister of Consul snapshots', () => {
       );
       await fc.assert(property, { numRuns: 60 });
     });
-  });
-
-  it('still verifies a snapshot that has too many objects to list', async () => {
-    const lister = new ConsulLister(1);
-    await lister.push(await snapOf(stateBin([kv('a', '1'), kv('b', '2'), kv('c', '3')])));
-    assert.equal((await lister.finish()).counts['KVS'], 3);
-    assert.throws(() => lister.listing(), { code: 'contents.tooLarge' });
   });
 });
