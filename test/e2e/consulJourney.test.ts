@@ -258,7 +258,7 @@ describe('A person with a Consul cluster', function () {
     const frame = workbench.customEditorFrame();
     await frame.getByRole('button', { name: 'Undo This Undo…' }).click();
     await frame.getByText('revert 1 object and delete 1 object').first().waitFor();
-    await frame.getByText('Changes from before the undo to after the undo.').waitFor();
+    await frame.getByText('Changes between the backups "before-undo" and "after-undo".').waitFor();
     await workbench.screenshot('consul-undo-undo');
     await frame.getByRole('button', { name: 'Undo…', exact: true }).click();
     await workbench.answerDialog('Undo in prod');

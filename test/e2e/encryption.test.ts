@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdir, readFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { waitFor } from '../programs/wait';
 import { writeSampleBackup } from '../support/editor/vaultBackups';
@@ -133,6 +133,23 @@ describe('A person who encrypts the backups of an existing cluster', function ()
     await (await workbench.row(RESULTS, /^Not searched/)).hover();
     await page.getByRole('button', { name: 'Close Search Results' }).click();
     await page.getByRole('tree', { name: RESULTS }).waitFor({ state: 'hidden' });
+  });
+
+  it('opens the cluster at a time in a window without a folder', async () => {
+    const { page, folder, workspace, server } = workbench;
+    const address = `unix://${join(folder, 'none.sock')}`;
+    const clusters = { prod: { system: 'consul', address, vault: join(workspace, 'vault') } };
+    const own = join(folder, 'home', '.config', 'cluster-backup');
+    await mkdir(own, { recursive: true });
+    await writeFile(join(own, 'cluster-backup.jsonc'), JSON.stringify({ clusters }));
+    await page.goto(`${server.origin}/?ew=true`);
+    await page.locator('.statusbar').getByText('Backups:').waitFor();
+    await workbench.runCommand('Cluster Backup: Open Cluster at a Time…');
+    await workbench.answer('2026-03-02', { expect: 'The oldest backup is from' });
+    // The window reloads, and the folder then asks.
+    await workbench.answer(SECOND, { expect: 'Enter the passphrase' });
+    await workbench.row('Files Explorer', /^prod at 2026-03-02 12:00:00/);
+    await workbench.row('Files Explorer', /^kv/);
   });
 });
 

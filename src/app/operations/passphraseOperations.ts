@@ -83,6 +83,19 @@ export function createPassphraseOperations() {
       return tried;
     },
 
+    /** Whether a passphrase or key opens a backup. Only its first bytes are read. */
+    async canDecrypt(
+      params: VaultLocation & { id: string; decryption: DecryptionSecrets },
+      { log }: RunContext,
+    ) {
+      const vault = openFolderVault(vaultOptions(params.vault, log));
+      const backup = (await vault.list(params.cluster)).find((b) => b.manifest.id === params.id);
+      if (backup === undefined)
+        throw coreErrors.unknownBackup({ message: `Backup ${params.id} is not in the vault.` });
+      const head = await readBackupHead(vault, backup);
+      return canDecryptHead(await loadEncryptor(), head, params.decryption);
+    },
+
     /**
      * Re-encrypts the backups that the current passphrase does not decrypt, with the cluster's configured encryption.
      */

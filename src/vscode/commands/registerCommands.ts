@@ -121,8 +121,9 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.searchBackups]: clusterCommand(async (s, a) =>
     (await loadSearch()).searchBackups(s, a),
   ),
-  [commands.openSearchResult]: async (s, row) =>
-    (await loadSearch()).openSearchResult(s, row as SearchRow | undefined),
+  [commands.openSearchResult]: async (s, row) => {
+    await (await loadSearch()).openSearchResult(s, row as SearchRow | undefined);
+  },
   [commands.closeSearch]: async () => (await loadSearch()).closeSearch(),
   [commands.verifyBackup]: async (s, a, selected) => {
     const { verifyBackup, verifyBackups } = await loadVerify();

@@ -41,8 +41,8 @@ export interface BackupChanges {
   from: string;
   to: string;
   choices: UndoChoices;
-  /** Default: the names of the backups. */
-  backupNames?: readonly [string, string];
+  /** Set if only the change of this object is meant. */
+  path?: string | undefined;
 }
 
 /** By the title of the tab. */
@@ -75,7 +75,13 @@ export function undoableChanges({ store }: Services): BackupChanges | undefined 
   if (from?.entry.definition.capabilities.undo === undefined || from.entry !== to?.entry)
     return undefined;
   const choices = path === undefined ? {} : { only: [path] };
-  return { entry: from.entry, from: from.backup.manifest.id, to: to.backup.manifest.id, choices };
+  return {
+    entry: from.entry,
+    from: from.backup.manifest.id,
+    to: to.backup.manifest.id,
+    choices,
+    path,
+  };
 }
 
 /** Returns the objects that can be restored from the active tab: a document, a diff, or a list of differences. */

@@ -1,6 +1,7 @@
 import type { ShownProblem } from '../../app/messages/shownProblem';
 import type { ErrorInfo } from '../../core/errors';
 import type {
+  UndoAction,
   UndoChange,
   UndoChoices,
   UndoPlan,
@@ -38,6 +39,12 @@ const MAX_CONFLICTS = 200;
 const MAX_PREVIEW_LINES = 6;
 const MAX_PREVIEW_LENGTH = 300;
 
+const DONE_WORDS: Partial<Record<UndoAction, string>> = {
+  update: 'Reverted',
+  create: 'Restored',
+  delete: 'Deleted',
+};
+
 /** What needs attention comes first. */
 const STATUS_ORDER = ['failed', 'notReached', 'conflict', 'delete', 'update', 'create', 'done'];
 
@@ -62,9 +69,24 @@ export function withOverwrite(
   return { ...choices, overwrite, keep };
 }
 
+/** Returns the objects to overwrite whose version in a newer plan is not the one that the page showed. */
+export function unseenOverwrites({ plan, choices }: UndoPageState, newer: UndoPlan): string[] {
+  const seen = new Map(plan.changes.map(({ path, version }) => [path, version]));
+  const selected = new Set(typeof choices.overwrite === 'object' ? choices.overwrite : []);
+  return newer.changes
+    .filter(({ path, version }) => selected.has(path) && seen.get(path) !== version)
+    .map(({ path }) => path);
+}
+
+export function afterCancelText({ safetyBackup }: UndoPlan): string {
+  const previous = ' If so, the previous state is in the newest safety backup "before-undo".';
+  return `Some changes may already be undone.${safetyBackup ? previous : ''} Plan again to see what is left.`;
+}
+
 /** Builds the page of an undo. Unlike a terminal, it has a table that can be filtered, and checkboxes. */
 export function undoPageSheet(state: UndoPageState): Sheet {
   const { plan, backupNames, busy, stopped, result } = state;
+  const subject = `Changes between the backups "${backupNames.join('" and "')}".`;
   const isOver = (stopped ?? result) !== undefined;
   const status =
     busy === 'planning'
@@ -72,7 +94,7 @@ export function undoPageSheet(state: UndoPageState): Sheet {
       : !isOver && busy !== 'running' && 'Nothing has been changed yet.';
   return {
     title: `${result ? 'Undo result' : 'Undo plan'}: ${plan.cluster}`,
-    subtitle: applicableEntries([`Changes from ${backupNames.join(' to ')}.`, status]).join(' '),
+    subtitle: applicableEntries([subject, status]).join(' '),
     verdict: verdictOf(state),
     actions: actionsOf(state, isOver),
     notices: isOver ? result && resultNotices(result) : undoNotices(plan),
@@ -83,10 +105,8 @@ export function undoPageSheet(state: UndoPageState): Sheet {
 
 function verdictOf({ plan, busy, problem, stopped, result }: UndoPageState): Notice {
   if (result) return undoResultSheet(plan, result).verdict;
-  if (stopped?.category === 'cancelled') {
-    const next = 'Some changes may already be undone. Plan again to see what is left.';
-    return { ...errorNotice(stopped), title: 'Cancelled', next };
-  }
+  if (stopped?.category === 'cancelled')
+    return { ...errorNotice(stopped), title: 'Cancelled', next: afterCancelText(plan) };
   if (stopped) return { ...errorNotice(stopped), title: 'The undo failed', text: stopped.message };
   if (problem)
     return {
@@ -198,13 +218,14 @@ function changesTable({ plan, result }: UndoPageState): Table | undefined {
     const { badge, tone } = UNDO_STATUSES[status];
     const isWritten = outcome === undefined || status === 'done';
     const order = STATUS_ORDER.indexOf(status);
-    const lines = [target && `New name: ${target}`, ...affects.map((one) => `Also changes ${one}`)];
+    const also = outcome ? 'Also changed' : 'Also changes';
+    const lines = [target && `New name: ${target}`, ...affects.map((one) => `${also} ${one}`)];
     return {
       cells: [
         path,
         // A check mark would suggest that a planned change is done.
         {
-          text: badge,
+          text: (status === 'done' ? DONE_WORDS[action] : undefined) ?? badge,
           tone: status === 'create' ? 'info' : tone,
           value: order < 0 ? STATUS_ORDER.length : order,
         },
@@ -219,7 +240,7 @@ function changesTable({ plan, result }: UndoPageState): Table | undefined {
   };
   const others = plan.changes.length - chosen.length;
   return {
-    id: 'changes',
+    id: 'undone',
     title: result ? 'Result for each object' : 'What happens to each object',
     noun: ['object', 'objects'],
     about:

@@ -5,6 +5,7 @@ import type { UndoChoices, UndoPlan } from '../../core/operations/undo/undoPlan'
 import { noticeText } from '../../core/sheet';
 import { commands } from '../../ids';
 import { undoConfirmation, undoResultSheet } from '../../sheets/undo';
+import { truncatedListText } from '../../text/figures';
 import { compareBackupObjectWithLive } from '../commands/browseContents';
 import { runCommand, showCommandError } from '../commands/runCommand';
 import { runOperation } from '../commands/runOperation';
@@ -14,7 +15,13 @@ import { isSafetyBackupEnabled } from '../settings';
 import type { ClusterEntry } from '../store/clusterStore';
 import { StatefulPage } from './statefulPage';
 import type { SheetRequest } from './statefulPage';
-import { canStartUndo, undoPageSheet, withOverwrite } from './undoPageSheet';
+import {
+  afterCancelText,
+  canStartUndo,
+  undoPageSheet,
+  unseenOverwrites,
+  withOverwrite,
+} from './undoPageSheet';
 import type { UndoPageState } from './undoPageSheet';
 
 interface PlannedUndo extends Pick<UndoPageState, 'plan' | 'backupNames'> {
@@ -67,9 +74,7 @@ export class UndoPanel {
     else if (type === 'answer') await this.#plan(withOverwrite(page.shown, on, value === true));
     else if (type === 'revert' && result?.revert) {
       const { from, to, ...selection } = result.revert;
-      // The two safety backups have the same name.
-      const backupNames = ['before the undo', 'after the undo'] as const;
-      await planned.planOther({ entry: planned.entry, from, to, choices: selection, backupNames });
+      await planned.planOther({ entry: planned.entry, from, to, choices: selection });
     }
   }
 
@@ -84,8 +89,7 @@ export class UndoPanel {
     if (result === undefined) return this.#plan(choices);
     // The result stays open, because it has the button that undoes this undo.
     const [from = '', to = ''] = [plan.from.backupId, plan.to.backupId];
-    const { entry, backupNames } = this.planned;
-    await this.planned.planOther({ entry, from, to, choices, backupNames });
+    await this.planned.planOther({ entry: this.planned.entry, from, to, choices });
   }
 
   /** Replaces a plan that is still being made. */
@@ -101,6 +105,15 @@ export class UndoPanel {
       (error: unknown) => ({ error }),
     );
     if (signal.aborted) return;
+    const unseen = 'plan' in outcome ? unseenOverwrites(page.shown, outcome.plan) : [];
+    if (unseen.length > 0) {
+      void this.services.ui.warn(
+        `${truncatedListText(unseen, 3)} ${unseen.length === 1 ? 'was' : 'were'} changed again just now. To overwrite the new version, select its checkbox again.`,
+      );
+      const without = (rest: UndoChoices, path: string) =>
+        withOverwrite({ ...page.shown, choices: rest }, path, false);
+      return this.#plan(unseen.reduce(without, choices));
+    }
     page.clear('busy');
     if ('plan' in outcome) page.update(outcome);
     else page.showError(outcome.error);
@@ -164,8 +177,11 @@ export class UndoPanel {
     } catch (error) {
       const stopped = toErrorInfo(error);
       page.update({ stopped });
-      if (stopped.category !== 'cancelled')
-        void showCommandError(services, commands.undoChanges, stopped);
+      if (stopped.category === 'cancelled')
+        void services.ui.warn(
+          `The undo in "${plan.cluster}" was cancelled. ${afterCancelText(plan)}`,
+        );
+      else void showCommandError(services, commands.undoChanges, stopped);
     } finally {
       void services.store.refreshHealth(entry);
     }

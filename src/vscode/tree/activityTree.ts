@@ -46,8 +46,10 @@ const TITLES: Record<Activity['kind'], string> = {
 };
 
 /** "Back up prod". */
-export function activityTitle({ kind, cluster }: Activity): string {
-  return `${TITLES[kind]} ${cluster}`;
+export function activityTitle({ kind, cluster, subject = '' }: Activity): string {
+  // The activity log records an undo as a restore, so that earlier releases can read it.
+  const isUndo = kind === 'restore' && /^undo from .+ to /.test(subject);
+  return `${isUndo ? 'Undo changes in' : TITLES[kind]} ${cluster}`;
 }
 
 /** The running and finished activities of this window and of all processes that share the activity log. */

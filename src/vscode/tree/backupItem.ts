@@ -31,10 +31,9 @@ export function backupRow(backup: Backup, now: Date, context?: BackupContext) {
   const { title, verdict } = sheet;
   const problem = ['bad', 'warning'].includes(verdict.tone) && verdict.title.toLowerCase();
   const time = timeText(backup.manifest.created);
-  // Safety backups all have the same name, so a narrow view must show their time of day.
-  const { origin, label: ownLabel } = backup.manifest;
-  const isUnnamed = origin.kind === 'safety' && ownLabel === undefined;
-  const name = isUnnamed ? `${title}, ${time.slice('YYYY-MM-DD '.length)}` : title;
+  // Safety backups share their names, so a narrow view must show their time of day.
+  const isSafety = backup.manifest.origin.kind === 'safety';
+  const name = isSafety ? `${title}, ${time.slice('YYYY-MM-DD '.length)}` : title;
   const label = problem ? `${verdict.title}: ${name}` : name;
   const facts = rowFacts(sheet, now);
   return { sheet, problem, label, facts, time: title === time ? undefined : time };

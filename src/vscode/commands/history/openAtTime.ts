@@ -45,6 +45,11 @@ export async function openAtTime(services: Services, argument?: ClusterArgument)
   // Before the change, which may end this process.
   await vscode.commands.executeCommand('workbench.view.explorer');
   changeFolders(count, 0, { uri, name: `${cluster} at ${zonedTimeText(used.created, zone)}` });
+  // The new folder comes last, where the files of other folders can push it out of sight.
+  const added = vscode.workspace.onDidChangeWorkspaceFolders(() => {
+    added.dispose();
+    void vscode.commands.executeCommand('revealInExplorer', uri);
+  });
 }
 
 /** *Close Cluster Folder*: removes a folder from the Explorer, and closes its files. */
@@ -78,9 +83,10 @@ async function askForTime(
     const parts = [choice.message, choice.warning, parsed.warning, unread];
     return { ...choice, message: parts.filter((part) => part !== undefined).join(' ') };
   };
+  const oldest = wallTimeText(Math.min(...candidates.map(({ created }) => created)), zone);
   const text = await ui.input({
     title: `Open "${config.name}" at a Time`,
-    prompt: `Enter a date, or a date and a time. The time zone is ${zone}.`,
+    prompt: `Enter a date, or a date and a time. The time zone is ${zone}. The oldest backup is from ${oldest}.`,
     value: wallTimeText(Date.now(), zone),
     validateInput: (value) => {
       const choice = choose(value);

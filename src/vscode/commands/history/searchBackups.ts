@@ -1,8 +1,11 @@
 import type { HistoryQuery } from '../../../core/contents/historySearch';
 import { unreadPart } from '../../../core/contents/searchResults';
 import { coreErrors, isCancellation, toErrorInfo } from '../../../core/errors';
+import type { Backup } from '../../../core/model';
+import type { DecryptionSecrets } from '../../../core/ports';
+import { shortTimeText } from '../../../text/localTime';
 import { editorErrors } from '../../editorErrors';
-import { askDecryption, configuredDecryption } from '../../secrets/decryption';
+import { askDecryption, configuredDecryption, withEarlierSecrets } from '../../secrets/decryption';
 import type { Services } from '../../services';
 import { withProgress } from '../../ui/progress';
 import { progressText } from '../../ui/progressText';
@@ -40,14 +43,17 @@ const SCOPES = [
 let view: SearchView | undefined;
 
 /** *Search All Backups…*: searches the cluster that it was run on, or else all clusters. */
-export async function searchBackups(services: Services, argument?: ClusterArgument): Promise<void> {
+export async function searchBackups(
+  services: Services,
+  argument?: ClusterArgument,
+): Promise<SearchResults | undefined> {
   const { store, ui } = services;
   const entries = argument?.entry === undefined ? store.entries : [argument.entry];
   if (entries.length === 0)
     throw editorErrors.noItems({ message: 'No cluster is configured yet.' });
   const title = `Search All Backups of ${entries.length === 1 ? entries[0]?.config.name : 'All Clusters'}`;
   const scope = await ui.pick(SCOPES, { title, placeHolder: 'Select what to search' });
-  if (scope === undefined) return;
+  if (scope === undefined) return undefined;
   const { by, secrets } = scope;
   const text = await ui.input({
     title,
@@ -55,12 +61,12 @@ export async function searchBackups(services: Services, argument?: ClusterArgume
     password: secrets,
     validateInput: (value) => (value === '' ? 'Enter at least one character.' : undefined),
   });
-  if (text === undefined) return;
+  if (text === undefined) return undefined;
   const clusters = [];
   for (const entry of entries) {
     clusters.push({ entry, decryption: await configuredDecryption(services, entry) });
   }
-  await runSearch(services, clusters, { text, by, secrets }, argument?.entry === undefined);
+  return runSearch(services, clusters, { text, by, secrets }, argument?.entry === undefined);
 }
 
 async function runSearch(
@@ -68,7 +74,7 @@ async function runSearch(
   clusters: readonly SearchedEntry[],
   query: HistoryQuery,
   isEverything: boolean,
-): Promise<void> {
+): Promise<SearchResults> {
   const results = new SearchResults(clusters, query, isEverything);
   for (const { cluster, file, line, message } of isEverything ? services.store.problems : []) {
     if (clusters.some(({ entry }) => entry.config.name === cluster)) continue;
@@ -109,6 +115,7 @@ async function runSearch(
       results.abort,
     );
     results.state = 'done';
+    return results;
   } catch (error) {
     results.state = isCancellation(error) ? 'cancelled' : 'failed';
     throw error;
@@ -118,22 +125,40 @@ async function runSearch(
 }
 
 /** Opens a result's object in its backup. For locked backups, it asks for their secret and searches again. */
-export async function openSearchResult(services: Services, row?: SearchRow): Promise<void> {
+export async function openSearchResult(
+  services: Services,
+  row?: SearchRow,
+): Promise<SearchResults | undefined> {
   const action = row?.action;
   const results = view?.results;
-  if (action === undefined || results === undefined) return;
+  if (action === undefined || results === undefined) return undefined;
   const { cluster, backupId } = action;
   const found = services.store.entryOfBackup(backupId);
   if (action.path !== undefined) {
     await openObjectOfBackup(services, found, action.path, cluster.decryption);
-    return;
+    return undefined;
   }
-  const { path, manifest } = found.backup;
-  const kind = manifest.encryption.kind === 'openpgp' ? 'openpgp' : 'passphrase';
-  const decryption = await askDecryption(services, path, kind, false);
-  if (decryption === undefined) return;
+  const entered = await askUntilOpened(services, cluster, found.backup);
+  if (entered === undefined) return undefined;
+  const decryption = withEarlierSecrets(entered, cluster.decryption);
   const clusters = results.clusters.map((one) => (one === cluster ? { ...one, decryption } : one));
-  await runSearch(services, clusters, results.query, results.isEverything);
+  return runSearch(services, clusters, results.query, results.isEverything);
+}
+
+/** Returns undefined if the user cancels. */
+async function askUntilOpened(
+  services: Services,
+  { entry: { config } }: SearchedEntry,
+  { manifest: { id, created, encryption } }: Backup,
+): Promise<DecryptionSecrets | undefined> {
+  const kind = encryption.kind === 'openpgp' ? 'openpgp' : 'passphrase';
+  const name = `the backup from ${shortTimeText(created, new Date())}`;
+  const backup = { vault: config.vault, cluster: config.name, id };
+  for (let isRetry = false; ; isRetry = true) {
+    const decryption = await askDecryption(services, name, kind, isRetry);
+    if (decryption === undefined) return undefined;
+    if (await services.client.call('canDecrypt', { ...backup, decryption })) return decryption;
+  }
 }
 
 /** Stops the search, and forgets its text and results. */

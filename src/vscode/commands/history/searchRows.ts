@@ -6,6 +6,7 @@ import type {
   Period,
 } from '../../../core/contents/searchResults';
 import type { DecryptionSecrets } from '../../../core/ports';
+import { applicableEntries } from '../../../core/sheet';
 import type { RowSheet } from '../../../sheets/row';
 import { newestText, notSearchedNames, notSearchedText } from '../../../sheets/search';
 import { capitalised, counted, countText } from '../../../text/figures';
@@ -72,8 +73,17 @@ export class SearchResults {
       const ending = this.state === 'failed' ? 'failed' : 'was cancelled';
       return `The search for ${subject} ${ending}. The results are incomplete.`;
     }
-    if (count > 0) return `Found ${subject} in ${objects}.`;
-    return `No matches for ${subject}${this.notSearched.length > 0 ? ' in what was searched' : ''}.`;
+    const found =
+      count > 0
+        ? `Found ${subject} in ${objects}.`
+        : `No matches for ${subject}${this.notSearched.length > 0 ? ' in what was searched' : ''}.`;
+    // Many matches push "Not searched" out of sight.
+    const has = (reason: string) => this.notSearched.some(({ part }) => part.reason === reason);
+    return applicableEntries([
+      found,
+      has('unreadable') && 'Some backups could not be read.',
+      has('locked') && 'Some backups are locked. To unlock them, select them under "Not searched".',
+    ]).join(' ');
   }
 
   rows(): SearchRow[] {
@@ -99,14 +109,17 @@ export class SearchResults {
 
   #matchRow(cluster: SearchedEntry, match: ShownMatch): SearchRow {
     const { path, by, periods, isFinal } = match;
-    const id = `${cluster.entry.key} ${path}`;
-    const pending = this.state === 'running' ? 'still searching' : 'not fully searched';
-    const state = isFinal ? newestText(match) : pending;
+    // The quotes keep the ID apart from those of the rows below another path.
+    const id = `${cluster.entry.key} ${JSON.stringify(path)}`;
+    const pending = this.state === 'running' ? 'Still searching' : 'Not fully searched';
+    // The side bar would cut off the longer text.
+    const newest = match.inNewest === null ? 'Newest backup: unknown' : newestText(match);
+    const state = isFinal ? capitalised(newest) : pending;
     const periodRow = (period: Period): SearchRow => ({
       id: `${id} ${period.first.id}`,
       sheet: {
         icon: 'history',
-        title: periodText(period),
+        title: periodText(period, isFinal),
         facts: [
           ['First backup', period.first.created, { as: 'time' }],
           ['Last backup', period.last.created, { as: 'time' }],
@@ -122,14 +135,11 @@ export class SearchResults {
       sheet: {
         icon: 'file',
         title: path,
-        facts: [
-          ['Found in', `its ${by}`],
-          ['Now', state],
-        ],
+        facts: [['Found in', `its ${by}`]],
       },
       children: () => [
         ...children,
-        { id: `${id} state`, sheet: { icon: stateIcon(match), title: capitalised(state) } },
+        { id: `${id} state`, sheet: { icon: stateIcon(match), title: state } },
       ],
       isExpanded: true,
       ...(action !== undefined && { action }),
@@ -143,9 +153,9 @@ function stateIcon({ isFinal, inNewest }: ShownMatch): string {
 }
 
 /** `3 May 10:00 to 9 May 10:00`. */
-function periodText({ first, last }: Period): string {
+function periodText({ first, last }: Period, isFinal: boolean): string {
   const [from, to] = [first, last].map(({ created }) => shortTimeText(created, new Date()));
-  return first.id === last.id ? `Only ${from}` : `${from} to ${to}`;
+  return first.id === last.id ? `${isFinal ? 'Only ' : ''}${from}` : `${from} to ${to}`;
 }
 
 function notSearchedRow(

@@ -1,13 +1,14 @@
 import * as vscode from 'vscode';
 import { backupSourceOf } from '../../../app/clusterEntry';
 import type { Backup } from '../../../core/model';
+import { selectExactly } from '../../../core/operations/undo/selection';
+import type { UndoChoices } from '../../../core/operations/undo/undoPlan';
 import type { DecryptionSecrets } from '../../../core/ports';
-import { applicableEntries } from '../../../core/sheet';
 import { editorErrors } from '../../editorErrors';
 import { undoableChanges } from '../../editors/comparisonTabs';
 import type { BackupChanges } from '../../editors/comparisonTabs';
 import { UndoPanel } from '../../panels/undoPanel';
-import { configuredDecryption, withDecryption } from '../../secrets/decryption';
+import { configuredDecryption, withDecryption, withEarlierSecrets } from '../../secrets/decryption';
 import type { Services } from '../../services';
 import { isSafetyBackupEnabled } from '../../settings';
 import { backupName } from '../../tree/backupItem';
@@ -57,7 +58,7 @@ async function askForBackups(services: Services): Promise<BackupChanges | undefi
 /** Returns undefined if a backup is encrypted and the user cancels. */
 async function showPlan(
   services: Services,
-  { entry, from, to, choices, backupNames }: BackupChanges,
+  { entry, from, to, choices, path }: BackupChanges,
   known?: DecryptionSecrets,
 ): Promise<UndoPanel | undefined> {
   const { store, secrets } = services;
@@ -69,24 +70,22 @@ async function showPlan(
     decryption = withEarlierSecrets(entered, decryption);
     const side = (id: string) => ({ source: backupSourceOf(entry, id), decryption });
     const target = { cluster, from: side(from), to: side(to) };
-    const params = { ...target, choices, safetyBackup: isSafetyBackupEnabled() };
+    const params = { ...target, safetyBackup: isSafetyBackupEnabled() };
     const title = `Plan the undo in ${entry.config.name}`;
+    const planWith = (chosen: UndoChoices) =>
+      runOperation(services, title, 'planUndo', { ...params, choices: chosen });
+    let plan = await planWith(choices);
+    // A key can have the path of a folder, which also chooses the keys below it.
+    if (path?.endsWith('/') === true) {
+      const all = plan.changes.map((change) => change.path);
+      plan = await planWith(selectExactly([path], all));
+    }
     return new UndoPanel(services, {
       entry,
       target,
-      plan: await runOperation(services, title, 'planUndo', params),
-      backupNames: backupNames ?? [backupName(earlier), backupName(later)],
+      plan,
+      backupNames: [backupName(earlier), backupName(later)],
       planOther: (other) => showPlan(services, other, decryption),
     });
   });
-}
-
-/** The two backups may have different passphrases. */
-function withEarlierSecrets(
-  entered: DecryptionSecrets,
-  earlier: DecryptionSecrets,
-): DecryptionSecrets {
-  if (entered === earlier) return entered;
-  const passphrases = [earlier.passphrase, ...(earlier.previousPassphrases ?? [])];
-  return { ...earlier, ...entered, previousPassphrases: applicableEntries(passphrases) };
 }

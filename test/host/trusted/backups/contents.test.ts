@@ -15,6 +15,7 @@ import { restorableObjects, undoableChanges } from '../../../../src/vscode/edito
 import { restoreThis } from '../../../../src/vscode/editors/restoreThis';
 import { handlePlanRequest, shownPlanOf } from '../../../../src/vscode/panels/restorePlanPanel';
 import type { Services } from '../../../../src/vscode/services';
+import { activityTitle } from '../../../../src/vscode/tree/activityTree';
 import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
 import { definitionUri } from '../../../../src/vscode/editors/definitionUris';
 import { editorUi } from '../../../../src/vscode/ui/ui';
@@ -243,6 +244,19 @@ describe('Looking inside a backup', function () {
     services.ui = scriptedUi({ picks: ['prod', /\) 3$/, /\) many$/] });
     const panel = await undoChanges(services);
     assert.deepEqual(panel?.page.shown.backupNames, ['3', 'many']);
+    await panel.receive({ type: 'answer', on: 'kv/many/7', value: true });
+    await put('many/7', 'a value that the user has not seen');
+    const ui = (services.ui = scriptedUi({ confirm: true }));
+    await panel.receive({ type: 'answer', on: 'kv/many/', value: true });
+    assert.deepEqual(panel.page.shown.choices.overwrite, ['kv/many/']);
+    assert.match(ui.told.join(), /kv\/many\/7 was changed again/);
+
+    const undoing = panel.receive({ type: 'undo' });
+    await new Promise(setImmediate);
+    await panel.receive({ type: 'cancel' });
+    await undoing;
+    assert.match(ui.told.join(), /undo in "prod" was cancelled.*may already be undone/);
+    await panel.receive({ type: 'replan' });
     await panel.receive({ type: 'answer', on: 'kv/many/', value: true });
     services.ui = scriptedUi({ confirm: false });
     await panel.receive({ type: 'undo' });
@@ -253,6 +267,21 @@ describe('Looking inside a backup', function () {
     assert.deepEqual(JSON.parse(String(body)), ['many/7']);
     await panel.receive({ type: 'replan' });
     assert.ok(panel.page.shown.result?.revert, 'the undo can still be undone');
+    const titles = (await services.activities.getChildren()).map((n) => activityTitle(n.activity));
+    assert.equal(titles[0], 'Undo changes in prod');
+  });
+
+  it('plans the undo of a key that is named like a folder without the keys below it', async () => {
+    services.ui = scriptedUi({ picks: ['Show History across Backups', 'added'] });
+    const key = { path: 'kv/many/', isFolder: false };
+    await withDocument((document) => showObjectActions(services, document, key));
+    await until('the comparison', () => undoableChanges(services) !== undefined);
+    const panel = await undoChanges(services, vscode.Uri.parse('cluster-backup:/tab'));
+    const chosen = panel?.page.shown.plan.changes.filter((change) => change.chosen);
+    assert.deepEqual(
+      chosen?.map(({ path }) => path),
+      ['kv/many/'],
+    );
   });
 
   it('offers another cluster if the backup’s own does not respond', async () => {

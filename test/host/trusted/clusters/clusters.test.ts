@@ -331,6 +331,8 @@ describe('Clusters in the editor', function () {
     const manifest = { ...made, origin: { kind: 'safety' } } as Manifest;
     const { label } = backupRow({ manifest, path: made.file, state: 'present' }, new Date());
     assert.match(label, /^Before a restore, \d\d:\d\d:\d\d$/);
+    const ofUndo = { manifest: { ...manifest, label: 'before-undo' }, path: made.file };
+    assert.match(backupRow({ ...ofUndo, state: 'present' }, new Date()).label, /^before-undo, \d/);
   });
 
   it('know how they are, though the file was read anew while they were asked', async () => {

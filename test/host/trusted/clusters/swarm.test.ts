@@ -1,5 +1,10 @@
 import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import * as vscode from 'vscode';
+import { compareBackup } from '../../../../src/vscode/commands/browseContents';
+import { undoChanges } from '../../../../src/vscode/commands/history/undoChanges';
+import { undoableChanges } from '../../../../src/vscode/editors/comparisonTabs';
 import { commands } from '../../../../src/ids';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import {
@@ -189,6 +194,34 @@ describe('A swarm in the editor', function () {
     services.ui = scriptedUi({ picks: ['Parts', 'Back Up Now'], ticks: [undefined] });
     await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
     assert.equal(entry().backups[0]?.manifest.scope?.parts, undefined);
+  });
+
+  it('has a service and its config undone from a comparison', async () => {
+    const { docker } = engine;
+    const remove = () => docker('service', 'rm', 'mail').then(() => docker('config', 'rm', 'motd'));
+    const deployAndBackUp = async (text: string) => {
+      const file = join(engine.folder, 'motd');
+      await writeFile(file, text);
+      await docker('config', 'create', 'motd', file);
+      const options = `--detach --no-resolve-image --replicas 0 --config motd --env TEXT=${text}`;
+      await docker('service', 'create', '--name', 'mail', ...options.split(' '), 'shell:1');
+      services.ui = scriptedUi({ picks: ['Parts', 'Back Up Now'], ticks: [['Definitions']] });
+      await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
+      return { entry: entry(), backup: entry().backups[0] ?? assert.fail() };
+    };
+    const earlier = await deployAndBackUp('right');
+    await remove();
+    await compareBackup(services, earlier, await deployAndBackUp('wrong'));
+    await until('the comparison', () => undoableChanges(services) !== undefined);
+    const panel = await undoChanges(services, vscode.Uri.parse('cluster-backup:/tab'));
+    services.ui = scriptedUi({ confirm: true });
+    await panel?.receive({ type: 'undo' });
+    const format = '{{with .Spec.TaskTemplate.ContainerSpec}}{{.Env}} {{json .Configs}}{{end}}';
+    const service = await docker('service', 'inspect', '--format', format, 'mail');
+    const [, config = ''] = /^\[TEXT=right\].*"(motd-\w+)"/.exec(service) ?? assert.fail(service);
+    assert.match(await docker('config', 'inspect', '--pretty', config), /right/);
+    await remove();
+    await docker('config', 'rm', config);
   });
 
   it('has encrypted backups, which open with what is asked for once', async () => {

@@ -59,6 +59,7 @@ describe('the page of an undo', () => {
     const shown = JSON.stringify(rowsOf({ ...state, result: { outcomes: [...outcomes] } }));
     assert.match(shown, /New name: site-1/);
     assert.doesNotMatch(shown, /mail-1/);
+    assert.match(shown, /"Reverted"/);
   });
 
   it('starts only a plan that is up to date', () => {
@@ -78,6 +79,7 @@ describe('the page of an undo', () => {
     const stopped = toErrorInfo(coreErrors.cancelled({ message: 'Cancelled.' }));
     const state = { ...stateOf({}), stopped };
     assert.doesNotMatch(JSON.stringify(undoPageSheet(state)), /Nothing has been changed/);
+    assert.match(undoPageSheet(state).verdict?.next ?? '', /safety backup "before-undo"/);
     assert.deepEqual(buttonsOf(state), ['Plan Again']);
   });
 });
