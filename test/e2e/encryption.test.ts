@@ -145,6 +145,7 @@ describe('A person who encrypts the backups of an existing cluster', function ()
     await page.goto(`${server.origin}/?ew=true`);
     await page.locator('.statusbar').getByText('Backups:').waitFor();
     await workbench.runCommand('Cluster Backup: Open Cluster at a Time…');
+    await workbench.pick('prod');
     await workbench.answer('2026-03-02', { expect: 'The oldest backup is from' });
     // The window reloads, and the folder then asks.
     await workbench.answer(SECOND, { expect: 'Enter the passphrase' });
