@@ -136,9 +136,11 @@ describe('A person who encrypts the backups of an existing cluster', function ()
   });
 
   it('opens the cluster at a time in a window without a folder', async () => {
-    const { page, folder, workspace, server } = workbench;
+    const { page, folder, server } = workbench;
+    const vault = join(folder, 'other-vault');
+    await writeBackupOfDay([vault, 'prod'], 2, await keysContent({ limits: 'burst=50' }));
     const address = `unix://${join(folder, 'none.sock')}`;
-    const clusters = { prod: { system: 'consul', address, vault: join(workspace, 'vault') } };
+    const clusters = { prod: { system: 'consul', address, vault } };
     const own = join(folder, 'home', '.config', 'cluster-backup');
     await mkdir(own, { recursive: true });
     await writeFile(join(own, 'cluster-backup.jsonc'), JSON.stringify({ clusters }));
@@ -146,9 +148,9 @@ describe('A person who encrypts the backups of an existing cluster', function ()
     await page.locator('.statusbar').getByText('Backups:').waitFor();
     await workbench.runCommand('Cluster Backup: Open Cluster at a Time…');
     await workbench.pick('prod');
-    await workbench.answer('2026-03-02', { expect: 'The oldest backup is from' });
-    // The window reloads, and the folder then asks.
-    await workbench.answer(SECOND, { expect: 'Enter the passphrase' });
+    const reloaded = page.waitForEvent('load');
+    await workbench.answer('2026-03-03', { expect: 'The oldest backup is from 2026-03-02' });
+    await reloaded;
     await workbench.row('Files Explorer', /^prod at 2026-03-02 12:00:00/);
     await workbench.row('Files Explorer', /^kv/);
   });

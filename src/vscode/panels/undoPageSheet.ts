@@ -35,6 +35,7 @@ export interface UndoPageState {
   result?: UndoResult;
 }
 
+const PLAN_AGAIN = 'Plan again to see what is left.';
 const MAX_CONFLICTS = 200;
 const MAX_PREVIEW_LINES = 6;
 const MAX_PREVIEW_LENGTH = 300;
@@ -80,7 +81,7 @@ export function unseenOverwrites({ plan, choices }: UndoPageState, newer: UndoPl
 
 export function afterCancelText({ safetyBackup }: UndoPlan): string {
   const previous = ' If so, the previous state is in the newest safety backup "before-undo".';
-  return `Some changes may already be undone.${safetyBackup ? previous : ''} Plan again to see what is left.`;
+  return `Some changes may already be undone.${safetyBackup ? previous : ''} ${PLAN_AGAIN}`;
 }
 
 /** Builds the page of an undo. Unlike a terminal, it has a table that can be filtered, and checkboxes. */
@@ -104,7 +105,10 @@ export function undoPageSheet(state: UndoPageState): Sheet {
 }
 
 function verdictOf({ plan, busy, problem, stopped, result }: UndoPageState): Notice {
-  if (result) return undoResultSheet(plan, result).verdict;
+  if (result) {
+    const { verdict } = undoResultSheet(plan, result);
+    return result.error?.category === 'cancelled' ? { ...verdict, tone: 'warning' } : verdict;
+  }
   if (stopped?.category === 'cancelled')
     return { ...errorNotice(stopped), title: 'Cancelled', next: afterCancelText(plan) };
   if (stopped) return { ...errorNotice(stopped), title: 'The undo failed', text: stopped.message };
@@ -122,7 +126,9 @@ function verdictOf({ plan, busy, problem, stopped, result }: UndoPageState): Not
 function resultNotices({ error, outcomes, safetyBackup, revert }: UndoResult): Sheet['notices'] {
   const hasWritten = outcomes.some(({ result }) => result === 'done');
   return [
-    error && errorNotice(error),
+    error?.category === 'cancelled'
+      ? { ...errorNotice(error), title: error.message, text: PLAN_AGAIN }
+      : error && errorNotice(error),
     hasWritten &&
       safetyBackup !== undefined &&
       revert === undefined && {

@@ -41,10 +41,12 @@ export async function openAtTime(services: Services, argument?: ClusterArgument)
     return;
   }
   const count = vscode.workspace.workspaceFolders?.length ?? 0;
-  if (count === 0 || vscode.workspace.workspaceFile === undefined) assertCanRestart(services);
+  const restarts = count === 0 || vscode.workspace.workspaceFile === undefined;
+  if (restarts) assertCanRestart(services);
   // Before the change, which may end this process.
   await vscode.commands.executeCommand('workbench.view.explorer');
   changeFolders(count, 0, { uri, name: `${cluster} at ${zonedTimeText(used.created, zone)}` });
+  if (restarts) return;
   // The new folder comes last, where the files of other folders can push it out of sight.
   const added = vscode.workspace.onDidChangeWorkspaceFolders(() => {
     added.dispose();

@@ -74,6 +74,14 @@ describe('the page of an undo', () => {
       assert.ok(!canStartUndo({ ...state, ...other }));
   });
 
+  it('shows an undo that was cancelled after a write as partly done', () => {
+    const error = toErrorInfo(coreErrors.cancelled({ message: 'Cancelled after 1 of 2 changes.' }));
+    const result = { outcomes: [{ path: 'kv/0', result: 'done' } as const], error };
+    const { verdict, notices } = undoPageSheet({ ...stateOf({}, {}), result });
+    assert.equal(verdict?.tone, 'warning');
+    assert.equal(applicableEntries(notices)[0]?.title, error.message);
+  });
+
   it('can be cancelled, and does not claim afterwards that nothing was changed', () => {
     assert.deepEqual(buttonsOf({ ...stateOf({}), busy: 'running' }), ['Cancel']);
     const stopped = toErrorInfo(coreErrors.cancelled({ message: 'Cancelled.' }));
