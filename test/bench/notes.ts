@@ -16,7 +16,7 @@ import { startConsul } from '../programs/consul/server';
 import { repositoryRoot } from '../programs/folders';
 import { BENCH_KEYS } from '../support/snapshots/benchSnapshot';
 import { writeBigSnapshot } from '../support/snapshots/bigSnapshot';
-import { measure, measureCommand, runMeasuredTask, sideBySide } from './measure';
+import { measure, measureCommand, runMeasuredTask } from './measure';
 import type { BenchRow } from './measure';
 
 const BACKUPS = 100;
@@ -88,7 +88,12 @@ async function timeBackup(address: string, folder: string, notes: string): Promi
   return ms;
 }
 
-async function costOfNotes(address: string, folder: string, values: string): Promise<BenchRow> {
+async function costOfNotes(
+  address: string,
+  folder: string,
+  values: string,
+  turns: number,
+): Promise<BenchRow> {
   // Bundled as in the package, because calls between the separate files of out/ are slower.
   const outfile = join(__dirname, 'notes.bundle.cjs');
   const entryPoints = [join(repositoryRoot, 'test/bench/notes.ts')];
@@ -101,21 +106,21 @@ async function costOfNotes(address: string, folder: string, values: string): Pro
     platform: 'node',
     packages: 'external',
   });
-  let round = BACKUPS;
-  const run = (notes: string) => async () => {
-    if (notes === 'without') await change(address, round++);
-    return measure(outfile, 'backup', address, folder, notes);
-  };
-  const { floor, ours } = await sideBySide(run('without'), run('with'), 7);
+  const times = { without: [] as number[], with: [] as number[] };
+  for (let turn = 0; turn < turns; turn++) {
+    await change(address, BACKUPS + turn);
+    for (const notes of ['without', 'with'] as const) {
+      times[notes].push((await measure(outfile, 'backup', address, folder, notes)).ms);
+    }
+  }
+  // Not the best run, because Consul's time for a snapshot varies by more than the notes cost.
+  const [floorValue, ours] = [median(times.without), median(times.with)];
   const what = `100 backups: another, with values of ${values}`;
-  return {
-    what,
-    floor: 'without notes',
-    floorValue: floor.ms,
-    ours: ours.ms,
-    unit: 'ms',
-    atMost: 1.1,
-  };
+  return { what, floor: 'without notes', floorValue, ours, unit: 'ms', atMost: 1.1 };
+}
+
+function median(values: readonly number[]): number {
+  return values.toSorted((a, b) => a - b)[values.length >> 1] ?? NaN;
 }
 
 /** Asks the packaged command line, with the start of the process and the derivation of the key. */
@@ -169,12 +174,12 @@ export async function bench(): Promise<BenchRow[]> {
       return [
         ...(await questions(folder, backups)),
         { what, floor: 'two backups', floorValue, ours: size / 1e6, unit: 'MB', atMost: 1 },
-        await costOfNotes(address, folder, '100 bytes'),
+        await costOfNotes(address, folder, '100 bytes', 31),
       ];
     });
     const ofUsualValues = await withConsul(folder, 1024, async (address) => {
       await makeBackup(address, folder);
-      return costOfNotes(address, folder, '1 KB');
+      return costOfNotes(address, folder, '1 KB', 9);
     });
     return [...rows, ofUsualValues];
   } finally {

@@ -5,11 +5,11 @@ import type { Listing } from '../ports';
  * A block is a stretch of a backup's bytes with complete objects. The notes keep the digests of the newest backup's
  * blocks. A lister skips a block that it finds there, so the notes of the next backup cost only what has changed.
  *
- *   block   digest (16 bytes), first object, number of objects (4 bytes each)
+ *   block   digest (16 bytes), first object, number of objects, length (4 bytes each)
  */
 
 const DIGEST_BYTES = 16;
-const BLOCK_BYTES = DIGEST_BYTES + 8;
+const BLOCK_BYTES = DIGEST_BYTES + 12;
 
 /** In a listing, objects are numbered as listed, and a skipped block has none. In the notes, they are in path order. */
 export interface Block {
@@ -17,6 +17,8 @@ export interface Block {
   digest: string;
   first: number;
   count: number;
+  /** Its bytes, so that a lister can recognize it without parsing it. 0 if it must be parsed. */
+  length: number;
 }
 
 /** @param sha256 of the block's bytes, with one character for each byte */
@@ -25,9 +27,11 @@ export const blockDigest = (sha256: string): string => sha256.slice(0, DIGEST_BY
 export function packBlocks(blocks: readonly Block[]): Buffer {
   const bytes = Buffer.alloc(blocks.length * BLOCK_BYTES);
   let at = 0;
-  for (const { digest, first, count } of blocks) {
+  for (const { digest, first, count, length } of blocks) {
     at += bytes.write(digest, at, 'latin1');
-    at = bytes.writeUInt32BE(count, bytes.writeUInt32BE(first, at));
+    at = bytes.writeUInt32BE(first, at);
+    at = bytes.writeUInt32BE(count, at);
+    at = bytes.writeUInt32BE(length, at);
   }
   return bytes;
 }
@@ -40,6 +44,7 @@ export function unpackBlocks(packed: Uint8Array = new Uint8Array()): Block[] {
       digest: bytes.toString('latin1', at, at + DIGEST_BYTES),
       first: bytes.readUInt32BE(at + DIGEST_BYTES),
       count: bytes.readUInt32BE(at + DIGEST_BYTES + 4),
+      length: bytes.readUInt32BE(at + DIGEST_BYTES + 8),
     });
   }
   return blocks;
@@ -73,9 +78,9 @@ export class BlockMerge {
       if (source === undefined) {
         throw coreErrors.unexpected({ message: 'The notes changed while the backup was made.' });
       }
-      const { digest, first, count } = source;
+      const { digest, first, count, length } = source;
       (source === block ? this.#ofListed : this.#ofNoted).fill(number, first, first + count);
-      return { digest, first: 0, count, found: 0, isScattered: false };
+      return { digest, first: 0, count, length, found: 0, isScattered: false };
     });
   }
 

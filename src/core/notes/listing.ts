@@ -66,16 +66,17 @@ export class ListingBuilder {
   }
 
   /** Ends a block with the objects that were added since the previous one. */
-  endBlock(digest: string): void {
+  endBlock(digest: string, length: number): void {
     const first = this.#blockStart;
     this.#blockStart = this.#count;
-    if (this.#count > first) this.#blocks.push({ digest, first, count: this.#count - first });
+    if (this.#count > first)
+      this.#blocks.push({ digest, first, count: this.#count - first, length });
   }
 
   /** Stands for the objects of a block that the notes already have. */
   skipBlock(digest: string): void {
     this.#assertBelowLimit(this.#blocks.length);
-    this.#blocks.push({ digest, first: 0, count: 0 });
+    this.#blocks.push({ digest, first: 0, count: 0, length: 0 });
   }
 
   finish(coverage?: readonly CoverageRule[]): Listing {

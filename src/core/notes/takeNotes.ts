@@ -44,7 +44,12 @@ export function noteTakerOf(cluster: ClusterParts, log: Log): NoteTaker {
   const parts = { ...cluster, decryption };
   const earlier = vault.list(name);
   earlier.catch(() => undefined);
-  const notedBlocks = async () => (await Notes.open(parts, log, await earlier)).table.blocks;
+  const notedBlocks = async () => {
+    const notes = await Notes.open(parts, log, await earlier);
+    // Pruned backups are removed from the notes now, while there is time.
+    await notes.save();
+    return notes.table.blocks;
+  };
   return {
     async openLister(source) {
       const limit = MAX_OBJECTS_ON_THE_WAY;

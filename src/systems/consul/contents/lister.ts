@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 import { blockDigest, unpackBlocks } from '../../../core/notes/blocks';
+import type { Block } from '../../../core/notes/blocks';
 import { ListingBuilder } from '../../../core/notes/listing';
 import type { Lister, ListerOptions, Listing, SnapshotReport } from '../../../core/ports';
 import { SnapshotReader } from '../snapshot/checker';
@@ -17,8 +18,7 @@ export class ConsulLister implements Lister {
   readonly #reader: SnapshotReader;
 
   constructor({ limit, notedBlocks }: ListerOptions = {}) {
-    const noted = new Set(unpackBlocks(notedBlocks).map(({ digest }) => digest));
-    this.#records = new RecordLister(new ListingBuilder(limit), noted);
+    this.#records = new RecordLister(new ListingBuilder(limit), unpackBlocks(notedBlocks));
     this.#reader = new SnapshotReader(this.#records);
   }
 
@@ -62,13 +62,35 @@ class RecordLister extends RecordFacts {
   #sizes: number[] = [];
   #blockBytes = 0;
   #isFirst = true;
+  #lockedBefore = 0;
+  /** By digest: the position of a noted block. */
+  readonly #positions: ReadonlyMap<string, number>;
+  /** The position of the noted block that is likely to come next. */
+  #expected: number | undefined;
 
-  /** @param noted the digests of the blocks to skip */
+  /** @param noted the blocks to skip, in the order of their snapshot */
   constructor(
     readonly builder: ListingBuilder,
-    private readonly noted: ReadonlySet<string>,
+    private readonly noted: readonly Block[],
   ) {
     super((buffer, start, end, size) => this.#addKey(buffer, start, end, size));
+    this.#positions = new Map(noted.map(({ digest }, position) => [digest, position]));
+  }
+
+  /** Keys with the same bytes as in the previous backup have been verified, and hashing is faster than parsing. */
+  skip(buffer: Buffer, start: number, end: number): Block | undefined {
+    const position = this.#expected;
+    if (position === undefined) return undefined;
+    this.#expected = undefined;
+    const block = this.noted[position];
+    if (block === undefined || block.length === 0 || block.length > end - start) return undefined;
+    if (digestOf(buffer.subarray(start, start + block.length)) !== block.digest) return undefined;
+    this.count(KVS, block.count, block.length);
+    this.builder.attempt(() => {
+      this.#take(block.length);
+      this.#skipBlock(block.digest, position);
+    });
+    return block;
   }
 
   bytes(buffer: Buffer, start: number, end: number): void {
@@ -94,6 +116,8 @@ class RecordLister extends RecordFacts {
     if (sizes.length === 0) return;
     this.#sizes = [];
     this.#blockBytes = 0;
+    const hasLocks = this.lockedKeys > this.#lockedBefore;
+    this.#lockedBefore = this.lockedKeys;
     const { builder } = this;
     builder.attempt(() => {
       const whole = this.#take(blockBytes);
@@ -101,8 +125,9 @@ class RecordLister extends RecordFacts {
       const block = this.#isFirst ? whole.subarray(decodeMsgpack(whole).end) : whole;
       this.#isFirst = false;
       if (!isBrowsableType(block[0] as number) && block[0] !== KVS) return;
-      const digest = blockDigest(hash('sha256', block, 'binary'));
-      if (this.noted.has(digest)) return builder.skipBlock(digest);
+      const digest = digestOf(block);
+      const position = this.#positions.get(digest);
+      if (position !== undefined) return this.#skipBlock(digest, position);
       let end = block.length - whole.length;
       for (const size of sizes) {
         const record = block.subarray(Math.max(end, 0), (end += size));
@@ -110,8 +135,14 @@ class RecordLister extends RecordFacts {
           record[0] === KVS ? (plainKey(record) ?? anyKey(record)) : new RecordObject(record),
         );
       }
-      builder.endBlock(digest);
+      // The report needs facts from locked keys and from other records.
+      builder.endBlock(digest, block[0] === KVS && !hasLocks ? block.length : 0);
     });
+  }
+
+  #skipBlock(digest: string, position: number): void {
+    this.builder.skipBlock(digest);
+    this.#expected = position + 1;
   }
 
   /** The name decides where a block ends, so that adding or deleting a key leaves most other blocks as they are. */
@@ -139,6 +170,10 @@ class RecordLister extends RecordFacts {
     }
     return parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts);
   }
+}
+
+function digestOf(block: Buffer): string {
+  return blockDigest(hash('sha256', block, 'binary'));
 }
 
 /** FNV-1a, without its weakest bits. */

@@ -75,6 +75,8 @@ export class RecordFacts implements RecordSink {
   private readonly agentServices = new Set<string>();
   /** `<session> <key>` of the keys that are locked. */
   private readonly locks: string[] = [];
+  /** Counts all of them, also those beyond the limit of the list. */
+  protected lockedKeys = 0;
 
   // State of the current node. Its records are adjacent, with the checks last.
   private nodeName = '';
@@ -141,8 +143,7 @@ export class RecordFacts implements RecordSink {
   }
 
   record(type: number, size: number): void {
-    this.counts[type] = (this.counts[type] as number) + 1;
-    this.sums[type] = (this.sums[type] as number) + size;
+    this.count(type, 1, size);
     if (type === KVS) this.addKey(size);
     else if (type === REGISTER) this.addRegistration();
     else this.small.record(type);
@@ -190,16 +191,22 @@ export class RecordFacts implements RecordSink {
     };
   }
 
+  protected count(type: number, records: number, size: number): void {
+    this.counts[type] = (this.counts[type] as number) + records;
+    this.sums[type] = (this.sums[type] as number) + size;
+  }
+
   private addKey(size: number): void {
     if (this.keyEnd < 0) throw missingFieldError('A KVS record', 'Key');
-    this.onKey?.(this.keyBuffer, this.keyStart, this.keyEnd, size);
     if (this.session !== '') {
+      this.lockedKeys++;
       if (this.locks.length < MAX_LISTED) {
         const key = truncatedName(this.keyBuffer, this.keyStart, this.keyEnd, MAX_KEY_BYTES);
         this.locks.push(`${this.session} ${key}`);
       }
       this.session = '';
     }
+    this.onKey?.(this.keyBuffer, this.keyStart, this.keyEnd, size);
     this.keyEnd = -1;
     this.keyBuffer = EMPTY;
   }

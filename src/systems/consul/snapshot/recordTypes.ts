@@ -31,6 +31,8 @@ export interface RecordSink {
   other(field: number, kind: ValueKind, count: number): void;
   /** Called with all raw bytes before they are parsed. */
   bytes?(buffer: Buffer, start: number, end: number): void;
+  /** Called between records. Returns the records at the start of `buffer[start, end)` that need not be read. */
+  skip?(buffer: Buffer, start: number, end: number): { count: number; length: number } | undefined;
   /**
    * Called when a record is complete. @param size bytes including the type byte, and for the first record the header
    */

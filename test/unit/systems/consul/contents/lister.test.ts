@@ -65,8 +65,9 @@ describe('the lister of Consul snapshots', () => {
       Array.from({ length: count }, (_, at) => kv(`app/${10_000 + at}`, `${at}`));
     async function list(records: Records, notedBlocks?: Buffer) {
       const lister = new ConsulLister({ notedBlocks });
-      await lister.push(await snapOf(stateBin(records)));
-      await lister.finish();
+      const [checker, snapshot] = [new RaftChecker(), await snapOf(stateBin(records))];
+      await Promise.all([lister.push(snapshot), checker.push(snapshot)]);
+      assert.deepEqual(await lister.finish(), await checker.finish());
       return lister.listing();
     }
 
@@ -82,6 +83,34 @@ describe('the lister of Consul snapshots', () => {
         ['added', 'removed'],
       );
       assert.deepEqual(second.rows, first.with(backupOn(2), await list(changed)).rows);
+    });
+
+    it('reports a lock on a key that has not changed', async () => {
+      const session = { type: 3, value: { ID: 'endless', TTL: '' } };
+      const locked = { type: 2, value: { Key: 'app/10500a', Value: 'x', Session: 'endless' } };
+      const records = [session, ...keys(1000).toSpliced(501, 0, locked)];
+      const { blocks } = new NotesTable().with(backupOn(1), await list(records));
+      const lister = new ConsulLister({ notedBlocks: blocks });
+      await lister.push(await snapOf(stateBin(records)));
+      assert.deepEqual((await lister.finish()).facts['endlessLocks'], ['endless app/10500a']);
+      assert.equal(lister.listing().paths.length, 0);
+    });
+
+    it('finds damage among skipped keys, at the same record as the checker', async () => {
+      const { blocks } = new NotesTable().with(backupOn(1), await list(keys(1000)));
+      const state = stateBin(keys(1000));
+      const snapshot = await snapOf(
+        state.fill(0xc1, state.indexOf('app/10900') - 1, state.indexOf('app/10900')),
+      );
+      const messages = [new ConsulLister({ notedBlocks: blocks }), new RaftChecker()].map(
+        async (reader) => {
+          await reader.push(snapshot);
+          return reader.finish().then(() => 'intact', String);
+        },
+      );
+      const [ours = '', checkers] = await Promise.all(messages);
+      assert.match(ours, /Record 901 /);
+      assert.equal(ours, checkers);
     });
 
     it('lists a key again that a later record with its name had hidden', async () => {
