@@ -29,8 +29,16 @@ const CLI = join(repositoryRoot, 'dist', 'cli.js');
 const keyName = (i: number) =>
   `teams/${String(Math.floor(i / 1000)).padStart(5, '0')}/services/config-${i}`;
 
-/** Makes an encrypted backup with the packaged thread. Without a lister, it takes no notes. */
-async function makeBackup(address: string, folder: string, notes = 'with'): Promise<Backup> {
+const IN_EDITOR = 'as in the editor';
+const ON_COMMAND_LINE = 'as on the command line';
+
+/** Makes an encrypted backup. The editor verifies it in a thread, and the command line does not. */
+async function makeBackup(
+  address: string,
+  folder: string,
+  notes = 'with',
+  how = IN_EDITOR,
+): Promise<Backup> {
   const state = join(folder, 'state');
   const remove = () => Promise.resolve();
   const place = { folder, vault: join(folder, 'vault'), activities: state, remove };
@@ -40,7 +48,8 @@ async function makeBackup(address: string, folder: string, notes = 'with'): Prom
   const clock = { now: () => new Date() };
   const context = { signal, clock, log: silentLog, progress: () => undefined };
   const { backup } = await withClusterParts(cluster, { env: {}, state }, silentLog, (parts) => {
-    const format = threadedFormat(parts.format, join(repositoryRoot, 'dist', 'workers'));
+    const workers = join(repositoryRoot, 'dist', 'workers');
+    const format = how === IN_EDITOR ? threadedFormat(parts.format, workers) : parts.format;
     const lister = notes === 'with' ? format.lister : undefined;
     return backUp({ ...parts, format: { ...format, lister } }, {}, context);
   });
@@ -48,8 +57,11 @@ async function makeBackup(address: string, folder: string, notes = 'with'): Prom
   return backup;
 }
 
+let rounds = 0;
+
 /** Changes keys all over the store, and always the first. */
-async function change(address: string, round: number): Promise<void> {
+async function change(address: string): Promise<void> {
+  const round = rounds++;
   const operations = Array.from({ length: CHANGES }, (_, at) => {
     const Key = keyName(at === 0 ? 0 : ((round * CHANGES + at) * 7919) % BENCH_KEYS);
     return { KV: { Verb: 'set', Key, Value: randomBytes(VALUE_BYTES).toString('base64') } };
@@ -80,9 +92,14 @@ async function withConsul<T>(
 }
 
 /** Makes a backup and returns its milliseconds. One without notes is deleted, so that the newest always has them. */
-async function timeBackup(address: string, folder: string, notes: string): Promise<number> {
+async function timeBackup(
+  address: string,
+  folder: string,
+  notes: string,
+  how: string,
+): Promise<number> {
   const started = performance.now();
-  const { path } = await makeBackup(address, folder, notes);
+  const { path } = await makeBackup(address, folder, notes, how);
   const ms = performance.now() - started;
   if (notes !== 'with') for (const file of [path + MANIFEST_SUFFIX, path]) await rm(file);
   return ms;
@@ -93,6 +110,7 @@ async function costOfNotes(
   folder: string,
   values: string,
   turns: number,
+  how: string,
 ): Promise<BenchRow> {
   // Bundled as in the package, because calls between the separate files of out/ are slower.
   const outfile = join(__dirname, 'notes.bundle.cjs');
@@ -108,14 +126,14 @@ async function costOfNotes(
   });
   const times = { without: [] as number[], with: [] as number[] };
   for (let turn = 0; turn < turns; turn++) {
-    await change(address, BACKUPS + turn);
+    await change(address);
     for (const notes of ['without', 'with'] as const) {
-      times[notes].push((await measure(outfile, 'backup', address, folder, notes)).ms);
+      times[notes].push((await measure(outfile, 'backup', address, folder, notes, how)).ms);
     }
   }
   // Not the best run, because Consul's time for a snapshot varies by more than the notes cost.
   const [floorValue, ours] = [median(times.without), median(times.with)];
-  const what = `100 backups: another, with values of ${values}`;
+  const what = `100 backups: another, with values of ${values}, ${how}`;
   return { what, floor: 'without notes', floorValue, ours, unit: 'ms', atMost: 1.1 };
 }
 
@@ -165,7 +183,7 @@ export async function bench(): Promise<BenchRow[]> {
     const rows = await withConsul(folder, VALUE_BYTES, async (address): Promise<BenchRow[]> => {
       const backups: Backup[] = [];
       for (let round = 0; round < BACKUPS; round++) {
-        await change(address, round);
+        await change(address);
         backups.push(await makeBackup(address, folder));
       }
       const { size } = await stat(join(folder, 'vault', 'prod', NOTES_FILE));
@@ -174,12 +192,13 @@ export async function bench(): Promise<BenchRow[]> {
       return [
         ...(await questions(folder, backups)),
         { what, floor: 'two backups', floorValue, ours: size / 1e6, unit: 'MB', atMost: 1 },
-        await costOfNotes(address, folder, '100 bytes', 31),
+        await costOfNotes(address, folder, '100 bytes', 31, IN_EDITOR),
+        await costOfNotes(address, folder, '100 bytes', 31, ON_COMMAND_LINE),
       ];
     });
     const ofUsualValues = await withConsul(folder, 1024, async (address) => {
       await makeBackup(address, folder);
-      return costOfNotes(address, folder, '1 KB', 9);
+      return costOfNotes(address, folder, '1 KB', 9, ON_COMMAND_LINE);
     });
     return [...rows, ofUsualValues];
   } finally {

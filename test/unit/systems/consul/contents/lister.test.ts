@@ -87,12 +87,21 @@ describe('the lister of Consul snapshots', () => {
 
     it('reports a lock on a key that has not changed', async () => {
       const session = { type: 3, value: { ID: 'endless', TTL: '' } };
-      const locked = { type: 2, value: { Key: 'app/10500a', Value: 'x', Session: 'endless' } };
-      const records = [session, ...keys(1000).toSpliced(501, 0, locked)];
+      const names = ['10200', '10400', '10600', '10800'].map((name) => `app/${name}`);
+      const records = [
+        session,
+        ...keys(1000).map((key, at) => {
+          const Key = `app/${10_000 + at}`;
+          return names.includes(Key) ? { type: 2, value: { Key, Session: 'endless' } } : key;
+        }),
+      ];
       const { blocks } = new NotesTable().with(backupOn(1), await list(records));
       const lister = new ConsulLister({ notedBlocks: blocks });
       await lister.push(await snapOf(stateBin(records)));
-      assert.deepEqual((await lister.finish()).facts['endlessLocks'], ['endless app/10500a']);
+      assert.deepEqual(
+        (await lister.finish()).facts['endlessLocks'],
+        names.map((name) => `endless ${name}`),
+      );
       assert.equal(lister.listing().paths.length, 0);
     });
 
