@@ -38,7 +38,10 @@ export function noteTakerOf(cluster: ClusterParts, log: Log): NoteTaker {
   if (decryption === undefined || open === undefined) {
     return {
       openLister: () => Promise.resolve(undefined),
-      save: () => Promise.resolve(open && log.info(noNotesWithoutKeyText(name))),
+      save() {
+        if (open !== undefined) log.info(noNotesWithoutKeyText(name));
+        return Promise.resolve();
+      },
     };
   }
   const parts = { ...cluster, decryption };

@@ -51,9 +51,7 @@ const MIN_BLOCK_KEYS = 24;
 /** A block also ends once it has this many bytes. */
 const MAX_BLOCK_BYTES = 256 * 1024;
 
-/**
- * Counts records like the checker, and lists them block by block. A block is a series of keys, or any other record.
- */
+/** Counts records like the checker, and lists them block by block. A block is a series of keys, or any other record. */
 class RecordLister extends RecordFacts {
   /** The chunks since the start of the current block, and their bytes. */
   #chunks: Buffer[] = [];
@@ -127,7 +125,10 @@ class RecordLister extends RecordFacts {
       if (!isBrowsableType(block[0] as number) && block[0] !== KVS) return;
       const digest = digestOf(block);
       const position = this.#positions.get(digest);
-      if (position !== undefined) return this.#skipBlock(digest, position);
+      if (position !== undefined) {
+        this.#skipBlock(digest, position);
+        return;
+      }
       let end = block.length - whole.length;
       for (const size of sizes) {
         const record = block.subarray(Math.max(end, 0), (end += size));

@@ -67,7 +67,7 @@ class SwarmIndexer implements SnapshotChecker {
     private readonly add: AddRecord,
     private readonly options: IndexerOptions,
   ) {
-    const { attempt = (step) => step(), isVerified } = options;
+    const { attempt = (step: () => void) => step(), isVerified } = options;
     this.checker = new SwarmChecker(
       {
         definition: (definition) => void this.definitions.push(definition),
