@@ -139,8 +139,7 @@ export class Workbench extends Views {
 
   /** Runs a command of the palette by its full title. */
   async runCommand(title: string): Promise<void> {
-    await this.#openPalette('F1', `>${title}`);
-    await this.quickPickItem(title).click();
+    await this.#chooseInPalette('F1', `>${title}`, title);
   }
 
   /** What the palette offers for a text, from top to bottom. */
@@ -155,10 +154,14 @@ export class Workbench extends Views {
 
   /** Opens a workspace file in its default editor. */
   async openFile(name: string): Promise<void> {
+    await this.#chooseInPalette('Control+p', name, name);
+  }
+
+  /** Retries, because an open palette does not show a file or a command that becomes available later. */
+  async #chooseInPalette(key: string, text: string, name: string): Promise<void> {
     const found = this.quickPickItem(name);
-    // A search does not find a file that is written after it started, so retry.
     const search = async () => {
-      await this.#openPalette('Control+p', name);
+      await this.#openPalette(key, text);
       const isFound = await found.waitFor({ timeout: 10_000 }).then(
         () => true,
         () => undefined,
