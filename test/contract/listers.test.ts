@@ -108,6 +108,24 @@ describe('the lister of a format', () => {
     });
   }
 
+  it("verifies a file that can't be listed, but refuses at once if someone waits for the listing", async () => {
+    const bytes = await swarmBackup();
+    const swarm = await formatById('swarm');
+    const report = await read(swarm.checker(), bytes);
+    const mockChecker = {
+      push: () => Promise.resolve(),
+      finish: () => Promise.resolve(report),
+      partial: () => report,
+      destroy: () => undefined,
+    };
+    const format = autoDetectingFormat({ id: 'mock', title: 'mock', checker: () => mockChecker });
+    const unknown = Buffer.alloc(10_000, 'unknown');
+    const onTheWay = await openLister(format, { limit: 10 });
+    assert.equal(await read(onTheWay, unknown), report);
+    assert.throws(() => onTheWay.listing(), { code: 'core.unsupported' });
+    await assert.rejects((await openLister(format)).push(unknown), { code: 'core.unsupported' });
+  });
+
   for (const id of ['consul', 'swarm', 'ucp']) {
     it(`still verifies a backup that has too many objects to list: ${id}`, async () => {
       const [format, bytes] = [await formatById(id), (await samples[id]?.()) ?? Buffer.alloc(0)];
