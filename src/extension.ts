@@ -44,7 +44,10 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
   const client = new OperationsClient(
     context.asAbsolutePath('dist/workers'),
     {
-      ...{ activities, state, by: activityOwnerLabel('editor'), env: { ...process.env } },
+      activities,
+      state,
+      by: activityOwnerLabel('editor'),
+      env: { ...process.env },
       // A getter, so that each new process gets the current value.
       get from() {
         return configuredFolder();
@@ -87,19 +90,17 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
     if (row !== undefined) await view.reveal(row, options);
   };
   const baseServices = {
-    ...{
-      context,
-      client,
-      log,
-      activityLog,
-      secrets,
-      store,
-      contents,
-      hosted,
-      policyStatus,
-      runs,
-      reveal,
-    },
+    context,
+    client,
+    log,
+    activityLog,
+    secrets,
+    store,
+    contents,
+    hosted,
+    policyStatus,
+    runs,
+    reveal,
     changes,
     focusedRows: () => focused.get(),
     activities: new ActivityTree(activityLog, store),

@@ -51,13 +51,20 @@ const ofFilesAlone = ['crash', 'fullDisk', 'processes', 'together'].map(
 
 /** Unit tests that depend on files, paths, processes or clocks. The others behave the same on every system. */
 const ofTheSystem = [
-  ...['cli', 'app', 'vault', 'vscode'],
-  ...['core/agent', 'core/config', 'core/util/paths'],
+  'cli',
+  'app',
+  'vault',
+  'vscode',
+  'core/agent',
+  'core/config',
+  'core/util/paths',
 ].map((name) => `unit/${name}`);
 
 /** Tests with many small files or threads. They are slow under Wine, and show nothing there that others don't. */
 const slowUnderWine = [
-  ...['vault/manyBackups', 'core/agent/clockChanges', 'app/workers/threadedFormat'],
+  'vault/manyBackups',
+  'core/agent/clockChanges',
+  'app/workers/threadedFormat',
   'sheets/prune',
 ].map((name) => `unit/${name}`);
 
@@ -67,9 +74,15 @@ const firstJourneys = ['e2e/consulJourney'];
 
 /** Tests that mostly wait, for minutes: for the agent's next run, or for engines to notice a lost leader. */
 const waiting = [
-  ...['agent/deadMachine', 'agent/blockedWork', 'agent/realAgent', 'agent/unresponsiveVault'],
-  ...['agent/threadPool', 'agent/twoAgents', 'consul/restoredState'],
-  ...['swarm/recovery', 'ucp/recovery'],
+  'agent/deadMachine',
+  'agent/blockedWork',
+  'agent/realAgent',
+  'agent/unresponsiveVault',
+  'agent/threadPool',
+  'agent/twoAgents',
+  'consul/restoredState',
+  'swarm/recovery',
+  'ucp/recovery',
 ].map((name) => `integration/${name}`);
 
 /** Folders of integration tests that mostly wait, for a leader or for a mock's next state. */
@@ -134,9 +147,27 @@ export const quick = [
 
 /** The longest steps start first, so that none ends up running alone. */
 const longest = [
-  ...['waiting', 'dcos', 'consul', 'upsun'],
-  ...['ucp', 'swarm', 'cli', 'e2e', 'swarmRestore', 'host', 'agent', 'windowsUnit', 'install'],
-  ...['limits', 'older', 'docker', 'vault', 'journeys', 'operations', 'webview', 'sandbox'],
+  'waiting',
+  'dcos',
+  'consul',
+  'upsun',
+  'ucp',
+  'swarm',
+  'cli',
+  'e2e',
+  'swarmRestore',
+  'host',
+  'agent',
+  'windowsUnit',
+  'install',
+  'limits',
+  'older',
+  'docker',
+  'vault',
+  'journeys',
+  'operations',
+  'webview',
+  'sandbox',
 ];
 
 export const rest = [

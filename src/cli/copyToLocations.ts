@@ -83,7 +83,9 @@ async function copyToLocation(
   try {
     const reports = await operations.copyBackups(
       {
-        ...{ vault, cluster: name, targets: [target] },
+        vault,
+        cluster: name,
+        targets: [target],
         // Backups are copied only once to a location given with --to: no policy deletes them there.
         ...(targets === policy?.copies && { policy }),
       },

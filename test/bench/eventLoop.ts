@@ -21,7 +21,9 @@ export async function bench(): Promise<BenchRow[]> {
       stdio: ['ignore', 'inherit', 'inherit'],
       env: {
         ...process.env,
-        ...{ BENCH_FILE: file, BENCH_OUT: out, CLUSTER_BACKUP_TEST_GREP: only },
+        BENCH_FILE: file,
+        BENCH_OUT: out,
+        CLUSTER_BACKUP_TEST_GREP: only,
       },
     });
     const [code] = (await once(child, 'close')) as [number | null];

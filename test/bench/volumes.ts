@@ -23,7 +23,17 @@ const PRINT_CHECKSUMS =
 
 function runIn(engine: RunningEngine, volume: string, script: string): Promise<string> {
   return engine.docker(
-    ...['run', '--rm', '--network', 'none', '-v', `${volume}:/v`, '-w', '/v', IMAGE, 'sh', '-c'],
+    'run',
+    '--rm',
+    '--network',
+    'none',
+    '-v',
+    `${volume}:/v`,
+    '-w',
+    '/v',
+    IMAGE,
+    'sh',
+    '-c',
     script,
   );
 }
@@ -89,8 +99,18 @@ export async function bench(): Promise<BenchRow[]> {
     let copy = 0;
     const restore = (id: string, volume: string) =>
       cli(
-        ...['restore', id, '--to', 'prod', '--only', `volume:${volume}`, '--conflict', 'rename'],
-        ...['--rename', `volume/bench/${volume}=copy-${++copy}`, '--no-safety-backup', '--yes'],
+        'restore',
+        id,
+        '--to',
+        'prod',
+        '--only',
+        `volume:${volume}`,
+        '--conflict',
+        'rename',
+        '--rename',
+        `volume/bench/${volume}=copy-${++copy}`,
+        '--no-safety-backup',
+        '--yes',
       );
 
     const tar = join(folder, 'data.tar');

@@ -291,7 +291,10 @@ export async function startMockS3(bucket = 'backups'): Promise<MockS3> {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
   const mock: MockS3 = {
-    ...{ behaviour: {}, requests: [], urls: [], files: new Map() },
+    behaviour: {},
+    requests: [],
+    urls: [],
+    files: new Map(),
     address: `http://127.0.0.1:${port}`,
     close: async () => {
       const closed = new Promise((resolve) => server.close(resolve));

@@ -62,7 +62,13 @@ export async function startSwarmCluster(log: Log): Promise<SampleCluster> {
     await writeFile(file('settings.ini'), 'log-level = info\nregion = eu-west\n');
     await writeFile(file('api-key'), 'not a real key\n');
     await engine.docker(
-      ...['stack', 'deploy', '--resolve-image', 'never', '-c', file('stack.yaml'), 'shop'],
+      'stack',
+      'deploy',
+      '--resolve-image',
+      'never',
+      '-c',
+      file('stack.yaml'),
+      'shop',
     );
   } catch (error) {
     await engine.stop();
@@ -163,6 +169,15 @@ async function fillVolume(engine: RunningEngine): Promise<void> {
     'chown -R 1000:1000 /v/invoices; chmod 600 /v/logs/archive.bin; ln -s logs/archive.bin /v/latest',
   ].join('; ');
   await engine.docker(
-    ...['run', '--rm', '--network', 'none', '-v', 'archive:/v', IMAGE, 'sh', '-c', script],
+    'run',
+    '--rm',
+    '--network',
+    'none',
+    '-v',
+    'archive:/v',
+    IMAGE,
+    'sh',
+    '-c',
+    script,
   );
 }

@@ -26,9 +26,14 @@ interface Editor {
 async function writeGuide(folder: string): Promise<void> {
   await mkdir(folder, { recursive: true });
   const manifest = {
-    ...{ name: 'sandbox-guide', publisher: 'cluster-backup', version: '0.0.1', license: 'MIT' },
-    ...{ description: 'Opens the Clusters view.', engines: { vscode: '^1.100.0' } },
-    ...{ main: './main.js', activationEvents: ['onStartupFinished'] },
+    name: 'sandbox-guide',
+    publisher: 'cluster-backup',
+    version: '0.0.1',
+    license: 'MIT',
+    description: 'Opens the Clusters view.',
+    engines: { vscode: '^1.100.0' },
+    main: './main.js',
+    activationEvents: ['onStartupFinished'],
     extensionKind: ['workspace'],
   };
   await writeFile(join(folder, 'package.json'), JSON.stringify(manifest));

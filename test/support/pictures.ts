@@ -37,7 +37,9 @@ async function createEarlierBackups(place: TestFolders, address: string): Promis
     const { manifest } = await expectStored(operations.backup({ cluster, origin, label }, context));
     const created = new Date(Date.now() - days * DAY).toISOString();
     await openFolderVault({ folder: vault, clock }).update(manifest.id, (was) => ({
-      ...{ ...was, created, ...change },
+      ...was,
+      created,
+      ...change,
     }));
   };
   await backUp(37, 'before-upgrade', { pin: true });
@@ -231,7 +233,10 @@ async function platforms(shoot: TakeScreenshot): Promise<void> {
 }
 
 export const tours: Readonly<Record<string, (shoot: TakeScreenshot) => Promise<void>>> = {
-  ...{ consul, swarm, ucp, platforms },
+  consul,
+  swarm,
+  ucp,
+  platforms,
 };
 
 async function main(names: readonly string[]): Promise<void> {

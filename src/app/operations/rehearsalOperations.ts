@@ -90,7 +90,10 @@ export function createRehearsalOperations({
       context.progress({ phase: 'Starting a temporary system' });
       const system = await start?.(
         {
-          ...{ folder, env: options.env, report, contents: reader.contents() },
+          folder,
+          env: options.env,
+          report,
+          contents: reader.contents(),
           version: stored.backup?.manifest.system.version,
           on,
         },

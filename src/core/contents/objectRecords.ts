@@ -207,7 +207,11 @@ function objectOf(
   };
   return {
     ...(text === undefined && { stream }),
-    ...{ path, kind, size, fingerprint, facts },
+    path,
+    kind,
+    size,
+    fingerprint,
+    facts,
     changed: facts['modified'],
     secret: masked !== text,
     contains: (bytes, secrets) =>

@@ -174,8 +174,12 @@ export class NotesTable {
       if (type !== ABSENT) index.add(row.path, row.length, { offset: type, length: size });
     }
     return indexedContents(index, (path, { offset: type, length: size }) => ({
-      ...{ path, size, kind: this.#kindOf({ type }), secret: type % 2 === 0 },
-      ...{ facts: {}, changed: undefined },
+      path,
+      size,
+      kind: this.#kindOf({ type }),
+      secret: type % 2 === 0,
+      facts: {},
+      changed: undefined,
     }));
   }
 

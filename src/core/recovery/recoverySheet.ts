@@ -83,7 +83,9 @@ export function recoverySheetCluster(
     return [...downloadSteps(locations, { ...known, remotes: found.remotes }), ...restore];
   };
   return {
-    ...{ ...locations, newest, passphrase },
+    ...locations,
+    newest,
+    passphrase,
     unread: isRead ? undefined : backups,
     system: definition?.title ?? system,
     address: definition?.secretBinding(connection) ?? '',

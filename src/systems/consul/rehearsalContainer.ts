@@ -74,8 +74,11 @@ export async function startConsulContainer(
           Image: image.name,
           Entrypoint: ['/bin/sh', '-c', RUN_UNTIL_STDIN_CLOSES, ''],
           Cmd: ['/bin/sh', '-c', write, 'consul', JSON.stringify(config)],
-          ...{ AttachStdin: true, OpenStdin: true, StdinOnce: true },
-          ...{ AttachStdout: true, AttachStderr: true },
+          AttachStdin: true,
+          OpenStdin: true,
+          StdinOnce: true,
+          AttachStdout: true,
+          AttachStderr: true,
           Labels: { [RUN_LABEL]: name },
           ExposedPorts: { [PORT]: {} },
           HostConfig: {

@@ -147,7 +147,9 @@ export async function copyBackupsNow(
   if (entry === undefined) return;
   const { name, vault, policy } = entry.config;
   const reports = await runOperation(services, `Copy backups of ${name}`, 'copyBackups', {
-    ...{ vault, cluster: name, policy },
+    vault,
+    cluster: name,
+    policy,
     targets: copyTargets(entry),
     onReport: ({ to, error }) => {
       if (error === undefined || error.code === 'vault.locked') return;

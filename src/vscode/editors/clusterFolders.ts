@@ -50,7 +50,10 @@ export function registerClusterFolders(services: Services): vscode.Disposable {
     stat: async (uri) => (await files()).stat(uri),
     readDirectory: async (uri) => (await files()).readDirectory(uri),
     readFile: async (uri) => (await files()).readFile(uri),
-    ...{ createDirectory: refuse, writeFile: refuse, delete: refuse, rename: refuse },
+    createDirectory: refuse,
+    writeFile: refuse,
+    delete: refuse,
+    rename: refuse,
   };
   const reset = (folders: readonly vscode.WorkspaceFolder[]) => {
     for (const { uri } of folders) if (uri.scheme === FOLDER_SCHEME) void resetClusterFolder(uri);

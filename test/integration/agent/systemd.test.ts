@@ -85,8 +85,15 @@ describe('The agent as a service of systemd', function () {
   const install = async (...args: string[]): Promise<string> => {
     const unit = await machine.run(
       ...(['env', `CLUSTER_BACKUP_HOME=${MACHINE_PATHS.place}/home`, MACHINE_PATHS.node] as const),
-      ...[`${MACHINE_PATHS.program}/cli.js`, 'agent', 'unit', 'systemd', ...args],
-      ...['--config', `${MACHINE_PATHS.place}/clusters.jsonc`, '--listen', `127.0.0.1:${port}`],
+      `${MACHINE_PATHS.program}/cli.js`,
+      'agent',
+      'unit',
+      'systemd',
+      ...args,
+      '--config',
+      `${MACHINE_PATHS.place}/clusters.jsonc`,
+      '--listen',
+      `127.0.0.1:${port}`,
     );
     assert.ok(!unit.includes(TOKEN));
     await inShell(`printf %s "$1" > /etc/systemd/system/${UNIT}.service`, unit);
@@ -121,7 +128,8 @@ describe('The agent as a service of systemd', function () {
     await machine.run('chown', '-R', ACCOUNT.name, MACHINE_PATHS.place);
     await inShell(
       `umask 077; mkdir -p /etc/cluster-backup; printf '%s=%s\\n' "$1" "$2" > /etc/cluster-backup/agent.env`,
-      ...[SECRET, TOKEN],
+      SECRET,
+      TOKEN,
     );
     await machine.run('systemctl', 'daemon-reload');
     await machine.run('systemctl', 'enable', '--now', UNIT);
@@ -187,7 +195,8 @@ describe('The agent as a service of systemd', function () {
     await install('--credentials', '--run-as', 'root');
     await inShell(
       `umask 077; mkdir -p /etc/cluster-backup/secrets; printf %s "$2" > "/etc/cluster-backup/secrets/$1"`,
-      ...[SECRET, TOKEN],
+      SECRET,
+      TOKEN,
     );
     await machine.run('rm', '/etc/cluster-backup/agent.env');
     await machine.run('systemctl', 'daemon-reload');

@@ -202,11 +202,10 @@ describe('Looking inside a backup from the command line', function () {
       execFileSync(
         'sh',
         [
-          ...[
-            '-ec',
-            `"$0" "$1" ${from} | "$0" "$1" restore - --to prod --yes --passphrase-env PASS`,
-          ],
-          ...[process.execPath, at.script],
+          '-ec',
+          `"$0" "$1" ${from} | "$0" "$1" restore - --to prod --yes --passphrase-env PASS`,
+          process.execPath,
+          at.script,
         ],
         { cwd: folder.path, env: at.environment(), stdio: 'pipe' },
       ).toString();

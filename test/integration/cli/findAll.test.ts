@@ -16,7 +16,10 @@ const backup = z.strictObject({ id: z.string(), created: z.string() });
 const documentSchema = z.strictObject({
   found: z.array(
     z.strictObject({
-      ...{ cluster: z.string(), path: z.string(), kind: z.string(), by: z.enum(['path', 'value']) },
+      cluster: z.string(),
+      path: z.string(),
+      kind: z.string(),
+      by: z.enum(['path', 'value']),
       periods: z.array(z.strictObject({ first: backup, last: backup })),
       inNewest: z.boolean().nullable(),
     }),

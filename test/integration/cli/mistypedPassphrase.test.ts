@@ -15,7 +15,9 @@ describe('A passphrase from the environment', function () {
       const encryption = { passphrase: { secret: 'key' } };
       await at.configure({
         prod: {
-          ...{ system: 'consul', address: consul.address, encryption },
+          system: 'consul',
+          address: consul.address,
+          encryption,
           policy: { schedules: [{ interval: '1y', count: 2 }] },
         },
       });

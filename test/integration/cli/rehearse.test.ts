@@ -106,7 +106,9 @@ describe('A rehearsed restore of Consul', function () {
       const own = ['CLUSTER_BACKUP_HOME', 'CLUSTER_BACKUP_CONFIG'];
       const words = [
         ...own.map((name) => `${name}=${at.environment()[name] ?? ''}`),
-        ...['PATH=/nowhere', `DOCKER_HOST=${engine.host}`, `HOME=${folder.path}`],
+        'PATH=/nowhere',
+        `DOCKER_HOST=${engine.host}`,
+        `HOME=${folder.path}`,
         // Files left by a killed rehearsal are deleted with the test's folder.
         `TMPDIR=${folder.path}`,
       ];
@@ -195,17 +197,24 @@ describe('A rehearsed restore of a swarm', function () {
       await engine.docker('config', 'create', 'settings', key);
       await engine.docker('network', 'create', '--driver', 'overlay', 'inner');
       await engine.docker(
-        ...['service', 'create', '--detach', '--name', 'web', '--replicas', '0', '--secret', 'key'],
-        ...['--publish', '80'],
-        ...[
-          '--config',
-          'settings',
-          '--network',
-          'inner',
-          '--mount',
-          'source=data,target=/v',
-          'shell:1',
-        ],
+        'service',
+        'create',
+        '--detach',
+        '--name',
+        'web',
+        '--replicas',
+        '0',
+        '--secret',
+        'key',
+        '--publish',
+        '80',
+        '--config',
+        'settings',
+        '--network',
+        'inner',
+        '--mount',
+        'source=data,target=/v',
+        'shell:1',
       );
       const id = await create();
       // From here on, the cluster is unreachable.

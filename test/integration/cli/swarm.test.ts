@@ -139,7 +139,14 @@ describe('The command line against a real swarm', function () {
     assert.match(blocked.out, /BLOCKED: .* is in no swarm .*\[swarm\.notInSwarm\]/);
     assert.match(blocked.out, /--answer initSwarm=/);
     const dry = await at.run([
-      ...['restore', id, '--to', 'next', '--dry-run', '--init-swarm', empty.address, '--json'],
+      'restore',
+      id,
+      '--to',
+      'next',
+      '--dry-run',
+      '--init-swarm',
+      empty.address,
+      '--json',
     ]);
     // The dry run exits with the code that the restore would, because a secret is missing.
     assert.equal(dry.code, 3, dry.err);
@@ -202,7 +209,12 @@ describe('The command line against a real swarm', function () {
     assert.equal(actions(skip)['service/shop_queue'], 'conflict');
     const only = ['--only', 'service:shop_queue', '--conflict', 'rename'];
     const renamed = await restore(
-      ...['--to', 'next', '--yes', ...only, '--rename', 'service/shop_queue=queue_before'],
+      '--to',
+      'next',
+      '--yes',
+      ...only,
+      '--rename',
+      'service/shop_queue=queue_before',
     );
     assert.equal(renamed.restored, true);
     assert.deepEqual(

@@ -30,12 +30,27 @@ describe('The Docker engines that tests start', function () {
       for (const engine of swarm.engines) await engine.importBusybox('shell:1');
       await first.docker('network', 'create', '--driver', 'overlay', 'inner');
       await first.docker(
-        ...['service', 'create', '--quiet', '--name', 'web', '--network', 'inner'],
-        ...['--mode', 'global', 'shell:1', 'sleep', '1000'],
+        'service',
+        'create',
+        '--quiet',
+        '--name',
+        'web',
+        '--network',
+        'inner',
+        '--mode',
+        'global',
+        'shell:1',
+        'sleep',
+        '1000',
       );
       const nodes = await first.docker(
-        ...['service', 'ps', 'web', '--filter', 'desired-state=running'],
-        ...['--format', '{{.Node}} {{.CurrentState}}'],
+        'service',
+        'ps',
+        'web',
+        '--filter',
+        'desired-state=running',
+        '--format',
+        '{{.Node}} {{.CurrentState}}',
       );
       assert.deepEqual(
         nodes

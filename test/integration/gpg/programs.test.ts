@@ -94,8 +94,18 @@ describe('OpenPGP programs and we', function () {
 
     it('except for keys that gpg does not know, and that is said before', async () => {
       await programs.sq(
-        ...['key', 'generate', '--own-key', '--profile', 'rfc9580', '--without-password'],
-        ...['--userid', 'new', '--output', 'new.sec', '--rev-cert', 'new.rev'],
+        'key',
+        'generate',
+        '--own-key',
+        '--profile',
+        'rfc9580',
+        '--without-password',
+        '--userid',
+        'new',
+        '--output',
+        'new.sec',
+        '--rev-cert',
+        'new.rev',
       );
       const armoredKey = (await programs.read('new.sec')).toString();
       const publicKey = (await openpgp.readKey({ armoredKey })).toPublic().armor();

@@ -114,9 +114,19 @@ const CERTIFICATE = `${rootCertificates[0] ?? ''}\n`;
 function manifestOf(file: string): string {
   const [created, sum] = [new Date(0).toISOString(), '0'.repeat(64)];
   return JSON.stringify({
-    ...{ version: 1, id: ulid(), cluster: 'prod', file, format: 'consul', mode: 'consistent' },
-    ...{ system: { kind: 'consul' }, source: {}, origin: { kind: 'manual' }, bytes: 0 },
-    ...{ created, finished: created, sha256: { stored: sum, content: sum } },
+    version: 1,
+    id: ulid(),
+    cluster: 'prod',
+    file,
+    format: 'consul',
+    mode: 'consistent',
+    system: { kind: 'consul' },
+    source: {},
+    origin: { kind: 'manual' },
+    bytes: 0,
+    created,
+    finished: created,
+    sha256: { stored: sum, content: sum },
     encryption: { kind: 'none' },
   });
 }

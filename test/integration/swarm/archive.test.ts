@@ -109,8 +109,17 @@ line'`,
     await chmod(home, 0o700);
     for (const name of ['x.swarm.tar.gpg', 'unnamed.gpg']) {
       await exec(gpg, [
-        ...['--homedir', home, '--batch', '--pinentry-mode', 'loopback', '--passphrase', 'pw'],
-        ...['--symmetric', '-o', join(place.folder, name), join(place.folder, 'x.swarm.tar')],
+        '--homedir',
+        home,
+        '--batch',
+        '--pinentry-mode',
+        'loopback',
+        '--passphrase',
+        'pw',
+        '--symmetric',
+        '-o',
+        join(place.folder, name),
+        join(place.folder, 'x.swarm.tar'),
       ]);
     }
     const env = { PW: 'pw' };

@@ -27,7 +27,12 @@ describe('Docker Swarm: back up, change, restore, compare', function () {
     await engine.docker('config', 'create', 'site', file);
     await inVolume(engine, 'data', 'mkdir orders; echo one > orders/first; chmod 640 orders/*');
     await createService(engine, 'web', [
-      ...['--config', 'site', '--env', 'A=b', '--mount', 'type=volume,source=data,target=/data'],
+      '--config',
+      'site',
+      '--env',
+      'A=b',
+      '--mount',
+      'type=volume,source=data,target=/data',
     ]);
     at = new CliWorkspace(folder.path);
     await at.configure({ prod: { system: 'swarm', host: engine.host } });

@@ -277,16 +277,14 @@ describe('Backing up UCP and MKE by their own container', function () {
     it('refuses beside somebody else’s run, which it leaves alone', async () => {
       await site.install('3.8.1');
       await engine.docker(
-        ...[
-          'run',
-          '-d',
-          '--name',
-          'ucp',
-          '--entrypoint',
-          '/bin/sleep',
-          'mirantis/ucp:3.8.1',
-          '600',
-        ],
+        'run',
+        '-d',
+        '--name',
+        'ucp',
+        '--entrypoint',
+        '/bin/sleep',
+        'mirantis/ucp:3.8.1',
+        '600',
       );
       const attempt = site.operations.backup(
         { cluster: site.cluster({}, us), origin },

@@ -41,7 +41,11 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
     // Mounts a folder that only that manager has. Otherwise both see this machine's files.
     await runInNode(
       other.node,
-      ...['sh', '-ec', 'mkdir -p "$1"; mount -t tmpfs -o mode=777 backups "$1"', 'sh', folder],
+      'sh',
+      '-ec',
+      'mkdir -p "$1"; mount -t tmpfs -o mode=777 backups "$1"',
+      'sh',
+      folder,
     );
     await installUcp(other, VERSION);
     server = await startUcpApi({ folder: join(site.folder, 'server'), engine: other });
@@ -79,7 +83,7 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
     return made;
   };
   const onManager = (script: string, ...args: string[]) =>
-    runInNode(other.node, ...['sh', '-ec', script, 'sh', folder, ...args]);
+    runInNode(other.node, 'sh', '-ec', script, 'sh', folder, ...args);
 
   it('is fetched through that manager’s engine, encrypted by us on the way, and verified', async () => {
     const of = await cluster({ encryption: { passphrase: { secret: 'ours' } } });

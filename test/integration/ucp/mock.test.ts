@@ -95,7 +95,13 @@ describe('The mock of UCP and MKE', function () {
         ([name, args]) => `sh /mock/ucp.sh ${args.join(' ')} 2>&1 | sed 's/^/${name}: /'`,
       );
       const said = await engine.docker(
-        ...['run', '--rm', '--entrypoint', '/bin/sh', reference, '-c', lines.join('\n')],
+        'run',
+        '--rm',
+        '--entrypoint',
+        '/bin/sh',
+        reference,
+        '-c',
+        lines.join('\n'),
       );
       const unknown = [...said.matchAll(/^(.*): Incorrect Usage: flag provided but not/gm)];
       assert.equal(unknown.length + [...said.matchAll(/unable to connect/g)].length, lines.length);
@@ -292,8 +298,18 @@ describe('The mock of UCP and MKE', function () {
     const [from, to] = [join(home, 'message'), join(home, 'clear')];
     await writeFile(from, message);
     await run('gpg', [
-      ...['--homedir', home, '--batch', '--yes', '--pinentry-mode', 'loopback'],
-      ...['--passphrase', PASSPHRASE, '--output', to, '--decrypt', from],
+      '--homedir',
+      home,
+      '--batch',
+      '--yes',
+      '--pinentry-mode',
+      'loopback',
+      '--passphrase',
+      PASSPHRASE,
+      '--output',
+      to,
+      '--decrypt',
+      from,
     ]);
     return readFile(to);
   }

@@ -118,9 +118,16 @@ describe('The mock of the HTTP API of UCP and MKE', function () {
       assert.deepEqual(
         { ...backup, created_at: '', completed_at: '' },
         {
-          ...{ id, encrypted: true, fileName: 'b.tar', logFileName: '', backupPath: folder.path },
-          ...{ backupState: 'SUCCESS', nodeLocation: 'node1', shortError: '' },
-          ...{ created_at: '', completed_at: '' },
+          id,
+          encrypted: true,
+          fileName: 'b.tar',
+          logFileName: '',
+          backupPath: folder.path,
+          backupState: 'SUCCESS',
+          nodeLocation: 'node1',
+          shortError: '',
+          created_at: '',
+          completed_at: '',
         },
       );
       assert.ok(backup.completed_at >= backup.created_at);

@@ -360,8 +360,19 @@ describe('A restore of UCP into the mock', function () {
       const state = await other.docker('info', '--format', '{{.Swarm.ControlAvailable}}');
       assert.equal(state.trim(), 'true');
       const names = await other.docker(
-        ...['run', '--rm', '-v', 'ucp-controller-server-certs:/v', '--entrypoint', '/bin/openssl'],
-        ...[IMAGE, 'x509', '-noout', '-ext', 'subjectAltName', '-in', '/v/cert.pem'],
+        'run',
+        '--rm',
+        '-v',
+        'ucp-controller-server-certs:/v',
+        '--entrypoint',
+        '/bin/openssl',
+        IMAGE,
+        'x509',
+        '-noout',
+        '-ext',
+        'subjectAltName',
+        '-in',
+        '/v/cert.pem',
       );
       assert.match(names, new RegExp(`${other.address}.*ucp\\.example\\.com`));
     } finally {

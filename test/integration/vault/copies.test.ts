@@ -29,7 +29,9 @@ async function fileOf(path: string, bytes: Buffer): Promise<LocalFile> {
 
 /** A response in Amazon's format, for cases that the test server does not produce. */
 const xml = (status: number, body: string): Fault => ({
-  ...{ kind: 'answer', status, body },
+  kind: 'answer',
+  status,
+  body,
   headers: { 'content-type': 'application/xml' },
 });
 

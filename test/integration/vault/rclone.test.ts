@@ -31,8 +31,13 @@ describe('Copies by rclone', function () {
     await Promise.all(['there', 'crypt'].map((name) => mkdir(join(folder, name))));
     const password = (await run('rclone', ['obscure', 'secret'])).trim();
     const config = [
-      ...['[box]', 'type = alias', `remote = ${join(folder, 'there')}`],
-      ...['[crypt]', 'type = crypt', `remote = ${join(folder, 'crypt')}`, `password = ${password}`],
+      '[box]',
+      'type = alias',
+      `remote = ${join(folder, 'there')}`,
+      '[crypt]',
+      'type = crypt',
+      `remote = ${join(folder, 'crypt')}`,
+      `password = ${password}`,
     ];
     await writeFile(join(folder, 'rclone.conf'), `${config.join('\n')}\n`);
     process.env['RCLONE_CONFIG'] = join(folder, 'rclone.conf');
@@ -149,9 +154,14 @@ describe('Copies by rclone', function () {
     const server = await startSshServer();
     try {
       const config = [
-        ...['[ssh]', 'type = sftp', 'host = 127.0.0.1', `port = ${server.port}`],
-        ...[`user = ${server.user}`, `key_file = ${server.key}`],
-        ...[`known_hosts_file = ${server.knownHosts}`, ''],
+        '[ssh]',
+        'type = sftp',
+        'host = 127.0.0.1',
+        `port = ${server.port}`,
+        `user = ${server.user}`,
+        `key_file = ${server.key}`,
+        `known_hosts_file = ${server.knownHosts}`,
+        '',
       ];
       await writeFile(join(folder, 'ssh.conf'), config.join('\n'));
       process.env['RCLONE_CONFIG'] = join(folder, 'ssh.conf');

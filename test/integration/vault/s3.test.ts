@@ -185,7 +185,9 @@ describe('a storage service that', function () {
       `[profile own]\nendpoint_url = ${mock.address}\naws_access_key_id = ${key}\naws_secret_access_key = x\n`;
     await writeFile(join(folder.path, 'config'), profile('TWO'));
     const store = await openS3Store({
-      ...{ kind: 's3', bucket: 'backups', prefix: '' },
+      kind: 's3',
+      bucket: 'backups',
+      prefix: '',
       options: { profile: 'own' },
     });
     for (const key of ['TWO', 'THREE']) {

@@ -23,8 +23,13 @@ describe('A bucket without an endpoint in its address', function () {
       const options = {
         env: {
           ...plainEnvironment(),
-          ...{ HOME: folder.path, CLUSTER_BACKUP_HOME: folder.path, AWS_MAX_ATTEMPTS: '1' },
-          ...{ AWS_EC2_METADATA_DISABLED: 'true', AWS_REGION: 'eu-west-1', ...keys, ...env },
+          HOME: folder.path,
+          CLUSTER_BACKUP_HOME: folder.path,
+          AWS_MAX_ATTEMPTS: '1',
+          AWS_EC2_METADATA_DISABLED: 'true',
+          AWS_REGION: 'eu-west-1',
+          ...keys,
+          ...env,
         },
       };
       execFile('unshare', args, options, (_, out, err) => resolve(out + err));

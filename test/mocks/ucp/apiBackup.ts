@@ -16,10 +16,20 @@ export async function backUpToDisk(
   const image = await importUcp(engine, version);
   await engine
     .docker(
-      ...['run', '--rm', '--name', 'ucp', ...NO_LOG_OR_NETWORK, ...SOCKET_MOUNT],
-      ...['--env', 'UCP_AS_NOBODY=1'],
-      ...['--mount', `type=bind,src=${backup.backupPath},dst=/backup`, image],
-      ...['backup', '--file', `/backup/${backup.fileName}`],
+      'run',
+      '--rm',
+      '--name',
+      'ucp',
+      ...NO_LOG_OR_NETWORK,
+      ...SOCKET_MOUNT,
+      '--env',
+      'UCP_AS_NOBODY=1',
+      '--mount',
+      `type=bind,src=${backup.backupPath},dst=/backup`,
+      image,
+      'backup',
+      '--file',
+      `/backup/${backup.fileName}`,
       `--include-logs=${String(request.includelogs)}`,
       ...(request.nopassphrase ? ['--no-passphrase'] : ['--passphrase', request.passphrase]),
     )

@@ -32,8 +32,18 @@ export async function runUcp(
   const child = spawn(
     engine.cli,
     [
-      ...['--host', engine.host, 'run', '--rm', '-i', '--name', name, ...NO_LOG_OR_NETWORK],
-      ...[...(bare ? [] : SOCKET_MOUNT), ...docker, image, ...args],
+      '--host',
+      engine.host,
+      'run',
+      '--rm',
+      '-i',
+      '--name',
+      name,
+      ...NO_LOG_OR_NETWORK,
+      ...(bare ? [] : SOCKET_MOUNT),
+      ...docker,
+      image,
+      ...args,
     ],
     { env: { PATH: process.env['PATH'], HOME: engine.folder } },
   );

@@ -13,8 +13,12 @@ export async function forwardToController(
   const port = await freePort();
   const bridge = join(engine.folder, `controller-${port}.sock`);
   const inner = startProcess('nsenter', [
-    ...['-t', String(engine.node.pid), '--net', 'socat'],
-    ...[`UNIX-LISTEN:${bridge},fork`, 'TCP:127.0.0.1:443'],
+    '-t',
+    String(engine.node.pid),
+    '--net',
+    'socat',
+    `UNIX-LISTEN:${bridge},fork`,
+    'TCP:127.0.0.1:443',
   ]);
   const outer = startProcess('socat', [
     `TCP-LISTEN:${port},bind=127.0.0.1,reuseaddr,fork`,

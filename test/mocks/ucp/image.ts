@@ -11,8 +11,18 @@ import { engineRequest } from '../../support/swarm/engineApi';
 
 /** The faults that the mock can simulate. The shell scripts in this folder describe each one. */
 export const UCP_FAULTS = [
-  ...['exit1HalfWay', 'hang', 'noise', 'cut', 'cutMessage', 'fatalButZero', 'noKey'],
-  ...['notATar', 'uninstallNeverEnds', 'uninstallTooLong', 'restoreFailsHalfWay', 'unhealthy'],
+  'exit1HalfWay',
+  'hang',
+  'noise',
+  'cut',
+  'cutMessage',
+  'fatalButZero',
+  'noKey',
+  'notATar',
+  'uninstallNeverEnds',
+  'uninstallTooLong',
+  'restoreFailsHalfWay',
+  'unhealthy',
 ] as const;
 export type UcpFault = (typeof UCP_FAULTS)[number];
 
@@ -60,10 +70,14 @@ export async function importUcp(engine: RunningEngine, version: string): Promise
   if (known !== undefined) return reference;
   await engine.docker(
     'import',
-    ...['--change', 'ENTRYPOINT ["/bin/sh", "/mock/ucp.sh"]'],
-    ...['--change', `ENV UCP_VERSION=${version} PATH=/bin OPENSSL_CONF=/etc/openssl.cnf`],
-    ...['--message', 'A mock of the vendor’s image'],
-    ...[await (cachedRootTar ??= ensureRootTar()), reference],
+    '--change',
+    'ENTRYPOINT ["/bin/sh", "/mock/ucp.sh"]',
+    '--change',
+    `ENV UCP_VERSION=${version} PATH=/bin OPENSSL_CONF=/etc/openssl.cnf`,
+    '--message',
+    'A mock of the vendor’s image',
+    await (cachedRootTar ??= ensureRootTar()),
+    reference,
   );
   return reference;
 }
@@ -83,8 +97,15 @@ export async function installUcp(
   }
   const names = [engine.hostname, engine.address, ...(options.sans ?? [])];
   await engine.docker(
-    ...['run', '--rm', '--name', 'ucp', ...NO_LOG_OR_NETWORK, ...SOCKET_MOUNT, image],
-    ...['mock-install', ...names.flatMap((name) => ['--san', name])],
+    'run',
+    '--rm',
+    '--name',
+    'ucp',
+    ...NO_LOG_OR_NETWORK,
+    ...SOCKET_MOUNT,
+    image,
+    'mock-install',
+    ...names.flatMap((name) => ['--san', name]),
     ...(options.bytes === undefined ? [] : ['--bytes', String(options.bytes)]),
     ...(options.files === undefined ? [] : ['--files', String(options.files)]),
   );
@@ -95,12 +116,14 @@ export async function installUcp(
 async function linkDockerSocket(engine: RunningEngine): Promise<void> {
   await runInNode(
     engine.node,
-    ...['sh', '-ec'],
+    'sh',
+    '-ec',
     `cd -P /var/run
      [ "$(readlink docker.sock)" = "$1" ] && exit
      mount -t tmpfs -o mode=755 mock .
      ln -s "$1" "$PWD/docker.sock"`,
-    ...['sh', engine.socket],
+    'sh',
+    engine.socket,
   );
 }
 
@@ -233,8 +256,15 @@ async function writeRoot(
     });
   }
   await run('tar', [
-    ...['-C', root, '--owner=0', '--group=0', '--mtime=@0', '--sort=name'],
-    ...['-cf', join(folder, 'root.tar'), '.'],
+    '-C',
+    root,
+    '--owner=0',
+    '--group=0',
+    '--mtime=@0',
+    '--sort=name',
+    '-cf',
+    join(folder, 'root.tar'),
+    '.',
   ]);
   await run('rm', ['-r', root]);
 }

@@ -33,8 +33,17 @@ export async function makeEngineCertificates(
   const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
   const createCa = (name: string, file: string, keyFile: string): Promise<string> =>
     run(openssl, [
-      ...['req', '-x509', ...key, '-days', '2', '-subj', `/CN=${name}`],
-      ...['-out', file, '-keyout', keyFile],
+      'req',
+      '-x509',
+      ...key,
+      '-days',
+      '2',
+      '-subj',
+      `/CN=${name}`,
+      '-out',
+      file,
+      '-keyout',
+      keyFile,
     ]);
   const caFile = join(folder, 'ca.pem');
   const caKey = join(serverFolder, 'ca-key.pem');
@@ -47,11 +56,31 @@ export async function makeEngineCertificates(
     const extensionFile = join(serverFolder, `${name}.ext`);
     await writeFile(extensionFile, extensions);
     await run(openssl, [
-      ...['req', ...key, '-subj', `/CN=${name}`, '-out', request, '-keyout', keyFile],
+      'req',
+      ...key,
+      '-subj',
+      `/CN=${name}`,
+      '-out',
+      request,
+      '-keyout',
+      keyFile,
     ]);
     await run(openssl, [
-      ...['x509', '-req', '-in', request, '-CA', caFile, '-CAkey', caKey, '-CAcreateserial'],
-      ...['-days', '2', '-extfile', extensionFile, '-out', file],
+      'x509',
+      '-req',
+      '-in',
+      request,
+      '-CA',
+      caFile,
+      '-CAkey',
+      caKey,
+      '-CAcreateserial',
+      '-days',
+      '2',
+      '-extfile',
+      extensionFile,
+      '-out',
+      file,
     ]);
   };
   const server = {

@@ -16,8 +16,11 @@ const unneeded = /^(libllvm|libz3|perl|libperl|locales|libc-l10n|gcc|mariadb-plu
 const excluded = [
   ...['dev', 'proc', 'sys', 'debootstrap', 'var/cache', 'var/lib/apt'].map((path) => `${path}/*`),
   ...['doc', 'man', 'info', 'locale', 'i18n', 'lintian'].map((name) => `usr/share/${name}/*`),
-  ...['usr/lib/postgresql/*/lib/bitcode', 'usr/bin/aria_*', 'usr/bin/myisam*'],
-  ...['usr/bin/mariadb-[bcdpsuw]*', 'usr/bin/mariadb-import'],
+  'usr/lib/postgresql/*/lib/bitcode',
+  'usr/bin/aria_*',
+  'usr/bin/myisam*',
+  'usr/bin/mariadb-[bcdpsuw]*',
+  'usr/bin/mariadb-import',
 ];
 
 /** Unpacks the packages that debootstrap downloaded. A real installation takes four times as long. */
@@ -66,14 +69,17 @@ async function makeImage(folder: string): Promise<void> {
   await run(
     'unshare',
     [
-      ...['--mount', '--pid', '--fork', '--kill-child', 'debootstrap', '--foreign'],
-      ...[
-        '--variant=minbase',
-        `--include=${packages.join(',')}`,
-        suite,
-        root,
-        await findDebianMirror(),
-      ],
+      '--mount',
+      '--pid',
+      '--fork',
+      '--kill-child',
+      'debootstrap',
+      '--foreign',
+      '--variant=minbase',
+      `--include=${packages.join(',')}`,
+      suite,
+      root,
+      await findDebianMirror(),
     ],
     { env },
   );
@@ -87,8 +93,12 @@ async function makeImage(folder: string): Promise<void> {
   const groups = ['root:x:0:', 'postgres:x:101:', 'mysql:x:102:'];
   await appendFile(join(root, 'etc/group'), groups.map((group) => `${group}\n`).join(''));
   await run('tar', [
-    ...['-C', root, ...excluded.map((path) => `--exclude=./${path}`)],
-    ...['-cf', join(folder, 'image.tar'), '.'],
+    '-C',
+    root,
+    ...excluded.map((path) => `--exclude=./${path}`),
+    '-cf',
+    join(folder, 'image.tar'),
+    '.',
   ]);
   await rm(root, { recursive: true });
 }

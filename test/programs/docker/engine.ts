@@ -94,7 +94,10 @@ export async function startEngine(options: EngineOptions = {}): Promise<RunningE
   const folder = await temporaryFolder('engine');
   await markOwner(folder.path);
   const [dataRoot = '', execRoot = '', config = ''] = await makeFolders(
-    ...[folder.path, 'data', 'exec', 'config'],
+    folder.path,
+    'data',
+    'exec',
+    'config',
   );
   const node = await makeNode(options.hostname);
   const lab = await joinLabNetwork();
@@ -106,7 +109,10 @@ export async function startEngine(options: EngineOptions = {}): Promise<RunningE
       ? await makeEngineCertificates(
           folder.path,
           [
-            ...['IP:127.0.0.1', `IP:${plug.address}`, 'DNS:localhost', `DNS:${node.hostname}`],
+            'IP:127.0.0.1',
+            `IP:${plug.address}`,
+            'DNS:localhost',
+            `DNS:${node.hostname}`,
             ...(options.tlsNames ?? []),
           ],
           log,
@@ -114,16 +120,25 @@ export async function startEngine(options: EngineOptions = {}): Promise<RunningE
       : undefined;
   const port = options.tcp === undefined ? undefined : await freePort();
   const args = [
-    ...['--data-root', dataRoot, '--exec-root', execRoot, '-p', pidFile, '-H', `unix://${socket}`],
-    ...['--storage-driver', options.storageDriver ?? (await storageDriver())],
-    ...[
-      '--exec-opt',
-      'native.cgroupdriver=cgroupfs',
-      '--cgroup-parent',
-      `/${cgroupOf(folder.path)}`,
-    ],
+    '--data-root',
+    dataRoot,
+    '--exec-root',
+    execRoot,
+    '-p',
+    pidFile,
+    '-H',
+    `unix://${socket}`,
+    '--storage-driver',
+    options.storageDriver ?? (await storageDriver()),
+    '--exec-opt',
+    'native.cgroupdriver=cgroupfs',
+    '--cgroup-parent',
+    `/${cgroupOf(folder.path)}`,
     // No traffic enters or leaves the lab network, and setting up the rules takes a third of the start time.
-    ...['--userland-proxy=false', '--iptables=false', '--shutdown-timeout', '3'],
+    '--userland-proxy=false',
+    '--iptables=false',
+    '--shutdown-timeout',
+    '3',
     ...(tls ? tlsArguments(tls) : []),
     ...(options.args ?? []),
   ];
@@ -263,8 +278,15 @@ async function storageDriver(): Promise<string> {
 
 function tlsArguments(tls: EngineCertificates): string[] {
   return [
-    ...['-H', `tcp://127.0.0.1:${innerPort}`, '--tlsverify', '--tlscacert', tls.caFile],
-    ...['--tlscert', tls.server.certFile, '--tlskey', tls.server.keyFile],
+    '-H',
+    `tcp://127.0.0.1:${innerPort}`,
+    '--tlsverify',
+    '--tlscacert',
+    tls.caFile,
+    '--tlscert',
+    tls.server.certFile,
+    '--tlskey',
+    tls.server.keyFile,
   ];
 }
 
@@ -283,13 +305,19 @@ function forwardPort(
   const bridge = bridgeSocketIn(folder);
   const longTimeout = ['-t', '86400'];
   const outer = startProcess('socat', [
-    ...[...longTimeout, `TCP-LISTEN:${port},bind=127.0.0.1,reuseaddr,fork`],
+    ...longTimeout,
+    `TCP-LISTEN:${port},bind=127.0.0.1,reuseaddr,fork`,
     `UNIX-CONNECT:${socket ?? bridge}`,
   ]);
   if (socket !== undefined) return [outer];
   const inner = startProcess('nsenter', [
-    ...['-t', String(node.pid), '--net', 'socat', ...longTimeout],
-    ...[`UNIX-LISTEN:${bridge},fork`, `TCP:127.0.0.1:${innerPort}`],
+    '-t',
+    String(node.pid),
+    '--net',
+    'socat',
+    ...longTimeout,
+    `UNIX-LISTEN:${bridge},fork`,
+    `TCP:127.0.0.1:${innerPort}`,
   ]);
   return [outer, inner];
 }

@@ -24,7 +24,15 @@ export async function makeBusyboxImage(
   await writeFile(join(workFolder, 'manifest.json'), JSON.stringify(manifest));
   const file = join(workFolder, 'busybox.tar');
   await run('tar', [
-    ...['-cf', file, '-C', parts, 'config.json', 'layer.tar', '-C', workFolder, 'manifest.json'],
+    '-cf',
+    file,
+    '-C',
+    parts,
+    'config.json',
+    'layer.tar',
+    '-C',
+    workFolder,
+    'manifest.json',
   ]);
   return file;
 }

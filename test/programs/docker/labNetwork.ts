@@ -45,7 +45,16 @@ async function createLabNetwork(): Promise<LabNetwork> {
       const cable = `cable${count}`;
       const address = `${network}.${count}`;
       await inside(
-        ...['link', 'add', cable, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', String(pid)],
+        'link',
+        'add',
+        cable,
+        'type',
+        'veth',
+        'peer',
+        'name',
+        'eth0',
+        'netns',
+        String(pid),
       );
       await inside('link', 'set', cable, 'master', 'lab', 'up');
       await runInNetwork(pid, 'ip', 'addr', 'add', `${address}/24`, 'dev', 'eth0');

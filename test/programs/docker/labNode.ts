@@ -36,8 +36,18 @@ while :; do sleep 3600 & wait; done
 export async function makeNode(name: string | undefined): Promise<LabNode> {
   const hostname = name ?? `node-${randomBytes(3).toString('hex')}`;
   const holder = startProcess('unshare', [
-    ...['--net', '--uts', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'],
-    ...['sh', '-c', init, 'init', hostname],
+    '--net',
+    '--uts',
+    '--mount',
+    '--pid',
+    '--fork',
+    '--kill-child',
+    '--mount-proc',
+    'sh',
+    '-c',
+    init,
+    'init',
+    hostname,
   ]);
   await waitUntilReady(holder, 'the namespaces of an engine');
   const pid = await childOf(holder.pid);
@@ -74,7 +84,15 @@ export async function makeNode(name: string | undefined): Promise<LabNode> {
 /** Runs a program in a node and returns its output. */
 export function runInNode(node: LabNode, program: string, ...args: string[]): Promise<string> {
   return run('nsenter', [
-    ...['-t', String(node.pid), '--net', '--uts', '--mount', '--pid', '--', program, ...args],
+    '-t',
+    String(node.pid),
+    '--net',
+    '--uts',
+    '--mount',
+    '--pid',
+    '--',
+    program,
+    ...args,
   ]);
 }
 

@@ -33,7 +33,11 @@ export async function startSwarm(count: number, options: SwarmOptions = {}): Pro
     const [first] = engines;
     if (first === undefined) throw new Error('A swarm needs an engine');
     await first.docker(
-      ...['swarm', 'init', '--advertise-addr', first.address, ...(options.initArgs ?? [])],
+      'swarm',
+      'init',
+      '--advertise-addr',
+      first.address,
+      ...(options.initArgs ?? []),
     );
     const token = async (role: string): Promise<string> =>
       (await first.docker('swarm', 'join-token', '-q', role)).trim();

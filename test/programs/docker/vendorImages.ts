@@ -9,7 +9,12 @@ import { MissingPart } from '../missingPart';
 
 /** Additions to the database image: Redis with its libraries, and MariaDB's dump program. */
 const packages = [
-  ...['redis-server', 'redis-tools', 'libjemalloc2', 'liblzf1', 'libatomic1', 'mariadb-client'],
+  'redis-server',
+  'redis-tools',
+  'libjemalloc2',
+  'liblzf1',
+  'libatomic1',
+  'mariadb-client',
 ];
 
 /**
@@ -67,8 +72,13 @@ export async function importVendorImages(engine: RunningEngine, log: Log = noLog
   for (const image of Object.keys(START_SCRIPTS)) {
     const command = JSON.stringify(['sh', '-e', `/usr/start/${image.replace(/:.*/, '')}`]);
     await engine.docker(
-      ...['commit', '--change', `ENV PATH=${path}`, '--change', `CMD ${command}`],
-      ...[container, image],
+      'commit',
+      '--change',
+      `ENV PATH=${path}`,
+      '--change',
+      `CMD ${command}`,
+      container,
+      image,
     );
   }
   await engine.docker('rm', container);

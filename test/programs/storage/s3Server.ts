@@ -22,13 +22,37 @@ export interface RunningS3 {
 
 /** Includes the matching Python, and the libraries that a minimal machine lacks. */
 const packages = [
-  ...['python3.11-minimal', 'libpython3.11-minimal', 'libpython3.11-stdlib', 'python3-swift'],
-  ...['python3-certifi', 'python3-cffi-backend', 'python3-charset-normalizer', 'python3-chardet'],
-  ...['python3-cryptography', 'python3-dnspython', 'python3-eventlet', 'python3-greenlet'],
-  ...['python3-idna', 'python3-lxml', 'python3-netifaces', 'python3-paste', 'python3-pastedeploy'],
-  ...['python3-pkg-resources', 'python3-pyeclib', 'python3-requests', 'python3-six'],
-  ...['python3-urllib3', 'python3-xattr', 'liberasurecode1', 'libexpat1', 'libffi8', 'libicu72'],
-  ...['libsqlite3-0', 'libssl3', 'libxml2', 'libxslt1.1'],
+  'python3.11-minimal',
+  'libpython3.11-minimal',
+  'libpython3.11-stdlib',
+  'python3-swift',
+  'python3-certifi',
+  'python3-cffi-backend',
+  'python3-charset-normalizer',
+  'python3-chardet',
+  'python3-cryptography',
+  'python3-dnspython',
+  'python3-eventlet',
+  'python3-greenlet',
+  'python3-idna',
+  'python3-lxml',
+  'python3-netifaces',
+  'python3-paste',
+  'python3-pastedeploy',
+  'python3-pkg-resources',
+  'python3-pyeclib',
+  'python3-requests',
+  'python3-six',
+  'python3-urllib3',
+  'python3-xattr',
+  'liberasurecode1',
+  'libexpat1',
+  'libffi8',
+  'libicu72',
+  'libsqlite3-0',
+  'libssl3',
+  'libxml2',
+  'libxslt1.1',
 ];
 
 let cachedRoot: Promise<string> | undefined;
@@ -76,7 +100,9 @@ export async function startS3(bucket = 'backups', log: Log = noLog): Promise<Run
     {
       env: {
         ...plainEnvironment(),
-        ...{ S3_KEY_ID: keys.id, S3_SECRET: keys.secret, PYTHONHOME: join(root, 'usr') },
+        S3_KEY_ID: keys.id,
+        S3_SECRET: keys.secret,
+        PYTHONHOME: join(root, 'usr'),
         LD_LIBRARY_PATH: join(root, 'usr/lib', libraries),
       },
       onLine: (line) => (isReady ||= line === 'ready'),
@@ -93,7 +119,10 @@ export async function startS3(bucket = 'backups', log: Log = noLog): Promise<Run
     });
     const credentials = { accessKeyId: keys.id, secretAccessKey: keys.secret };
     const client = new S3Client({
-      ...{ endpoint, credentials, forcePathStyle: true, region: 'us-east-1' },
+      endpoint,
+      credentials,
+      forcePathStyle: true,
+      region: 'us-east-1',
     });
     await client.send(new CreateBucketCommand({ Bucket: bucket }));
     client.destroy();

@@ -55,9 +55,16 @@ export async function startSshServer(options: SshServerOptions = {}): Promise<Ru
     await writeFile(
       at('sshd_config'),
       [
-        ...[`Port ${port}`, 'ListenAddress 127.0.0.1', `HostKey ${at(`host-${keys}`)}`],
-        ...[`AuthorizedKeysFile ${at('user.pub')}`, 'StrictModes no', 'UsePAM no', 'PidFile none'],
-        ...['PasswordAuthentication no', 'PermitRootLogin prohibit-password', 'MaxStartups 100'],
+        `Port ${port}`,
+        'ListenAddress 127.0.0.1',
+        `HostKey ${at(`host-${keys}`)}`,
+        `AuthorizedKeysFile ${at('user.pub')}`,
+        'StrictModes no',
+        'UsePAM no',
+        'PidFile none',
+        'PasswordAuthentication no',
+        'PermitRootLogin prohibit-password',
+        'MaxStartups 100',
         'Subsystem sftp internal-sftp',
         ...(variables.length === 0 ? [] : [`SetEnv ${variables.join(' ')}`]),
         '',
@@ -77,8 +84,13 @@ export async function startSshServer(options: SshServerOptions = {}): Promise<Ru
   await writeFile(
     at('config'),
     [
-      ...['Host *', `IdentityFile ${at('user')}`, 'IdentitiesOnly yes', 'IdentityAgent none'],
-      ...[`UserKnownHostsFile ${knownHostsFile}`, 'GlobalKnownHostsFile /dev/null', ''],
+      'Host *',
+      `IdentityFile ${at('user')}`,
+      'IdentitiesOnly yes',
+      'IdentityAgent none',
+      `UserKnownHostsFile ${knownHostsFile}`,
+      'GlobalKnownHostsFile /dev/null',
+      '',
     ].join('\n'),
   );
   // ssh reads its configuration from the user's real home folder, and ignores HOME.

@@ -16,9 +16,25 @@ export interface NewerGpg {
 const suite = 'trixie';
 /** Includes all their libraries, because this machine's are older. */
 const packages = [
-  ...['gpg', 'gpg-agent', 'sq', 'libc6', 'libgcc-s1', 'libassuan9', 'libbz2-1.0', 'libgcrypt20'],
-  ...['libgmp10', 'libgpg-error0', 'libhogweed6t64', 'libnettle8t64', 'libnpth0t64'],
-  ...['libreadline8t64', 'libsqlite3-0', 'libssl3t64', 'libtinfo6', 'libzstd1', 'zlib1g'],
+  'gpg',
+  'gpg-agent',
+  'sq',
+  'libc6',
+  'libgcc-s1',
+  'libassuan9',
+  'libbz2-1.0',
+  'libgcrypt20',
+  'libgmp10',
+  'libgpg-error0',
+  'libhogweed6t64',
+  'libnettle8t64',
+  'libnpth0t64',
+  'libreadline8t64',
+  'libsqlite3-0',
+  'libssl3t64',
+  'libtinfo6',
+  'libzstd1',
+  'zlib1g',
 ];
 
 let cachedPrograms: Promise<NewerGpg> | undefined;

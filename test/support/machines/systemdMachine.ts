@@ -90,7 +90,13 @@ export async function startSystemdMachine(
   await ensureDebianPackage('systemd', 'systemctl', noLog);
   const name = `cluster-backup-${randomBytes(4).toString('hex')}`;
   const holder = startProcess('unshare', [
-    ...['--mount', 'sh', '-ec', enterGroup, 'enter', name, boot],
+    '--mount',
+    'sh',
+    '-ec',
+    enterGroup,
+    'enter',
+    name,
+    boot,
     ...Object.entries(mounts).flat(),
   ]);
   await waitUntilReady(holder, 'the namespaces of systemd');

@@ -27,8 +27,11 @@ export async function fillConsul(consul: RunningConsul, draw: SeededRandom): Pro
   await addAccess(consul, draw, services);
   for (const name of draw.subset(services)) {
     const Service = {
-      ...{ Service: name, OnlyPassing: draw.chance(0.5), Near: draw.pick(['', '_agent']) },
-      ...{ Tags: draw.subset(['a', '!b']), Failover: { NearestN: draw.below(4) } },
+      Service: name,
+      OnlyPassing: draw.chance(0.5),
+      Near: draw.pick(['', '_agent']),
+      Tags: draw.subset(['a', '!b']),
+      Failover: { NearestN: draw.below(4) },
     };
     await send(consul, 'POST', '/v1/query', { Name: `find-${name}`, Service, Token: '' });
   }
@@ -50,16 +53,26 @@ async function addNodes(consul: RunningConsul, draw: SeededRandom): Promise<stri
     for (const Service of draw.subset(services, 0.7)) {
       const ID = `${Service}:${draw.below(100)}`;
       await send(consul, 'PUT', '/v1/catalog/register', {
-        ...{ Node, Address, SkipNodeUpdate: true },
+        Node,
+        Address,
+        SkipNodeUpdate: true,
         Service: {
-          ...{ ID, Service, Port: draw.below(65_536), Tags: draw.times(0, 3, () => draw.text()) },
-          ...{ Address: draw.pick(['', '198.51.100.7', 'name.test']), Meta: { note: draw.text() } },
+          ID,
+          Service,
+          Port: draw.below(65_536),
+          Tags: draw.times(0, 3, () => draw.text()),
+          Address: draw.pick(['', '198.51.100.7', 'name.test']),
+          Meta: { note: draw.text() },
           Weights: { Passing: draw.between(1, 9), Warning: draw.between(1, 9) },
           EnableTagOverride: draw.chance(0.3),
         },
         Check: {
-          ...{ Node, CheckID: `check:${ID}`, Name: draw.text(), ServiceID: ID },
-          ...{ Status: draw.pick(['passing', 'warning', 'critical']), Output: draw.text() },
+          Node,
+          CheckID: `check:${ID}`,
+          Name: draw.text(),
+          ServiceID: ID,
+          Status: draw.pick(['passing', 'warning', 'critical']),
+          Output: draw.text(),
         },
       });
     }
@@ -149,8 +162,11 @@ async function addAccess(consul: RunningConsul, draw: SeededRandom, services: re
     const Local = draw.chance(0.3);
     const linked = { Policies: draw.subset(policies), Roles: draw.subset(roles) };
     await send(consul, 'PUT', '/v1/acl/token', {
-      ...{ Description: draw.text(), ...linked, ServiceIdentities: identities(Local) },
-      ...{ Local, ...(draw.chance(0.3) ? { ExpirationTTL: '23h' } : {}) },
+      Description: draw.text(),
+      ...linked,
+      ServiceIdentities: identities(Local),
+      Local,
+      ...(draw.chance(0.3) ? { ExpirationTTL: '23h' } : {}),
     });
   }
 }
@@ -182,14 +198,21 @@ async function addKeys(consul: RunningConsul, draw: SeededRandom): Promise<void>
 async function addSession(consul: RunningConsul, draw: SeededRandom): Promise<string> {
   return idOf(
     await send(consul, 'PUT', '/v1/session/create', {
-      ...{ Node: 'outside-0', NodeChecks: [], Checks: [], Name: draw.text() },
-      ...{ Behavior: draw.pick(['release', 'delete']), LockDelay: `${draw.below(60)}s` },
+      Node: 'outside-0',
+      NodeChecks: [],
+      Checks: [],
+      Name: draw.text(),
+      Behavior: draw.pick(['release', 'delete']),
+      LockDelay: `${draw.below(60)}s`,
     }),
   );
 }
 
 const KINDS = [
-  ...['proxy-defaults', 'service-defaults', 'service-resolver', 'service-router'],
+  'proxy-defaults',
+  'service-defaults',
+  'service-resolver',
+  'service-router',
   'service-splitter',
 ];
 

@@ -27,7 +27,9 @@ function randomFileName(draw: SeededRandom): Buffer {
   const text = Buffer.from(draw.text().replaceAll('/', '_').slice(0, 60));
   return draw.pick([
     plain,
-    ...[Buffer.concat([text, plain]), Buffer.from(`-${draw.below(99)}`), Buffer.from('...')],
+    Buffer.concat([text, plain]),
+    Buffer.from(`-${draw.below(99)}`),
+    Buffer.from('...'),
     Buffer.concat([plain, Buffer.from([0xff, 0xe2, 0x82])]),
     Buffer.from('long'.repeat(63)),
   ]);

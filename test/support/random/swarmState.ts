@@ -50,8 +50,11 @@ export async function fillSwarm(engine: RunningEngine, draw: SeededRandom): Prom
     const Subnet = `10.${60 + index}.${draw.below(256)}.0/24`;
     networks.push(
       await create('networks', {
-        ...{ Name: `net-${index}`, Driver: 'overlay', Labels: labels() },
-        ...{ Attachable: draw.chance(0.5), Internal: draw.chance(0.3) },
+        Name: `net-${index}`,
+        Driver: 'overlay',
+        Labels: labels(),
+        Attachable: draw.chance(0.5),
+        Internal: draw.chance(0.3),
         ...(draw.chance(0.5) ? { IPAM: { Driver: 'default', Config: [{ Subnet }] } } : {}),
         ...(draw.chance(0.3) ? { Options: { 'com.docker.network.driver.mtu': '1400' } } : {}),
       }),
@@ -76,24 +79,37 @@ function serviceOf(
 ): Value {
   const seconds = () => draw.between(1, 90) * 1_000_000_000;
   const update = () => ({
-    ...{ Parallelism: draw.below(4), Delay: seconds(), Monitor: seconds() },
-    ...{ FailureAction: draw.pick(['pause', 'continue']), MaxFailureRatio: 0 },
+    Parallelism: draw.below(4),
+    Delay: seconds(),
+    Monitor: seconds(),
+    FailureAction: draw.pick(['pause', 'continue']),
+    MaxFailureRatio: 0,
     Order: draw.pick(['start-first', 'stop-first']),
   });
   return {
-    ...{ Name: `${draw.pick(['web', 'Db_1', 'x-y'])}-${index}`, Labels: labels() },
+    Name: `${draw.pick(['web', 'Db_1', 'x-y'])}-${index}`,
+    Labels: labels(),
     Mode: draw.pick<Value>([{ Replicated: { Replicas: 0 } }, { Global: {} }]),
     TaskTemplate: {
       ContainerSpec: {
         Image: draw.pick(IMAGES),
-        ...{ Labels: draw.labels(), Env: draw.times(0, 3, (n) => `VAR_${n}=${draw.text()}`) },
-        ...{ Command: ['sh', '-c'], Args: draw.times(0, 2, () => draw.text()) },
-        ...{ Dir: draw.pick(['', '/srv/a b']), User: draw.pick(['', '1000:1000']) },
-        ...{ Init: draw.chance(0.5), ReadOnly: draw.chance(0.3), TTY: draw.chance(0.2) },
-        ...{ StopGracePeriod: seconds(), Hosts: draw.subset(['192.0.2.1 name.test']) },
-        ...{ Sysctls: draw.chance(0.2) ? { 'net.core.somaxconn': '1024' } : {} },
+        Labels: draw.labels(),
+        Env: draw.times(0, 3, (n) => `VAR_${n}=${draw.text()}`),
+        Command: ['sh', '-c'],
+        Args: draw.times(0, 2, () => draw.text()),
+        Dir: draw.pick(['', '/srv/a b']),
+        User: draw.pick(['', '1000:1000']),
+        Init: draw.chance(0.5),
+        ReadOnly: draw.chance(0.3),
+        TTY: draw.chance(0.2),
+        StopGracePeriod: seconds(),
+        Hosts: draw.subset(['192.0.2.1 name.test']),
+        Sysctls: draw.chance(0.2) ? { 'net.core.somaxconn': '1024' } : {},
         Mounts: draw.subset(volumes).map((Source) => ({
-          ...{ Type: 'volume', Source, Target: `/mnt/${Source}`, ReadOnly: draw.chance(0.3) },
+          Type: 'volume',
+          Source,
+          Target: `/mnt/${Source}`,
+          ReadOnly: draw.chance(0.3),
         })),
         Configs: draw.subset(configs).map((config) => ({
           ...config,
@@ -115,8 +131,10 @@ function serviceOf(
     EndpointSpec: {
       Mode: 'vip',
       Ports: draw.times(0, 2, (n) => ({
-        ...{ Protocol: draw.pick(['tcp', 'udp']), TargetPort: draw.between(1, 65_535) },
-        ...{ PublishedPort: 20_000 + index * 10 + n, PublishMode: draw.pick(['ingress', 'host']) },
+        Protocol: draw.pick(['tcp', 'udp']),
+        TargetPort: draw.between(1, 65_535),
+        PublishedPort: 20_000 + index * 10 + n,
+        PublishMode: draw.pick(['ingress', 'host']),
       })),
     },
   };

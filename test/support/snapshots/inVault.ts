@@ -38,7 +38,9 @@ export async function writeBackupOfDay(
   const ending = format === 'consul' ? '.snap' : `.${format}.tar`;
   const manifest: Manifest = {
     ...sample,
-    ...{ system: { kind: format }, format, bytes: stored.length },
+    system: { kind: format },
+    format,
+    bytes: stored.length,
     file: `${sample.id}${ending}${passphrase === undefined ? '' : '.gpg'}`,
     sha256: { content: sha256(bytes), stored: sha256(stored) },
     encryption: { kind: passphrase === undefined ? 'none' : 'passphrase' },

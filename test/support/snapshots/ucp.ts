@@ -52,9 +52,19 @@ export function ucpMembers(family: 'current' | 'older' = 'current'): Member[] {
 
 /** The containers, including one swarm task, whose engine descriptions are at the top level of a backup. */
 const CONTAINERS = [
-  ...['auth-store', 'kube-apiserver', 'kube-controller-manager', 'kubelet', 'kube-proxy'],
-  ...['kube-scheduler', 'controller', 'swarm-manager', 'kv', 'proxy', 'client-root-ca'],
-  ...['cluster-root-ca', 'manager-agent.yzx9my8y6ypycpe34bjh6ijkq.z16o0my5x83ec54yp1y2z8t8y'],
+  'auth-store',
+  'kube-apiserver',
+  'kube-controller-manager',
+  'kubelet',
+  'kube-proxy',
+  'kube-scheduler',
+  'controller',
+  'swarm-manager',
+  'kv',
+  'proxy',
+  'client-root-ca',
+  'cluster-root-ca',
+  'manager-agent.yzx9my8y6ypycpe34bjh6ijkq.z16o0my5x83ec54yp1y2z8t8y',
 ];
 
 /** Returns exactly the members in a user's public listing of an MKE 3.4.5 backup. */
@@ -70,10 +80,15 @@ export function listedMembers(): Member[] {
   const server = 'ucp-controller-server-certs';
   return [
     ...CONTAINERS.map((name) => ({ ...file(`ucp-${name}.json`, '{}'), mtime: new Date(0) })),
-    ...[folder(dump), file(`${dump}/auth-store.tar.gz`, 'x'), file(`${dump}/etcd.backup.db`, 'x')],
-    ...[...root('ucp-client-root-ca'), ...root('ucp-cluster-root-ca')],
-    ...[folder(server), file(`${server}/ca.pem`, certificate('ca'))],
-    ...[file(`${server}/cert.pem`, certificate('server')), file(`${server}/client_ca.pem`)],
+    folder(dump),
+    file(`${dump}/auth-store.tar.gz`, 'x'),
+    file(`${dump}/etcd.backup.db`, 'x'),
+    ...root('ucp-client-root-ca'),
+    ...root('ucp-cluster-root-ca'),
+    folder(server),
+    file(`${server}/ca.pem`, certificate('ca')),
+    file(`${server}/cert.pem`, certificate('server')),
+    file(`${server}/client_ca.pem`),
     file(`${server}/key.pem`, KEY),
   ];
 }

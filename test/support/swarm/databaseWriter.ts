@@ -6,7 +6,12 @@ import { waitFor } from '../../programs/wait';
 import type { DatabaseServer } from './databaseServers';
 
 const execArgs = (engine: RunningEngine, container: string, { client }: DatabaseServer) => [
-  ...['--host', engine.host, 'exec', '-i', container, ...client],
+  '--host',
+  engine.host,
+  'exec',
+  '-i',
+  container,
+  ...client,
 ];
 
 /** Runs SQL in a container and returns the output. */

@@ -13,16 +13,19 @@ export async function pausesOf(
   since: number,
 ): Promise<Pause[]> {
   const events = await engine.docker(
-    ...['events', '--since', String(since / 1000), '--until', String(Date.now() / 1000)],
-    ...[
-      '--filter',
-      `container=${container}`,
-      '--filter',
-      'event=pause',
-      '--filter',
-      'event=unpause',
-    ],
-    ...['--format', '{{.Action}} {{.TimeNano}}'],
+    'events',
+    '--since',
+    String(since / 1000),
+    '--until',
+    String(Date.now() / 1000),
+    '--filter',
+    `container=${container}`,
+    '--filter',
+    'event=pause',
+    '--filter',
+    'event=unpause',
+    '--format',
+    '{{.Action}} {{.TimeNano}}',
   );
   const pauses: Pause[] = [];
   let from: number | undefined;

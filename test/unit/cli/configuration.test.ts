@@ -20,7 +20,9 @@ describe('warnings of the configuration', () => {
 
 describe('a cluster whose entry has a mistake', () => {
   const problem = (name: string, line: number) => ({
-    ...{ line, offset: 0, cluster: name },
+    line,
+    offset: 0,
+    cluster: name,
     message: `Cluster "${name}": "adress" is not a known field.`,
   });
   const kept = cluster({ policy: { schedules: [{ interval: '1d', count: 7 }] } });

@@ -79,7 +79,10 @@ export async function findInAllBackups(
   const operations = await cli.operations();
   await operations.searchAllBackups(
     {
-      ...{ clusters, text, by, secrets },
+      clusters,
+      text,
+      by,
+      secrets,
       onFound: onResult((result, { matches, isFinal }) =>
         (isFinal ? printMatches : announceMatches)(cli, result, matches),
       ),

@@ -105,7 +105,9 @@ export class IntentionRestore {
     // parseEntMeta).
     const isScoped = ENDS.some((end) => scopeOf(intention, `${end}NS`) !== DEFAULT);
     const { status, text } = await this.client.getText(PATH, {
-      ...{ purpose: 'list the intentions', needs: 'intentions = "read"', signal },
+      purpose: 'list the intentions',
+      needs: 'intentions = "read"',
+      signal,
       ...(isScoped ? { query: { ns: '*' }, accept: [400] } : { accept: [] }),
     });
     if (status === 400) return undefined;

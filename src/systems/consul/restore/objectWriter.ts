@@ -95,7 +95,10 @@ export class ObjectWriter {
   async deleteConfig(entry: Json, index: number, signal: AbortSignal): Promise<boolean> {
     if ((await this.readConfig(entry, signal))?.ModifyIndex !== index) return false;
     const { text } = await this.client.write(configPath(entry), Buffer.alloc(0), {
-      ...{ method: 'DELETE', purpose: 'delete it', needs: 'write for it', signal },
+      method: 'DELETE',
+      purpose: 'delete it',
+      needs: 'write for it',
+      signal,
       query: { cas: String(index) },
     });
     return text.trim() !== 'false';

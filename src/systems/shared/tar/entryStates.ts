@@ -84,7 +84,13 @@ export class EntryStateReader {
 function tarEntryStateOf(entry: TarEntry, sum: string): EntryState {
   const { type, size, mode, uid, gid, mtime, rawLink, device = '', xattrs } = entry;
   return {
-    ...{ type, size, sum, mode: mode & 0o7777, uid, gid, device },
+    type,
+    size,
+    sum,
+    mode: mode & 0o7777,
+    uid,
+    gid,
+    device,
     ...(isRestorableTime(mtime) ? { time: Math.floor(mtime) } : { time: 0, hasLostTime: true }),
     link: type === 'hardlink' ? normalizeEntryPath(rawLink) : rawLink,
     attributes: [...(xattrs ?? [])]

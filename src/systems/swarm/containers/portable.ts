@@ -14,8 +14,21 @@ import { withTargetNames, type ContainerNames, type NameMapping } from './refere
 
 /** Fields of `Config` that are the container's own settings. */
 const CONFIG_SETTINGS = [
-  ...['Hostname', 'Domainname', 'User', 'Env', 'Cmd', 'Entrypoint', 'WorkingDir', 'Healthcheck'],
-  ...['Labels', 'StopSignal', 'StopTimeout', 'Tty', 'OpenStdin', 'StdinOnce', 'Shell'],
+  'Hostname',
+  'Domainname',
+  'User',
+  'Env',
+  'Cmd',
+  'Entrypoint',
+  'WorkingDir',
+  'Healthcheck',
+  'Labels',
+  'StopSignal',
+  'StopTimeout',
+  'Tty',
+  'OpenStdin',
+  'StdinOnce',
+  'Shell',
 ];
 /** Fields of `HostConfig` that repeat `Mounts`, or only describe where the container was created. */
 const REDUNDANT_HOST_FIELDS = ['Binds', 'Mounts', 'ContainerIDFile', 'ConsoleSize', 'VolumesFrom'];

@@ -56,8 +56,17 @@ export async function readLocalNetworks(
 
 /** Fields that change with each start, and mean nothing on another engine. */
 const VOLATILE_FIELDS = [
-  ...['ExecIDs', 'RestartCount', 'GraphDriver', 'Storage', 'ImageManifestDescriptor'],
-  ...['ResolvConfPath', 'HostnamePath', 'HostsPath', 'LogPath', 'SizeRw', 'SizeRootFs'],
+  'ExecIDs',
+  'RestartCount',
+  'GraphDriver',
+  'Storage',
+  'ImageManifestDescriptor',
+  'ResolvConfPath',
+  'HostnamePath',
+  'HostsPath',
+  'LogPath',
+  'SizeRw',
+  'SizeRootFs',
 ];
 
 /** Removes a container's runtime state, except whether it is running. */

@@ -99,7 +99,10 @@ export async function startOnConfiguredEngine(
       }
       const system = { name: 'rehearsal', system: 'swarm', connection, secrets: {} };
       return {
-        ...{ connected: system, env: sshEnv, title: `the Docker engine at ${engine.where}`, stop },
+        connected: system,
+        env: sshEnv,
+        title: `the Docker engine at ${engine.where}`,
+        stop,
         ...(await planSingleNodeRounds(info.Name, contents)),
       };
     } catch (error) {
@@ -226,7 +229,9 @@ async function createRehearsalSwarm(
   await engine.json('/swarm/init', {
     method: 'POST',
     body: {
-      ...{ ListenAddr: `${HOST}:2377`, AdvertiseAddr: HOST, Availability: 'drain' },
+      ListenAddr: `${HOST}:2377`,
+      AdvertiseAddr: HOST,
+      Availability: 'drain',
       Spec: { Labels: labels },
     },
     purpose: 'make a swarm for a rehearsal',
@@ -243,7 +248,8 @@ async function renewLease(engine: DockerEngine, until: string): Promise<void> {
   const swarm = await engine.json('/swarm', request, swarmLabelsSchema);
   const { Spec } = swarm;
   await engine.json('/swarm/update', {
-    ...{ method: 'POST', query: { version: objectVersion(swarm) } },
+    method: 'POST',
+    query: { version: objectVersion(swarm) },
     body: { ...Spec, Labels: { ...Spec.Labels, [LEASE_LABEL]: until } },
     ...request,
   });

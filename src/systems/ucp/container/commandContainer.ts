@@ -51,8 +51,11 @@ export class UcpCommandContainer {
             Cmd: [command, ...args],
             // A tty would change the bytes.
             Tty: false,
-            ...{ AttachStdin: withInput, OpenStdin: withInput, StdinOnce: withInput },
-            ...{ AttachStdout: true, AttachStderr: true },
+            AttachStdin: withInput,
+            OpenStdin: withInput,
+            StdinOnce: withInput,
+            AttachStdout: true,
+            AttachStderr: true,
             Labels: { [RUN_LABEL]: this.run },
             HostConfig: {
               Binds: [SOCKET_BIND, ...binds],
@@ -111,7 +114,8 @@ export class UcpCommandContainer {
       purpose: this.command.purpose,
       signal,
       // No timeout here: the reader of the output detects a stall.
-      ...{ timeout: Infinity, idle: Infinity },
+      timeout: Infinity,
+      idle: Infinity,
     });
     const read = async (): Promise<number> => {
       const { purpose } = this.command;

@@ -121,7 +121,10 @@ export async function restoreUcp(
   if (uninstalls && versionToUninstall !== undefined && facts.swarm.state === 'manager') {
     const { id } = facts.swarm;
     const uninstallation = {
-      ...{ target, members, version: versionToUninstall, instance: id },
+      target,
+      members,
+      version: versionToUninstall,
+      instance: id,
       keepsNetworkPlugin: keepsNetworkPlugin(facts),
     };
     await uninstallUcp(ucp, uninstallation, context);

@@ -6,9 +6,22 @@ import type { Environment, UpsunActivity, UpsunBackup } from '../api/apiSchemas'
 /** Statuses of a backup that is still listed, but can't be used. */
 const DELETING_STATUSES = ['DELETING', 'DELETED'];
 const KNOWN_FIELDS = new Set([
-  ...['id', 'created_at', 'status', 'environment', 'automated', 'restorable', '_links'],
-  ...['safe', 'index', 'commit_id', 'expires_at', 'size_of_volumes', 'size_used'],
-  ...['deployment', 'updated_at', 'attributes'],
+  'id',
+  'created_at',
+  'status',
+  'environment',
+  'automated',
+  'restorable',
+  '_links',
+  'safe',
+  'index',
+  'commit_id',
+  'expires_at',
+  'size_of_volumes',
+  'size_used',
+  'deployment',
+  'updated_at',
+  'attributes',
 ]);
 
 /** Returns true if a backup can be restored now, otherwise the reason. */

@@ -31,7 +31,8 @@ export async function prepareUpsunRehearsal(
   const environmentId = `rehearsal-${date}-${randomBytes(3).toString('hex')}`;
   const parent = all.find(({ id }) => id === sourceId);
   const answers = {
-    ...{ target: NEW_ENVIRONMENT, name: environmentId },
+    target: NEW_ENVIRONMENT,
+    name: environmentId,
     ...(parent !== undefined && isActive(parent) && { branchFrom: sourceId }),
   };
   if (ref !== undefined) return { ref, place: environmentId, answers };

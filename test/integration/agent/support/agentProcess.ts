@@ -21,7 +21,11 @@ export class AgentProcess {
     const port = await freePort();
     const [program = '', ...args] = [
       ...wrap,
-      ...[process.execPath, CLI, 'agent', '--listen', `127.0.0.1:${port}`],
+      process.execPath,
+      CLI,
+      'agent',
+      '--listen',
+      `127.0.0.1:${port}`,
     ];
     const child = startProcess(program, args, {
       cwd: at.folder,

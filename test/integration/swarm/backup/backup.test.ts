@@ -51,9 +51,20 @@ describe('Docker Swarm: a backup of a whole swarm', function () {
        touch -d '2001-02-03 04:05:06' deep/er plain`,
     );
     await createService(engine, 'shop_web', [
-      ...['--replicas', '2', '--label', STACK, '--network', 'shop_net', '--limit-memory', '32m'],
-      ...['--config', 'shop_site', '--secret', 'shop_key'],
-      ...['--mount', 'type=volume,source=shop_data,target=/data'],
+      '--replicas',
+      '2',
+      '--label',
+      STACK,
+      '--network',
+      'shop_net',
+      '--limit-memory',
+      '32m',
+      '--config',
+      'shop_site',
+      '--secret',
+      'shop_key',
+      '--mount',
+      'type=volume,source=shop_data,target=/data',
     ]);
     const mount = ['--mount', 'type=volume,source=other_data,target=/data'];
     await createService(engine, 'other', ['--mode', 'global', ...mount]);

@@ -64,7 +64,10 @@ describe('Docker Swarm: a consistent backup', function () {
   });
 
   const mount = (volume: string, target: string) => [
-    ...['--network', 'host', '--mount', `type=volume,source=${volume},target=${target}`],
+    '--network',
+    'host',
+    '--mount',
+    `type=volume,source=${volume},target=${target}`,
   ];
   /** Runs the command at the end of a message in a shell, verbatim. */
   const runPrinted = async (message: string) => {

@@ -71,7 +71,14 @@ describe('The examples of databases in the documentation', function () {
       await writeFile(file, example);
       const [stack = ''] = service.split('_');
       await engine.docker(
-        ...['stack', 'deploy', '--detach=true', '--resolve-image', 'never', '-c', file, stack],
+        'stack',
+        'deploy',
+        '--detach=true',
+        '--resolve-image',
+        'never',
+        '-c',
+        file,
+        stack,
       );
     }
     for (const { service, fill } of Object.values(EXAMPLES)) {

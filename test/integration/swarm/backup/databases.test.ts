@@ -85,8 +85,20 @@ describe('Docker Swarm: databases that are written to during a consistent backup
   ): Promise<string> => {
     const mount = image === DECLARES ? [] : ['--mount', `type=volume,source=${name},target=/data`];
     await engine.docker(
-      ...['service', 'create', '--quiet', '--detach', '--no-resolve-image', '--name', name],
-      ...['--network', 'host', ...mount, image, 'sh', '-ec', script],
+      'service',
+      'create',
+      '--quiet',
+      '--detach',
+      '--no-resolve-image',
+      '--name',
+      name,
+      '--network',
+      'host',
+      ...mount,
+      image,
+      'sh',
+      '-ec',
+      script,
     );
     return waitFor(
       `the task of ${name}`,
@@ -101,8 +113,18 @@ describe('Docker Swarm: databases that are written to during a consistent backup
   /** Rows of a restored copy, read by a server that is started on it. */
   const rowsOf = async (copy: string, server: DatabaseServer): Promise<number[]> => {
     await engine.docker(
-      ...['run', '--detach', '--name', copy, '--network', 'host', '--volume', `${copy}:/data`],
-      ...[IMAGE, 'sh', '-ec', server.script],
+      'run',
+      '--detach',
+      '--name',
+      copy,
+      '--network',
+      'host',
+      '--volume',
+      `${copy}:/data`,
+      IMAGE,
+      'sh',
+      '-ec',
+      server.script,
     );
     try {
       await waitForDatabase(engine, copy, server);
@@ -142,8 +164,17 @@ describe('Docker Swarm: databases that are written to during a consistent backup
 
         const copy = `${name}-${round}`;
         const restored = await at.run([
-          ...['restore', manifest.id, '--to', 'prod', '--only', `volume:${volume}`, '--yes'],
-          ...['--conflict', 'rename', '--rename', `volume/node1/${volume}=${copy}`],
+          'restore',
+          manifest.id,
+          '--to',
+          'prod',
+          '--only',
+          `volume:${volume}`,
+          '--yes',
+          '--conflict',
+          'rename',
+          '--rename',
+          `volume/node1/${volume}=${copy}`,
           '--no-safety-backup',
         ]);
         assert.equal(restored.code, 0, restored.err);

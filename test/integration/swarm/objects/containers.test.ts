@@ -82,27 +82,78 @@ describe('Docker without a swarm', function () {
     await docker('network', 'create', 'back');
     await inVolume(source, 'data', 'echo rows > table; chown 70:70 table');
     await docker(
-      ...['run', '-d', '--name', 'db', '--network', 'app', '--ip', '172.30.0.10'],
-      ...['--network-alias', 'database', '-v', 'data:/data', '-v', '/nameless', '-e', 'USER=app'],
-      ...['--restart', 'unless-stopped', '--stop-timeout', '1', '--memory', '64m', '--init'],
-      ...[
-        'shell:1',
-        'sh',
-        '-c',
-        'test -e /nameless/file || echo kept > /nameless/file; exec sleep 100000',
-      ],
+      'run',
+      '-d',
+      '--name',
+      'db',
+      '--network',
+      'app',
+      '--ip',
+      '172.30.0.10',
+      '--network-alias',
+      'database',
+      '-v',
+      'data:/data',
+      '-v',
+      '/nameless',
+      '-e',
+      'USER=app',
+      '--restart',
+      'unless-stopped',
+      '--stop-timeout',
+      '1',
+      '--memory',
+      '64m',
+      '--init',
+      'shell:1',
+      'sh',
+      '-c',
+      'test -e /nameless/file || echo kept > /nameless/file; exec sleep 100000',
     );
     await docker('network', 'connect', '--alias', 'rows', 'back', 'db');
     await docker('run', '-d', '--name', 'cache', '--stop-timeout', '1', 'shell:1', 'sleep', '9999');
     await docker(
-      ...['run', '-d', '--name', 'front', '--link', 'cache:store', '-p', '8080:80'],
-      ...['--hostname', 'www', '--read-only', '--tmpfs', '/tmp:size=1m', '--cap-drop', 'NET_RAW'],
-      ...['--mount', `type=bind,source=${folder},target=/etc/app,readonly`, '--stop-timeout', '1'],
-      ...['--health-cmd', 'true', '--log-opt', 'max-size=1m', 'shell:1', 'sleep', '9999'],
+      'run',
+      '-d',
+      '--name',
+      'front',
+      '--link',
+      'cache:store',
+      '-p',
+      '8080:80',
+      '--hostname',
+      'www',
+      '--read-only',
+      '--tmpfs',
+      '/tmp:size=1m',
+      '--cap-drop',
+      'NET_RAW',
+      '--mount',
+      `type=bind,source=${folder},target=/etc/app,readonly`,
+      '--stop-timeout',
+      '1',
+      '--health-cmd',
+      'true',
+      '--log-opt',
+      'max-size=1m',
+      'shell:1',
+      'sleep',
+      '9999',
     );
     await docker(
-      ...['run', '-d', '--name', 'side', '--network', 'container:db', '--stop-timeout', '1'],
-      ...['--volumes-from', 'db:ro', 'shell:1', 'sleep', '9999'],
+      'run',
+      '-d',
+      '--name',
+      'side',
+      '--network',
+      'container:db',
+      '--stop-timeout',
+      '1',
+      '--volumes-from',
+      'db:ro',
+      'shell:1',
+      'sleep',
+      '9999',
     );
     await docker('create', '--name', 'idle', '--network', 'none', 'shell:1', 'true');
     await docker('run', '-d', '--rm', '--name', 'passing', 'shell:1', 'sleep', '9999');
@@ -145,8 +196,17 @@ describe('Docker without a swarm', function () {
   it('replaces a container that differs, and removes the previous one', async () => {
     await target.docker('rm', '-f', 'cache', 'front');
     await target.docker(
-      ...['run', '-d', '--name', 'cache', '--stop-timeout', '1', '-e', 'A=b'],
-      ...['shell:1', 'sleep', '9999'],
+      'run',
+      '-d',
+      '--name',
+      'cache',
+      '--stop-timeout',
+      '1',
+      '-e',
+      'A=b',
+      'shell:1',
+      'sleep',
+      '9999',
     );
     const only = [{ kind: 'container', name: 'cache' }];
     const skipped = await site.plan(backup, target, { choices: { only } });
@@ -164,12 +224,29 @@ describe('Docker without a swarm', function () {
     // Its address is taken by the time it starts.
     await target.docker('rm', '-f', 'db', 'side');
     await target.docker(
-      ...['run', '-d', '--name', 'db', '--stop-timeout', '1', 'shell:1', 'sleep', '9999'],
+      'run',
+      '-d',
+      '--name',
+      'db',
+      '--stop-timeout',
+      '1',
+      'shell:1',
+      'sleep',
+      '9999',
     );
     const id = await target.docker('inspect', '-f', '{{.Id}}', 'db');
     await target.docker(
-      ...['run', '-d', '--name', 'thief', '--network', 'app', '--ip', '172.30.0.10'],
-      ...['shell:1', 'sleep', '9999'],
+      'run',
+      '-d',
+      '--name',
+      'thief',
+      '--network',
+      'app',
+      '--ip',
+      '172.30.0.10',
+      'shell:1',
+      'sleep',
+      '9999',
     );
     const choices = {
       only: [{ kind: 'container', name: 'db' }],

@@ -46,11 +46,16 @@ describe('The values of secrets, dumps and images', function () {
     await engine.docker('secret', 'create', 'unused', file);
     await inVolume(engine, 'rows', 'seq 1 200000 > rows');
     await createService(engine, 'db', [
-      ...['--secret', 'source=password,target=db.txt,mode=0400'],
-      ...['--mount', 'type=volume,source=rows,target=/data'],
-      ...['--label', 'cluster-backup.dump=cat /data/rows'],
-      ...['--label', 'cluster-backup.load=cat > /data/loaded'],
-      ...['--label', 'cluster-backup.dump.broken=echo half; exit 3'],
+      '--secret',
+      'source=password,target=db.txt,mode=0400',
+      '--mount',
+      'type=volume,source=rows,target=/data',
+      '--label',
+      'cluster-backup.dump=cat /data/rows',
+      '--label',
+      'cluster-backup.load=cat > /data/loaded',
+      '--label',
+      'cluster-backup.dump.broken=echo half; exit 3',
     ]);
     await createService(engine, 'web', ['--secret', 'password']);
     at = new CliWorkspace(join(folder.path, 'work'));

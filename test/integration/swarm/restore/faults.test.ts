@@ -44,8 +44,19 @@ describe('Docker Swarm: a restore that is disturbed', function () {
       sums.set(name, await sumOf(source, name));
     }
     await source.docker(
-      ...['service', 'create', '--quiet', '--detach', '--name', 'web', '--network', 'net'],
-      ...['--mount', 'type=volume,source=v2,target=/v', 'shell:1', 'sleep', '100000'],
+      'service',
+      'create',
+      '--quiet',
+      '--detach',
+      '--name',
+      'web',
+      '--network',
+      'net',
+      '--mount',
+      'type=volume,source=v2,target=/v',
+      'shell:1',
+      'sleep',
+      '100000',
     );
     backup = (await site.backUp(source)) as typeof backup;
   });
@@ -109,7 +120,10 @@ describe('Docker Swarm: a restore that is disturbed', function () {
   it('is killed in the middle of a volume: the next run makes that one anew', async () => {
     const child = spawn(process.execPath, [
       join(__dirname, 'restoreChild.js'),
-      ...[site.folder, target.host, backup.vault, backup.id],
+      site.folder,
+      target.host,
+      backup.vault,
+      backup.id,
     ]);
     child.stdout.resume();
     const ended = once(child, 'exit');

@@ -36,7 +36,11 @@ describe('Docker Swarm: what a killed restore leaves on an engine', function () 
   async function killedAtHelper(choices: RestoreChoices, phase: RegExp): Promise<void> {
     const child = spawn(process.execPath, [
       join(__dirname, 'restoreChild.js'),
-      ...[site.folder, engine.host, backup.vault, backup.id, JSON.stringify(choices)],
+      site.folder,
+      engine.host,
+      backup.vault,
+      backup.id,
+      JSON.stringify(choices),
     ]);
     let said = '';
     child.stdout.on('data', (chunk: Buffer) => (said += chunk.toString()));

@@ -54,9 +54,16 @@ describe('Docker Swarm: a restore onto another cluster', function () {
     await makeShop(source, { settings: 'listen 80;', key: 'hush, a secret' });
     await inVolume(source, 'shop_data', 'echo hello > greeting');
     const options = [
-      ...['--network', 'shop_net', '--label', 'com.docker.stack.namespace=shop'],
-      ...['--config', 'source=shop_site,target=/site.conf', '--secret', 'shop_key'],
-      ...['--mount', 'type=volume,source=shop_data,target=/data'],
+      '--network',
+      'shop_net',
+      '--label',
+      'com.docker.stack.namespace=shop',
+      '--config',
+      'source=shop_site,target=/site.conf',
+      '--secret',
+      'shop_key',
+      '--mount',
+      'type=volume,source=shop_data,target=/data',
     ];
     // Ends at once unless it finds all three.
     const script = 'cat /site.conf /run/secrets/shop_key /data/greeting && exec sleep 100000';

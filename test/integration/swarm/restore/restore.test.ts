@@ -48,8 +48,18 @@ describe('Docker Swarm: a restore', function () {
     await source.docker('swarm', 'init', '--advertise-addr', source.address);
     await source.docker('node', 'update', '--label-add', 'zone=a', 'alpha');
     await source.docker(
-      ...['network', 'create', '-d', 'overlay', '--subnet', '10.77.0.0/24', '--label', STACK],
-      ...['--opt', 'encrypted', '--attachable', 'shop_net'],
+      'network',
+      'create',
+      '-d',
+      'overlay',
+      '--subnet',
+      '10.77.0.0/24',
+      '--label',
+      STACK,
+      '--opt',
+      'encrypted',
+      '--attachable',
+      'shop_net',
     );
     const file = join(source.folder, 'site.conf');
     await writeFile(file, 'listen 80;\n');
@@ -70,11 +80,32 @@ describe('Docker Swarm: a restore', function () {
     );
     await inVolume(source, 'lonely', 'echo alone > file');
     await createService(source, 'shop_web', [
-      ...['--replicas', '2', '--label', STACK, '--network', 'shop_net', '--env', 'A=b'],
-      ...['--config', 'shop_site', '--secret', 'shop_key', '--limit-memory', '32m'],
-      ...['--mount', 'type=volume,source=shop_data,target=/data', '--publish', '8080:80'],
-      ...['--constraint', 'node.labels.zone == a', '--restart-max-attempts', '3'],
-      ...['--update-delay', '7s', '--stop-grace-period', '1s'],
+      '--replicas',
+      '2',
+      '--label',
+      STACK,
+      '--network',
+      'shop_net',
+      '--env',
+      'A=b',
+      '--config',
+      'shop_site',
+      '--secret',
+      'shop_key',
+      '--limit-memory',
+      '32m',
+      '--mount',
+      'type=volume,source=shop_data,target=/data',
+      '--publish',
+      '8080:80',
+      '--constraint',
+      'node.labels.zone == a',
+      '--restart-max-attempts',
+      '3',
+      '--update-delay',
+      '7s',
+      '--stop-grace-period',
+      '1s',
     ]);
     backup = await site.backUp(source);
   });

@@ -146,7 +146,11 @@ describe('Docker Swarm: a restore and the services that use its volumes', functi
     await inVolume(engine, 'data', 'echo after > file');
     const child = spawn(process.execPath, [
       join(__dirname, 'restoreChild.js'),
-      ...[site.folder, engine.host, ref.vault, ref.id, JSON.stringify({ conflict: 'replace' })],
+      site.folder,
+      engine.host,
+      ref.vault,
+      ref.id,
+      JSON.stringify({ conflict: 'replace' }),
     ]);
     child.stdout.resume();
     const ended = once(child, 'exit');

@@ -182,8 +182,14 @@ describe('A complete stack, from one encrypted file and a registry', function ()
     const file = join(other.folder, basename(path));
     await copyFile(path, file);
     const restored = await other.run([
-      ...['restore', file, '--to', 'next', '--passphrase-env', 'CLUSTER_BACKUP_SECRET_BACKUPS'],
-      ...[...options(target), '--yes'],
+      'restore',
+      file,
+      '--to',
+      'next',
+      '--passphrase-env',
+      'CLUSTER_BACKUP_SECRET_BACKUPS',
+      ...options(target),
+      '--yes',
     ]);
     assert.equal(restored.code, 0, restored.err + restored.out);
     logs.push(restored.out, restored.err, target.output());
@@ -205,7 +211,8 @@ describe('A complete stack, from one encrypted file and a registry', function ()
     await fill(source);
     await checkShop(source);
     const target = await moveToEmptyEngine('swarm', source, project, ({ address }) => [
-      ...['--init-swarm', address],
+      '--init-swarm',
+      address,
     ]);
     await checkShop(target);
     const replicas = await target.docker('service', 'ls', '--format', '{{.Name}} {{.Replicas}}');

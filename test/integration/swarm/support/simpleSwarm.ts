@@ -99,8 +99,11 @@ export class SimpleSwarm {
       File: { Name: file, UID: '0', GID: '0', Mode: 0o444 },
     }));
     const ContainerSpec = {
-      ...{ Image: 'shell:1', Args: ['sleep', '100000'], StopSignal: 'SIGKILL' },
-      ...{ Env: [`VALUE=${value}`], Configs },
+      Image: 'shell:1',
+      Args: ['sleep', '100000'],
+      StopSignal: 'SIGKILL',
+      Env: [`VALUE=${value}`],
+      Configs,
     };
     const Mode = { Replicated: { Replicas: replicas } };
     const Ports = port === undefined ? undefined : [{ TargetPort: 80, PublishedPort: port }];

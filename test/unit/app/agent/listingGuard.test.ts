@@ -93,7 +93,13 @@ describe('a vault that does not answer', () => {
       return forgets();
     };
     const config = (vault: string) => ({
-      ...{ name: 'one', system: 'consul', vault, connection: {}, policy: {}, line: 1, file: 'c' },
+      name: 'one',
+      system: 'consul',
+      vault,
+      connection: {},
+      policy: {},
+      line: 1,
+      file: 'c',
     });
     const options = {
       configuration: {

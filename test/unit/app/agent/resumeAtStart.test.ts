@@ -9,7 +9,11 @@ describe('the agent, when it starts', () => {
     const resumed: string[] = [];
     const log = memoryLog();
     const find = (name: string) => ({
-      ...{ name, system: 'swarm', vault: '/vault', encryption: 'none', policy: {} },
+      name,
+      system: 'swarm',
+      vault: '/vault',
+      encryption: 'none',
+      policy: {},
       connection: { host: 'unix:///nowhere' },
     });
     const work = createAgentWork({

@@ -205,7 +205,8 @@ describe('The tree of a backup that is no snapshot', () => {
 
   it('sorts a folder by name, size and time, folders first where they have none', async () => {
     const file = (name: string, length: number, minute: number) => ({
-      ...{ name, content: 'x'.repeat(length) },
+      name,
+      content: 'x'.repeat(length),
       mtime: new Date(Date.UTC(2026, 1, 3, 4, minute)),
     });
     const files = [file('./a', 3, 2), file('./b', 1, 3), file('./c', 2, 1), file('./d/e', 9, 9)];

@@ -64,9 +64,13 @@ describe('Searching all backups', () => {
     await createOperations({ ...places, by: 'a test', env: {} })
       .searchAllBackups(
         {
-          ...{ text: 'needle', secrets: false, ...query },
+          text: 'needle',
+          secrets: false,
+          ...query,
           clusters: clusters.map((one) => ({
-            ...{ vault, capabilities: { storage: 'vault', inside: {} }, decryption: {} },
+            vault,
+            capabilities: { storage: 'vault', inside: {} },
+            decryption: {},
             ...(typeof one === 'string' ? { cluster: one } : one),
           })),
           onFound(_, { matches, isFinal }) {

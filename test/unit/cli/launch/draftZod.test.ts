@@ -89,8 +89,25 @@ const CONFIG = {
 
 /** Values at the edges of the schemas' rules, as JSON. An empty text deletes the field. */
 const EDGES = [
-  ...['', 'null', 'true', '0', '-0', '-1', '0.5', '1', '21', '86401', '1e16', '1e999'],
-  ...['[]', '[""]', '[1]', '{}', '{"__proto__":1}', '{"constructor":1}', '{"env":"$A"}'],
+  '',
+  'null',
+  'true',
+  '0',
+  '-0',
+  '-1',
+  '0.5',
+  '1',
+  '21',
+  '86401',
+  '1e16',
+  '1e999',
+  '[]',
+  '[""]',
+  '[1]',
+  '{}',
+  '{"__proto__":1}',
+  '{"constructor":1}',
+  '{"env":"$A"}',
   ...['', ' ', 'none', 'ok', '1d', 'a/b', '😀', '25:00'].map((text) => `"${text}"`),
   ...['https://a:99999', 'https://A.b/../c', ' https://a', 'ftp://a', 'http://1.2.3.4.5'].map(
     (url) => `"${url}"`,

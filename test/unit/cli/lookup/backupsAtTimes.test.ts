@@ -115,7 +115,12 @@ describe('--at', () => {
 
   describe('on a platform', () => {
     const hosted = (id: string, group: string, day: number): HostedBackup => ({
-      ...{ id, name: id, group, state: 'ready', stateText: 'CREATED', facts: [] },
+      id,
+      name: id,
+      group,
+      state: 'ready',
+      stateText: 'CREATED',
+      facts: [],
       created: `2026-11-${day}T12:00:00.000Z`,
     });
     const main = [hosted('new', 'main', 20), hosted('old', 'main', 18)];

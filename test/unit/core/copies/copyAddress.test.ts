@@ -76,18 +76,19 @@ describe('the address of copies', () => {
       );
     }
     for (const path of [
-      ...[
-        '/a:b/100%?x=1#c',
-        './nas:consul',
-        '../a:b',
-        '~/a:b',
-        '~',
-        '.',
-        'C:\\a:b',
-        'c:/a',
-        '\\\\nas\\a',
-      ],
-      ...['a', 'a b/100% #c?d=e', ' a', '/'],
+      '/a:b/100%?x=1#c',
+      './nas:consul',
+      '../a:b',
+      '~/a:b',
+      '~',
+      '.',
+      'C:\\a:b',
+      'c:/a',
+      '\\\\nas\\a',
+      'a',
+      'a b/100% #c?d=e',
+      ' a',
+      '/',
     ]) {
       assert.deepEqual(parseCopyAddress(path), { kind: 'folder', path });
     }

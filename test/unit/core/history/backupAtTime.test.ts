@@ -69,7 +69,11 @@ describe('The backup for a time', () => {
   it('on a platform is finished and has a time', () => {
     const hosted = (id: string, state: HostedState, time?: string) =>
       hostedCandidate({
-        ...{ id, name: id, state, stateText: state, facts: [] },
+        id,
+        name: id,
+        state,
+        stateText: state,
+        facts: [],
         ...(time !== undefined && { created: iso(time) }),
       });
     const choice = choose(

@@ -11,8 +11,12 @@ describe('The recovery sheet', () => {
     ({
       state: 'present',
       manifest: {
-        ...{ id: '01K00000000000000000ABC123', file, created: '2026-12-20T09:00:00.000Z' },
-        ...{ origin: { kind: 'manual' }, encryption: { kind: 'none' }, ...more },
+        id: '01K00000000000000000ABC123',
+        file,
+        created: '2026-12-20T09:00:00.000Z',
+        origin: { kind: 'manual' },
+        encryption: { kind: 'none' },
+        ...more,
       },
     }) as Backup;
 

@@ -17,8 +17,13 @@ function reachedWith(version: string): Pick<ReachedEngines, 'manager' | 'all'> {
   } as unknown as DockerEngine;
   const info = { Name: 'one', ServerVersion: version } as ReachedEngines['main']['info'];
   const manager = {
-    ...{ engine, info, node: 'one', nodeId: 'one' },
-    ...{ state: 'active' as const, manager: true, clusterId: 'c' },
+    engine,
+    info,
+    node: 'one',
+    nodeId: 'one',
+    state: 'active' as const,
+    manager: true,
+    clusterId: 'c',
   };
   return { manager, all: [manager] };
 }

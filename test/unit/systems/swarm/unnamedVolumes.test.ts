@@ -27,7 +27,12 @@ function backupOf(users: Record<string, MountedBy>, replicas = 1): RestoreSource
   });
   const volumes = Object.entries(users).map(([name, mountedBy]) => ({
     id: `volume/node1/${name}`,
-    ...{ node: 'node1', name, driver: 'local', folder: name, services: ['store'], mountedBy },
+    node: 'node1',
+    name,
+    driver: 'local',
+    folder: name,
+    services: ['store'],
+    mountedBy,
   }));
   return { ...source, manifest: { ...source.manifest, volumes } };
 }

@@ -81,8 +81,14 @@ describe('The walk back from lost quorum with UCP on the swarm', () => {
   it('has the documented steps in their order', () => {
     const ids = addUcpSteps(lost, undefined).steps.map(({ id }) => id);
     const documented = [
-      ...['forceNewCluster', 'ucpBackup', 'ucpUninstall', 'ucpRestore'],
-      ...['ucpHealthy', 'ucpNodes', 'removeOld', 'joinOthers'],
+      'forceNewCluster',
+      'ucpBackup',
+      'ucpUninstall',
+      'ucpRestore',
+      'ucpHealthy',
+      'ucpNodes',
+      'removeOld',
+      'joinOthers',
     ];
     assert.deepEqual(
       ids.filter((id) => documented.includes(id)),

@@ -104,8 +104,14 @@ describe('Backups on a platform', () => {
 
   it('tell how they were made, until when they are kept, and that they are of no use', () => {
     const kept: HostedBackup = {
-      ...{ id: 'a', name: 'a', state: 'ready', stateText: 'CREATED', facts: [] },
-      ...{ automated: true, mode: 'live', restore: true },
+      id: 'a',
+      name: 'a',
+      state: 'ready',
+      stateText: 'CREATED',
+      facts: [],
+      automated: true,
+      mode: 'live',
+      restore: true,
     };
     const expires = (hours: number) => new Date(now.getTime() + hours * 3_600_000).toISOString();
     assert.deepEqual(backupWords({ ...kept, expires: expires(5) }), [

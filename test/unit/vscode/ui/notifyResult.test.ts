@@ -38,8 +38,14 @@ describe('The notification after a backup', () => {
 
   it('says that a backup on the platform is not in the vault', async () => {
     const hosted: HostedBackup = {
-      ...{ id: 'a1', name: 'nightly', state: 'ready', stateText: '', facts: [] },
-      ...{ group: 'main', where: 'main', bytes: 2000 },
+      id: 'a1',
+      name: 'nightly',
+      state: 'ready',
+      stateText: '',
+      facts: [],
+      group: 'main',
+      where: 'main',
+      bytes: 2000,
     };
     const context = { cluster: 'shop', downloads: false, took: '2 s' };
     assert.match(

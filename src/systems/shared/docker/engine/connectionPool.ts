@@ -159,12 +159,19 @@ const KILL_AFTER_MS = 2000;
  */
 export function sshArguments(host: EngineHost & { kind: 'ssh' }, connectTimeout: number): string[] {
   return [
-    ...['-o', 'BatchMode=yes', '-o', `ConnectTimeout=${Math.ceil(connectTimeout / 1000)}`, '-T'],
+    '-o',
+    'BatchMode=yes',
+    '-o',
+    `ConnectTimeout=${Math.ceil(connectTimeout / 1000)}`,
+    '-T',
     ...(host.user === undefined ? [] : ['-l', host.user]),
     ...(host.port === undefined ? [] : ['-p', String(host.port)]),
-    ...['--', host.host, 'docker'],
+    '--',
+    host.host,
+    'docker',
     ...(host.socket === undefined ? [] : ['--host', `unix://${host.socket}`]),
-    ...['system', 'dial-stdio'],
+    'system',
+    'dial-stdio',
   ];
 }
 

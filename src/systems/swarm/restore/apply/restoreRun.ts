@@ -340,7 +340,11 @@ class RestoreRun {
     const { source, live, context, request, swarm } = this;
     const definition = this.definition(change.id);
     return {
-      ...{ change, definition, source, live, context },
+      change,
+      definition,
+      source,
+      live,
+      context,
       on: this.engineOf(definition),
       changes: request.changes,
       choices: request.choices,

@@ -126,7 +126,9 @@ class FilePlan {
             code: BLOCKER_CODES.otherKind,
           }
         : {
-            ...{ action: 'conflict', code: BLOCKER_CODES.otherKind, differences },
+            action: 'conflict',
+            code: BLOCKER_CODES.otherKind,
+            differences,
             reason: `${lost} would be deleted. Choose "replace" to do this.`,
           };
     }

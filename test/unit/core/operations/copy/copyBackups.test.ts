@@ -42,7 +42,9 @@ describe('copies of backups', () => {
   async function copy(changes: Partial<CopyParts> = {}): Promise<CopyReport[]> {
     const context = { ...coreContext(), clock: { now: () => NOW } };
     const parts: CopyParts = {
-      ...{ vault, cluster: 'prod', targets: [{ to: 'a' }] },
+      vault,
+      cluster: 'prod',
+      targets: [{ to: 'a' }],
       open: (to) => Promise.resolve(stores[to as 'a' | 'b']),
       list: (store, { to: address, folders }, { signal }) =>
         listCopies(store, { address, folders, signal }),

@@ -216,7 +216,11 @@ export class MockConsul implements HistoryCluster {
         const text = folder === 'kv' ? String(value) : JSON.stringify(jsonOf(path, stored));
         const facts = { ModifyIndex: index };
         return {
-          ...{ path, kind: folder === 'kv' ? 'key' : folder, size: 1, secret: false, facts },
+          path,
+          kind: folder === 'kv' ? 'key' : folder,
+          size: 1,
+          secret: false,
+          facts,
           changed: index,
           fingerprint: text,
           contains: () => false,

@@ -79,8 +79,12 @@ class MockIntentions {
 }
 
 const intention = (SourceName: string, Action: string, more: Record<string, string> = {}) => ({
-  ...{ SourceNS: 'default', SourceName, DestinationNS: 'default', DestinationName: 'db' },
-  ...{ SourceType: 'consul', Action },
+  SourceNS: 'default',
+  SourceName,
+  DestinationNS: 'default',
+  DestinationName: 'db',
+  SourceType: 'consul',
+  Action,
   ...more,
 });
 
@@ -206,8 +210,13 @@ describe('Intentions of a backup, put back into Consul from 1.9 on', () => {
     ];
     const Sources = [
       {
-        ...{ Name: 'web', Action: 'deny', Type: 'consul', Precedence: 9 },
-        ...{ LegacyID: 'one', LegacyMeta: { by: 'me' }, LegacyCreateTime: '2020-01-01T00:00:00Z' },
+        Name: 'web',
+        Action: 'deny',
+        Type: 'consul',
+        Precedence: 9,
+        LegacyID: 'one',
+        LegacyMeta: { by: 'me' },
+        LegacyCreateTime: '2020-01-01T00:00:00Z',
       },
     ];
     const record = { type: 22, value: { Kind: 'service-intentions', Name: 'db', Sources } };

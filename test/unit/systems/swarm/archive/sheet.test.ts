@@ -11,7 +11,9 @@ describe('The page of a swarm backup', () => {
   it('names dumps, and files that may contain passwords', async () => {
     const definitions = [file('config', 'srv/shop/app.ini', 'password = hush')];
     const dumps = ['orders', 'users'].map((name) => ({
-      ...{ id: `dump/db/${name}`, service: 'db', name },
+      id: `dump/db/${name}`,
+      service: 'db',
+      name,
       folder: `dumps/db/${name}`,
     }));
     const writer = createSwarmArchive();

@@ -8,8 +8,15 @@ import { findOwnContainerIds } from '../../../../../src/systems/swarm/pause/ownC
 
 const OWN = 'ab'.repeat(32);
 const container = (more: Partial<RunningContainer> = {}): RunningContainer => ({
-  ...{ id: 'cd'.repeat(32), name: 'web.1.x', service: 'web', isRunning: true, isHealthy: false },
-  ...{ writes: new Set<string>(), folders: [], ports: [], ...more },
+  id: 'cd'.repeat(32),
+  name: 'web.1.x',
+  service: 'web',
+  isRunning: true,
+  isHealthy: false,
+  writes: new Set<string>(),
+  folders: [],
+  ports: [],
+  ...more,
 });
 const rules = {
   ownContainerIds: [OWN],

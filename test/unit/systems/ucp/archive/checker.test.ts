@@ -122,8 +122,12 @@ describe('the check of a UCP or MKE backup', () => {
     assert.equal(code, undefined, message);
     assert.deepEqual(report.counts, { Volume: 4, File: 23, Certificate: 4 });
     assert.deepEqual(checker.rule, {
-      ...{ id: 'current', files: 23, entries: 27, needed: 27 },
-      ...{ missing: [], holds: true },
+      id: 'current',
+      files: 23,
+      entries: 27,
+      needed: 27,
+      missing: [],
+      holds: true,
     });
     assert.equal(report.facts['doubt'], undefined);
     assert.equal(detectFileKind(await tarWith(members)).id, 'ucp');

@@ -210,7 +210,9 @@ describe('The plan of a restore of UCP', () => {
     it('asks whose network plug-in it is, where its files would go', () => {
       const mke = { version: '3.8.1', containers: ['ucp-controller'], volumes: [] };
       const given = {
-        ...{ installed: mke, images: images('3.8.1'), backup: { version: '3.8.1' } },
+        installed: mke,
+        images: images('3.8.1'),
+        backup: { version: '3.8.1' },
         answers: { uninstall: '3.8.1' },
       };
       const asked = line(given, 'ucp.uninstall').questions?.map(({ answer }) => answer);
@@ -305,15 +307,26 @@ describe('The plan of a restore of UCP', () => {
   it('hands on what the product takes besides, and no other words', () => {
     const swarm = { state: 'none' } as const;
     const answers = {
-      ...{ hostAddress: '10.0.0.1', dataPathAddress: 'eth1', swarmPort: '2400' },
-      ...{ san: 'ucp.example.com', minimums: 'ignore' },
+      hostAddress: '10.0.0.1',
+      dataPathAddress: 'eth1',
+      swarmPort: '2400',
+      san: 'ucp.example.com',
+      minimums: 'ignore',
     };
     assert.deepEqual(blockers({ swarm, answers }), []);
     assert.deepEqual(
       restoreArguments(facts({ swarm, answers }), { force: false, unlockKey: undefined }),
       [
-        ...['--jsonlog', '--host-address', '10.0.0.1', '--data-path-addr', 'eth1'],
-        ...['--swarm-grpc-port', '2400', '--force-minimums', '--san', 'ucp.example.com'],
+        '--jsonlog',
+        '--host-address',
+        '10.0.0.1',
+        '--data-path-addr',
+        'eth1',
+        '--swarm-grpc-port',
+        '2400',
+        '--force-minimums',
+        '--san',
+        'ucp.example.com',
       ],
     );
     for (const wrong of [{ dataPathAddress: '--force' }, { swarmPort: 'x' }]) {

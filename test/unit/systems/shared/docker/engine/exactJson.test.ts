@@ -62,17 +62,13 @@ describe('the env.sh of a client bundle', () => {
 
   it('is never run', () => {
     for (const hostile of [
-      ...[
-        'export DOCKER_HOST=$(id)',
-        'export DOCKER_HOST="`id`"',
-        'export DOCKER_HOST=tcp://$HOST',
-      ],
-      ...[
-        '# export DOCKER_HOST=tcp://a:1',
-        'export DOCKER_HOST=',
-        'export OTHER_DOCKER_HOST=tcp://a:1',
-        '',
-      ],
+      'export DOCKER_HOST=$(id)',
+      'export DOCKER_HOST="`id`"',
+      'export DOCKER_HOST=tcp://$HOST',
+      '# export DOCKER_HOST=tcp://a:1',
+      'export DOCKER_HOST=',
+      'export OTHER_DOCKER_HOST=tcp://a:1',
+      '',
     ]) {
       assert.equal(parseBundleHost(hostile), undefined, hostile);
     }

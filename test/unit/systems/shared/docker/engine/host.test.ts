@@ -52,8 +52,16 @@ describe("an engine's address", () => {
 
   it('is refused with a reason where it is none, and a password in it is never shown', () => {
     for (const wrong of [
-      ...['unix://relative', 'ftp://a', 'tcp://', 'tcp://a/path', 'tcp://a:99999', 'npipe://x'],
-      ...['ssh://', 'ssh://ops:topsecret@node1', 'tcp://ops:topsecret@node1', 'ssh://a:0'],
+      'unix://relative',
+      'ftp://a',
+      'tcp://',
+      'tcp://a/path',
+      'tcp://a:99999',
+      'npipe://x',
+      'ssh://',
+      'ssh://ops:topsecret@node1',
+      'tcp://ops:topsecret@node1',
+      'ssh://a:0',
     ]) {
       const problem = hostProblem(wrong);
       assert.ok(problem, wrong);
@@ -63,23 +71,39 @@ describe("an engine's address", () => {
 
   it('lets nothing through that ssh or a shell would take for something else', () => {
     for (const hostile of [
-      ...[
-        'ssh://-oProxyCommand=id',
-        'ssh://-oProxyCommand=id@node1',
-        'ssh://node1;id',
-        'ssh://a b',
-      ],
-      ...['ssh://ops;id@node1', 'ssh://node1/run/$(id)', 'ssh://node1/run/a b', 'ssh://node1/x;id'],
-      ...['ssh://$(id)@node1', 'ssh://ops@-oProxyCommand=id', 'ssh://`id`'],
+      'ssh://-oProxyCommand=id',
+      'ssh://-oProxyCommand=id@node1',
+      'ssh://node1;id',
+      'ssh://a b',
+      'ssh://ops;id@node1',
+      'ssh://node1/run/$(id)',
+      'ssh://node1/run/a b',
+      'ssh://node1/x;id',
+      'ssh://$(id)@node1',
+      'ssh://ops@-oProxyCommand=id',
+      'ssh://`id`',
     ]) {
       assert.ok(hostProblem(hostile), hostile);
     }
     const host = parseHost('ssh://ops@node1:2222/run/user/1/docker.sock');
     assert.equal(host.kind, 'ssh');
     assert.deepEqual(sshArguments(host, 2500), [
-      ...['-o', 'BatchMode=yes', '-o', 'ConnectTimeout=3', '-T', '-l', 'ops', '-p', '2222'],
-      ...['--', 'node1', 'docker', '--host', 'unix:///run/user/1/docker.sock'],
-      ...['system', 'dial-stdio'],
+      '-o',
+      'BatchMode=yes',
+      '-o',
+      'ConnectTimeout=3',
+      '-T',
+      '-l',
+      'ops',
+      '-p',
+      '2222',
+      '--',
+      'node1',
+      'docker',
+      '--host',
+      'unix:///run/user/1/docker.sock',
+      'system',
+      'dial-stdio',
     ]);
   });
 

@@ -145,8 +145,10 @@ describe('which engine is meant', () => {
     assert.equal(await where(), `unix://${rootless}`);
     engine.close();
     assert.deepEqual(defaultSockets({ HOME: '/h', XDG_RUNTIME_DIR: '/run/user/1' }), [
-      ...['/var/run/docker.sock', '/run/user/1/docker.sock'],
-      ...['/h/.docker/run/docker.sock', '/h/.docker/desktop/docker.sock'],
+      '/var/run/docker.sock',
+      '/run/user/1/docker.sock',
+      '/h/.docker/run/docker.sock',
+      '/h/.docker/desktop/docker.sock',
     ]);
   });
 });
