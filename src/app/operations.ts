@@ -21,9 +21,9 @@ import { openFolderVault } from '../vault/folderVault';
 import { openVault } from './openVault';
 import { createClusterOperations } from './operations/clusterOperations';
 import { createContentsOperations } from './operations/contentsOperations';
-import { createNotesOperations } from './operations/notesOperations';
-import { forgetDeletedBackups } from '../core/notes/takeNotes';
-import { verifyWithNotes } from './notes/verifyWithNotes';
+import { createIndexOperations } from './operations/indexOperations';
+import { forgetDeletedBackups } from '../core/index/updateIndex';
+import { verifyAndIndex } from './index/verifyAndIndex';
 import { createCopyOperations } from './operations/copyOperations';
 import { inspectOperations } from './operations/inspectOperations';
 import type { OperationsOptions } from './messages/workerMessages';
@@ -87,7 +87,7 @@ export function createOperations(options: OperationsOptions) {
     ...createVaultOperations(runtime),
     ...inspectOperations,
     ...createContentsOperations(runtime),
-    ...createNotesOperations(runtime),
+    ...createIndexOperations(runtime),
     ...createSearchOperations(runtime),
     ...createCopyOperations(runtime),
     ...createRehearsalOperations(runtime),
@@ -151,8 +151,8 @@ export function createOperations(options: OperationsOptions) {
         context,
         (c) => {
           const vault = openFolderVault(vaultOptions(source.vault, c.log));
-          return verifyWithNotes(backup, { ...parts, vault }, c.log, (noting) =>
-            verifyBackup({ ...stored, backup }, noting, c),
+          return verifyAndIndex(backup, { ...parts, vault }, c.log, (indexing) =>
+            verifyBackup({ ...stored, backup }, indexing, c),
           );
         },
         () => backup.manifest.id,

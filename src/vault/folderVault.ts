@@ -19,7 +19,7 @@ import { STALE_MS } from './locks/heartbeat';
 import { withManifestLock, ownerFileState } from './locks/ownerFile';
 import { writeLastScheduled, readLastScheduled } from './lastSchedule';
 import { backupPath, assertValidClusterName, DELETING_SUFFIX, MANIFEST_SUFFIX } from './names';
-import { readNotesFile, removeUnusedNotes, writeNotesFile } from './notesFile';
+import { readIndexFile, removeUnusedIndex, writeIndexFile } from './indexFile';
 import { readBackupFile } from './reader';
 import { cleanUpVault } from './crashCleanup';
 import { deleteFile, removeBackup } from './remove';
@@ -183,8 +183,8 @@ export function openFolderVault(options: FolderVaultOptions): FolderVault {
       } catch (error) {
         throw vaultError(error, 'Deleting the backup', path, 'write');
       }
-      // Without a backup, nobody can open the notes.
-      await removeUnusedNotes(dirname(path)).catch(() => undefined);
+      // Without a backup, nobody can open the index.
+      await removeUnusedIndex(dirname(path)).catch(() => undefined);
     },
     lock: async (cluster, purpose, kind, to) => {
       assertValidClusterName(cluster);
@@ -198,9 +198,9 @@ export function openFolderVault(options: FolderVaultOptions): FolderVault {
     },
     readLastScheduled: async (cluster) => readLastScheduled(clusterFolder(cluster)),
     writeLastScheduled: async (cluster, last) => writeLastScheduled(clusterFolder(cluster), last),
-    notes: {
-      read: async (cluster) => readNotesFile(clusterFolder(cluster)),
-      write: async (cluster, bytes) => writeNotesFile(clusterFolder(cluster), bytes),
+    index: {
+      read: async (cluster) => readIndexFile(clusterFolder(cluster)),
+      write: async (cluster, bytes) => writeIndexFile(clusterFolder(cluster), bytes),
     },
     findUnmanagedFiles: () => findUnmanagedFiles(root, { endings, settleMs, staleMs }, reader),
     importFile: (path, manifest, former) =>

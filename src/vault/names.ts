@@ -30,8 +30,8 @@ export const COPY_LOCK = '.copy.lock';
 export const IDENTITY_FILE = '.vault.json';
 /** Records the last scheduled time that got its backup. */
 export const LAST_SCHEDULED_FILE = '.schedule.json';
-/** The notes of a cluster's backups. */
-export const NOTES_FILE = '.notes';
+/** The index of a cluster's backups. */
+export const INDEX_FILE = '.notes';
 
 const ULID = /^[0-9A-HJKMNP-TV-Z]{26}$/;
 const ENDING = /^(\.[A-Za-z0-9]{1,16}){1,4}$/;

@@ -10,7 +10,7 @@ import { threadedFormat } from '../../src/app/workers/threadedFormat';
 import type { Backup } from '../../src/core/model';
 import { backUp } from '../../src/core/operations/backup/backup';
 import { VERSION } from '../../src/core/version';
-import { MANIFEST_SUFFIX, NOTES_FILE } from '../../src/vault/names';
+import { MANIFEST_SUFFIX, INDEX_FILE } from '../../src/vault/names';
 import { clusterAt, silentLog } from '../integration/operations/support';
 import { startConsul } from '../programs/consul/server';
 import { repositoryRoot } from '../programs/folders';
@@ -186,7 +186,7 @@ export async function bench(): Promise<BenchRow[]> {
         await change(address);
         backups.push(await makeBackup(address, folder));
       }
-      const { size } = await stat(join(folder, 'vault', 'prod', NOTES_FILE));
+      const { size } = await stat(join(folder, 'vault', 'prod', INDEX_FILE));
       const floorValue = (2 * (backups[0]?.manifest.bytes ?? 0)) / 1e6;
       const what = '100 backups: all notes';
       return [

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { openContentsReader, openLister } from '../../src/core/contents/openReader';
-import { listingOf } from '../../src/core/notes/listing';
-import { NotesTable } from '../../src/core/notes/table';
+import { listingOf } from '../../src/core/index/listing';
+import { IndexTable } from '../../src/core/index/table';
 import type { Listing, SnapshotChecker, SnapshotFormat } from '../../src/core/ports';
 import { exportText } from '../../src/systems/dcos/marathon/tree';
 import { autoDetectingFormat } from '../../src/systems/formatDetection';
@@ -61,7 +61,7 @@ async function read(checker: SnapshotChecker, bytes: Buffer) {
   return checker.finish();
 }
 
-const EMPTY = new NotesTable();
+const EMPTY = new IndexTable();
 function notesOf(listing: Listing) {
   const table = EMPTY.withTemporary('it', listing);
   const tree = table.tree('it');

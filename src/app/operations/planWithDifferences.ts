@@ -2,8 +2,8 @@ import { countByKind } from '../../core/contents/compare';
 import { readLiveListing } from '../../core/contents/liveContents';
 import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { Backup } from '../../core/model';
-import { MAX_OBJECTS_ON_THE_WAY } from '../../core/notes/listing';
-import { NotesTable } from '../../core/notes/table';
+import { MAX_OBJECTS_ON_THE_WAY } from '../../core/index/listing';
+import { IndexTable } from '../../core/index/table';
 import type { ClusterParts } from '../../core/operations/clusterParts';
 import { planRestore } from '../../core/operations/restore/planRestore';
 import type { PlanOptions } from '../../core/operations/restore/planRestore';
@@ -12,8 +12,8 @@ import { isDamageCode } from '../../core/operations/verify/verifySource';
 import type { DifferingPaths, RestorePlan } from '../../core/plan';
 import { isItemised } from '../../core/ports';
 import type { Lister, RunContext } from '../../core/ports';
-import { openClusterNotes } from '../notes/clusterNotes';
-import type { ClusterNotes } from '../notes/clusterNotes';
+import { openClusterIndex } from '../index/clusterIndex';
+import type { ClusterIndex } from '../index/clusterIndex';
 
 /** A plan names up to this many added, removed and changed objects each. */
 const MAX_PATHS = 200;
@@ -44,16 +44,16 @@ export async function planWithDifferences(
   }
   const location = { vault: vault.location, cluster: name, decryption };
   // The vault may be lost.
-  const notes = await openClusterNotes(location, context).catch(() => undefined);
-  const isNoted = notes?.table.has(source.backup?.manifest.id ?? '') === true;
-  const lister = isNoted ? undefined : await format.lister({ limit: MAX_OBJECTS_ON_THE_WAY });
+  const index = await openClusterIndex(location, context).catch(() => undefined);
+  const isIndexed = index?.table.has(source.backup?.manifest.id ?? '') === true;
+  const lister = isIndexed ? undefined : await format.lister({ limit: MAX_OBJECTS_ON_THE_WAY });
   const reading = lister ? { ...parts, format: { ...format, checker: () => lister } } : parts;
   const plan = await planRestore(source, reading, options, context).finally(() =>
     lister?.destroy(),
   );
   if (plan.items.some(({ code }) => isDamageCode(code))) return plan;
   try {
-    return { ...plan, ...(await compareWithCluster(source, lister, notes, parts, context)) };
+    return { ...plan, ...(await compareWithCluster(source, lister, index, parts, context)) };
   } catch (error) {
     throwIfCancelled(context.signal);
     // The plan is valid without the comparison, for example for a cluster that has lost its leader.
@@ -62,23 +62,23 @@ export async function planWithDifferences(
   }
 }
 
-/** @param lister has read the source, unless the source is in the notes */
+/** @param lister has read the source, unless the source is in the index */
 async function compareWithCluster(
   source: StoredSource,
   lister: Lister | undefined,
-  notes: ClusterNotes | undefined,
+  index: ClusterIndex | undefined,
   parts: ClusterParts,
   context: RunContext,
 ): Promise<Pick<RestorePlan, 'differences' | 'differingPaths' | 'comparedWith'>> {
-  const own = notes?.backups.find(({ manifest }) => manifest.id === source.backup?.manifest.id);
+  const own = index?.backups.find(({ manifest }) => manifest.id === source.backup?.manifest.id);
   const isLive = parts.definition.capabilities.inside?.live !== undefined;
-  const newest = isLive || notes === undefined ? undefined : newestVerified(notes);
+  const newest = isLive || index === undefined ? undefined : newestVerified(index);
   if (!isLive && (newest === undefined || newest === own)) return {};
   context.progress({ phase: 'Comparing the cluster with the backup' });
-  if (own && lister) await notes?.add(own, lister.listing());
-  const [failed] = (await notes?.complete(newest ? [newest] : []))?.unread ?? [];
+  if (own && lister) await index?.add(own, lister.listing());
+  const [failed] = (await index?.complete(newest ? [newest] : []))?.unread ?? [];
   if (failed !== undefined) throw fromErrorInfo(failed.error);
-  let table = notes?.table ?? new NotesTable();
+  let table = index?.table ?? new IndexTable();
   if (!own && lister) table = table.withTemporary('source', lister.listing());
   if (isLive) table = table.withTemporary('now', await readLiveListing(parts, context));
   const { differences } = table.compare(newest?.manifest.id ?? 'now', own?.manifest.id ?? 'source');
@@ -94,7 +94,7 @@ async function compareWithCluster(
 }
 
 /** Returns the backup that represents a cluster whose live contents can't be read. */
-function newestVerified({ backups, table }: ClusterNotes): Backup | undefined {
+function newestVerified({ backups, table }: ClusterIndex): Backup | undefined {
   const newest = backups.findLast(({ manifest }) => manifest.verification?.result === 'ok');
   if (newest === undefined) return undefined;
   const { id, bytes } = newest.manifest;

@@ -27,7 +27,7 @@ import { openFolderVault } from '../../vault/folderVault';
 import { loadEncryptor, formatOfSource, openSource, withClusterParts } from '../createClusterParts';
 import type { ResolvedCluster } from '../config/resolvedCluster';
 import type { Runtime, ActivityParams } from './runtime';
-import { verifyWithNotes } from '../notes/verifyWithNotes';
+import { verifyAndIndex } from '../index/verifyAndIndex';
 import { vaultOptions } from '../vaultOptions';
 
 /** A cluster's folder in a vault. Using it needs no connection and no secret. */
@@ -170,8 +170,8 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
               decryption,
               format: await formatOfSource(unthrottled),
             };
-            return verifyWithNotes(backup, { ...threaded(parts), vault }, inner.log, (noting) =>
-              verifyUnattended({ ...stored, backup }, noting, inner),
+            return verifyAndIndex(backup, { ...threaded(parts), vault }, inner.log, (indexing) =>
+              verifyUnattended({ ...stored, backup }, indexing, inner),
             );
           },
           () => p.id,

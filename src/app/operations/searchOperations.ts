@@ -15,7 +15,7 @@ import type {
 import { isCompleteBackup } from '../../core/retention/guards';
 import { openFolderVault } from '../../vault/folderVault';
 import { openSource } from '../createClusterParts';
-import { openClusterNotes, readListing } from '../notes/clusterNotes';
+import { openClusterIndex, readListing } from '../index/clusterIndex';
 import { vaultOptions } from '../vaultOptions';
 import { openBackupContents } from './openContents';
 import type { Runtime } from './runtime';
@@ -69,10 +69,10 @@ export function createSearchOperations({ options }: Runtime) {
   }
 
   async function openBackups({ vault, cluster, decryption }: SearchedCluster, context: RunContext) {
-    const notes = await openClusterNotes({ vault, cluster, decryption }, context);
+    const index = await openClusterIndex({ vault, cluster, decryption }, context);
     let readCount = 0;
     const start = (id: string) => {
-      const phase = `Searching ${cluster}, backup ${++readCount} of up to ${notes.backups.length}`;
+      const phase = `Searching ${cluster}, backup ${++readCount} of up to ${index.backups.length}`;
       context.progress({ phase });
       const reading: RunContext = {
         ...context,
@@ -80,21 +80,21 @@ export function createSearchOperations({ options }: Runtime) {
       };
       return { ref: { kind: 'backup', vault, id } as const, reading };
     };
-    const addNotes = async (id: string, read: Contents | Listing) => {
-      const backup = notes.backups.find(({ manifest }) => manifest.id === id);
-      if (backup !== undefined && !notes.table.has(id)) await notes.add(backup, read);
+    const addToIndex = async (id: string, read: Contents | Listing) => {
+      const backup = index.backups.find(({ manifest }) => manifest.id === id);
+      if (backup !== undefined && !index.table.has(id)) await index.add(backup, read);
     };
     const source: SearchableBackups = {
-      backups: notes.backups.map((backup) => {
+      backups: index.backups.map((backup) => {
         const { id, created } = backup.manifest;
         return { id, created, isComplete: isCompleteBackup(toPolicyBackup(backup)) };
       }),
-      noted: () => notes.table.backups,
-      objects: (matchesPath) => notes.table.objects(matchesPath),
-      async note(id) {
+      indexed: () => index.table.backups,
+      objects: (matchesPath) => index.table.objects(matchesPath),
+      async addToIndex(id) {
         const { ref, reading } = start(id);
         const stored = await openSource(ref, context.log);
-        await addNotes(id, await readListing(stored, decryption, reading));
+        await addToIndex(id, await readListing(stored, decryption, reading));
       },
       async read(id, files, use) {
         const { ref, reading } = start(id);
@@ -102,14 +102,14 @@ export function createSearchOperations({ options }: Runtime) {
           files,
         });
         try {
-          await addNotes(id, contents);
+          await addToIndex(id, contents);
           await use(contents);
         } finally {
           close();
         }
       },
     };
-    return { source, save: () => notes.save() };
+    return { source, save: () => index.save() };
   }
 
   return {
@@ -135,12 +135,12 @@ export function createSearchOperations({ options }: Runtime) {
           if (!hasBackups) return [];
           const { source, save } = await openBackups(cluster, context);
           const search = new HistorySearch(source, query, (found) => onFound(at, found), signal);
-          await search.searchNotes();
+          await search.searchIndex();
           started.push({ at, search, save });
           return [];
         });
       }
-      // The notes are also saved after cancelling, so that the next search continues from there.
+      // The index is also saved after cancelling, so that the next search continues from there.
       for (const { at, search, save } of started) {
         await attempt(at, () => search.searchBackups().finally(save));
       }

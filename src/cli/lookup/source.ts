@@ -9,7 +9,7 @@ import { configErrors } from '../../core/config/configErrors';
 import { isRemote, parseCopyAddress, splitAddress } from '../../core/copies/copyAddress';
 import type { ClusterConfig } from '../../core/config/parse';
 import { coreErrors, hasCode, rewordError } from '../../core/errors';
-import { noNotesWithoutKeyText } from '../../core/notes/takeNotes';
+import { noIndexWithoutKeyText } from '../../core/index/updateIndex';
 import type { DecryptionSecrets } from '../../core/ports';
 import { listBackups, tryFindBackup } from './vaultBackups';
 import type { FoundBackup } from './vaultBackups';
@@ -141,8 +141,8 @@ export async function resolveSourceDecryption(
   return { passphrase };
 }
 
-/** Like `resolveSourceDecryption`, for a question that the notes answer. */
-export function resolveNotesDecryption(
+/** Like `resolveSourceDecryption`, for a question that the index answers. */
+export function resolveIndexDecryption(
   cli: Cli,
   source: ResolvedSource,
   options: DecryptionOptions,
@@ -150,7 +150,7 @@ export function resolveNotesDecryption(
   return resolveSourceDecryption(cli, source, options).catch((error: unknown) => {
     const cluster = source.backup?.backup.manifest.cluster;
     if (cluster === undefined || !hasCode(error, 'core.needsKey')) throw error;
-    throw rewordError(error, () => ({ message: noNotesWithoutKeyText(cluster) }));
+    throw rewordError(error, () => ({ message: noIndexWithoutKeyText(cluster) }));
   });
 }
 

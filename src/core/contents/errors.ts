@@ -10,7 +10,7 @@ export const contentsErrors = errorTable('contents', {
     category: 'refused',
     next: 'Extract it by hand. The documentation of the archive format explains how.',
   },
-  /** The notes next to the backups were changed by another program. */
+  /** The index next to the backups was changed by another program. */
   badNotes: {
     category: 'failed',
     next: 'Delete the file .notes in the folder of the cluster in the vault. It is created again.',

@@ -6,7 +6,7 @@ import type { SearchOutcome, SearchQuery } from './search';
 import { unreadParts } from './searchResults';
 import type { DatedBackup, FoundMatches, HistoryMatch, NotSearched, Period } from './searchResults';
 
-/** One version of an object, in the noted backups from `first` to `last`. */
+/** One version of an object, in the indexed backups from `first` to `last`. */
 interface Span {
   first: number;
   last: number;
@@ -14,21 +14,21 @@ interface Span {
   fingerprint: string;
 }
 
-interface NotedObject {
+interface IndexedObject {
   path: string;
   spans: readonly Span[];
 }
 
-/** The backups of one cluster, with their notes. */
+/** The backups of one cluster, with their index. */
 export interface SearchableBackups {
   /** Oldest first. */
   readonly backups: readonly (DatedBackup & { isComplete: boolean })[];
-  /** The backups that have notes, oldest first. Spans refer to this list. */
-  noted(): readonly DatedBackup[];
-  objects(matchesPath: (path: string) => boolean): Iterable<NotedObject>;
-  /** Reads a backup for its notes. */
-  note(id: string): Promise<void>;
-  /** Reads a backup for its values. If it has no notes, it has them when `use` is called. */
+  /** The backups in the index, oldest first. Spans refer to this list. */
+  indexed(): readonly DatedBackup[];
+  objects(matchesPath: (path: string) => boolean): Iterable<IndexedObject>;
+  /** Reads a backup, and adds it to the index. */
+  addToIndex(id: string): Promise<void>;
+  /** Reads a backup for its values. It is in the index when `use` is called. */
   read(id: string, files: FileListener, use: (contents: Contents) => Promise<void>): Promise<void>;
 }
 
@@ -42,7 +42,7 @@ const MATCHES_PER_REPORT = 1000;
 const MAX_LOOKUPS = 5000;
 
 /**
- * Searches all backups of a cluster. Paths are looked up in the notes. Each version of a value is searched once, and
+ * Searches all backups of a cluster. Paths are looked up in the index. Each version of a value is searched once, and
  * each backup is read at most once.
  */
 export class HistorySearch {
@@ -58,7 +58,7 @@ export class HistorySearch {
     large: [] as string[],
     masked: [] as string[],
   };
-  private readonly unnoted: DatedBackup[];
+  private readonly unindexed: DatedBackup[];
   private readonly completeIds: Set<string>;
 
   constructor(
@@ -72,24 +72,24 @@ export class HistorySearch {
     // Many objects are JSON, in which a password with a quote or a backslash is escaped.
     const forms = new Set([text, JSON.stringify(text).slice(1, -1)]);
     this.needles = [...forms].map((form) => Buffer.from(form));
-    const noted = new Set(source.noted().map(({ id }) => id));
-    this.unnoted = source.backups.filter(({ id }) => !noted.has(id));
+    const indexed = new Set(source.indexed().map(({ id }) => id));
+    this.unindexed = source.backups.filter(({ id }) => !indexed.has(id));
     this.completeIds = new Set(source.backups.filter((one) => one.isComplete).map(({ id }) => id));
   }
 
-  /** Reports the matching paths of the noted backups. Reads no backup. */
-  async searchNotes(): Promise<void> {
-    await this.report(this.pathMatches(), this.unnoted.length === 0);
+  /** Reports the matching paths of the indexed backups. Reads no backup. */
+  async searchIndex(): Promise<void> {
+    await this.report(this.pathMatches(), this.unindexed.length === 0);
   }
 
-  /** Reads the backups that are needed for the rest. Call it after `searchNotes`. */
+  /** Reads the backups that are needed for the rest. Call it after `searchIndex`. */
   async searchBackups(): Promise<NotSearched[]> {
-    for (const { id } of this.unnoted) {
+    for (const { id } of this.unindexed) {
       const matching = await this.read(id, () => this.valueCandidates());
-      if (id === this.unnoted.at(-1)?.id) break;
+      if (id === this.unindexed.at(-1)?.id) break;
       await this.report([...this.pathMatches(), ...matching], false);
     }
-    if (this.unnoted.length > 0) await this.report(this.pathMatches(), true);
+    if (this.unindexed.length > 0) await this.report(this.pathMatches(), true);
     await this.searchValues();
     const skipped = (['masked', 'binary', 'large'] as const)
       .map((reason) => ({ reason, paths: this.skipped[reason].sort() }))
@@ -99,13 +99,13 @@ export class HistorySearch {
 
   /** Always reading the backup in which the earliest unsearched version ends needs the fewest backups. */
   private async searchValues(): Promise<void> {
-    const noted = this.source.noted();
+    const indexed = this.source.indexed();
     let open = this.valueCandidates();
     for (;;) {
-      const done: NotedObject[] = [];
+      const done: IndexedObject[] = [];
       let next = Infinity;
       open = open.filter((object) => {
-        const needed = this.nextBackupFor(object, noted);
+        const needed = this.nextBackupFor(object, indexed);
         next = Math.min(next, needed);
         if (needed === Infinity) done.push(object);
         return needed !== Infinity;
@@ -113,19 +113,19 @@ export class HistorySearch {
       for (const object of done) this.recordSkipped(object);
       await this.report(done, true);
       await this.report(open, false);
-      const backup = noted[next];
+      const backup = indexed[next];
       if (backup === undefined) return;
       await this.read(backup.id, () => open);
     }
   }
 
   /** Returns the last chance to read the object's earliest unsearched version, or `Infinity`. */
-  private nextBackupFor({ path, spans }: NotedObject, noted: readonly DatedBackup[]): number {
+  private nextBackupFor({ path, spans }: IndexedObject, indexed: readonly DatedBackup[]): number {
     let lastChances: Map<string, number> | undefined;
     for (const span of spans) {
       if (this.outcomes.has(versionKey(path, span))) continue;
       let at = span.last;
-      while (at >= span.first && this.opened.has(noted[at]?.id ?? '')) at--;
+      while (at >= span.first && this.opened.has(indexed[at]?.id ?? '')) at--;
       // A value can return, and its later span then replaces this one.
       if (at >= span.first) (lastChances ??= new Map()).set(span.fingerprint, at);
     }
@@ -137,13 +137,13 @@ export class HistorySearch {
    *
    * @returns the objects that match in this backup for the first time
    */
-  private async read(id: string, candidates: () => NotedObject[]): Promise<NotedObject[]> {
+  private async read(id: string, candidates: () => IndexedObject[]): Promise<IndexedObject[]> {
     const { needles, outcomes, query } = this;
     const files = new StreamedFilesSearch(needles, query.secrets);
-    const matching: NotedObject[] = [];
+    const matching: IndexedObject[] = [];
     const search = async (contents: Contents) => {
-      const at = this.source.noted().findIndex((backup) => backup.id === id);
-      const wanted = new Map<string, { candidate: NotedObject; key: string }>();
+      const at = this.source.indexed().findIndex((backup) => backup.id === id);
+      const wanted = new Map<string, { candidate: IndexedObject; key: string }>();
       for (const candidate of candidates()) {
         const span = candidate.spans.find(({ first, last }) => first <= at && at <= last);
         const key = span && versionKey(candidate.path, span);
@@ -165,7 +165,9 @@ export class HistorySearch {
     throwIfCancelled(this.signal);
     this.opened.add(id);
     try {
-      await (query.by === 'path' ? this.source.note(id) : this.source.read(id, files, search));
+      await (query.by === 'path'
+        ? this.source.addToIndex(id)
+        : this.source.read(id, files, search));
     } catch (error) {
       throwIfCancelled(this.signal);
       this.unread.push({ id, error: toErrorInfo(error) });
@@ -180,7 +182,7 @@ export class HistorySearch {
     return !secrets && object.secret ? 'masked' : 'noMatch';
   }
 
-  private recordSkipped({ path, spans }: NotedObject): void {
+  private recordSkipped({ path, spans }: IndexedObject): void {
     for (const span of spans) {
       const outcome = this.outcomes.get(versionKey(path, span));
       if (outcome === undefined || outcome === 'match' || outcome === 'noMatch') continue;
@@ -192,27 +194,30 @@ export class HistorySearch {
     return this.query.by !== 'value' && path.toLowerCase().includes(this.lowerText);
   }
 
-  private pathMatches(): NotedObject[] {
+  private pathMatches(): IndexedObject[] {
     if (this.query.by === 'value') return [];
     return [...this.source.objects((path) => this.isPathMatch(path))];
   }
 
-  private valueCandidates(): NotedObject[] {
+  private valueCandidates(): IndexedObject[] {
     if (this.query.by === 'path') return [];
     return [...this.source.objects((path) => !this.isPathMatch(path))];
   }
 
   /** Reports those of the objects that match. */
-  private async report(objects: readonly NotedObject[], isFinal: boolean): Promise<void> {
-    const noted = this.source.noted().map(({ id, created }) => ({ id, created }));
-    const all = objects.flatMap((object) => this.matchOf(object, noted) ?? []);
+  private async report(objects: readonly IndexedObject[], isFinal: boolean): Promise<void> {
+    const indexed = this.source.indexed().map(({ id, created }) => ({ id, created }));
+    const all = objects.flatMap((object) => this.matchOf(object, indexed) ?? []);
     for (let from = 0; from < all.length; from += MATCHES_PER_REPORT) {
       throwIfCancelled(this.signal);
       await this.onFound({ matches: all.slice(from, from + MATCHES_PER_REPORT), isFinal });
     }
   }
 
-  private matchOf({ path, spans }: NotedObject, noted: DatedBackup[]): HistoryMatch | undefined {
+  private matchOf(
+    { path, spans }: IndexedObject,
+    indexed: DatedBackup[],
+  ): HistoryMatch | undefined {
     const by = this.isPathMatch(path) ? 'path' : 'value';
     const outcomeOf = (span: Span) =>
       by === 'path' ? 'match' : this.outcomes.get(versionKey(path, span));
@@ -220,11 +225,11 @@ export class HistorySearch {
     if (newestMatch === undefined) return undefined;
     // Only a complete backup proves that an object did not exist.
     const isMissingBetween = (after: number, before: number) =>
-      noted.slice(after + 1, before).some(({ id }) => this.completeIds.has(id));
+      indexed.slice(after + 1, before).some(({ id }) => this.completeIds.has(id));
     const periods: Period[] = [];
     let previous: Span | undefined;
     for (const span of spans) {
-      const [first, last, period] = [noted[span.first], noted[span.last], periods.at(-1)];
+      const [first, last, period] = [indexed[span.first], indexed[span.last], periods.at(-1)];
       if (first !== undefined && last !== undefined && outcomeOf(span) === 'match') {
         const continues =
           previous !== undefined &&
@@ -238,7 +243,7 @@ export class HistorySearch {
     const newestId = this.source.backups.at(-1)?.id;
     const lastSpan = previous ?? newestMatch;
     const isGone = outcomeOf(lastSpan) === 'noMatch' || isMissingBetween(lastSpan.last, Infinity);
-    const isKnownGone = isGone && noted.at(-1)?.id === newestId;
+    const isKnownGone = isGone && indexed.at(-1)?.id === newestId;
     const inNewest = periods.at(-1)?.last.id === newestId ? true : isKnownGone ? false : null;
     return { path, kind: newestMatch.kind, by, periods, inNewest };
   }

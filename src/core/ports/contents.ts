@@ -191,13 +191,13 @@ export interface Listing {
 export interface ListerOptions {
   /** The maximum number of objects to list. */
   limit?: number | undefined;
-  /** Blocks that may be skipped, because the notes have their objects. */
+  /** Blocks that may be skipped, because the index has their objects. */
   notedBlocks?: Uint8Array | undefined;
   /** The bytes are verified elsewhere, so the checksums inside the backup may be trusted. */
   isVerified?: boolean | undefined;
 }
 
-/** A checker that also lists the backup's objects, for the notes. It fails only where the checker would. */
+/** A checker that also lists the backup's objects, for the index. It fails only where the checker would. */
 export interface Lister extends SnapshotChecker {
   /**
    * Valid after `finish`, also after `destroy`.

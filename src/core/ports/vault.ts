@@ -91,8 +91,8 @@ export interface Vault {
   readLastScheduled(cluster: string): Promise<LastScheduled | undefined>;
   /** Replaces that record atomically. The caller has the cluster's lock. */
   writeLastScheduled(cluster: string, lastScheduled: LastScheduled): Promise<void>;
-  /** The file with each cluster's notes. Absent at a location for copies. */
-  readonly notes?: {
+  /** The file with each cluster's index. Absent at a location for copies. */
+  readonly index?: {
     read(cluster: string): Promise<Buffer | undefined>;
     /** Replaces the file atomically. It needs no lock. */
     write(cluster: string, bytes: Buffer): Promise<void>;

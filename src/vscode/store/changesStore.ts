@@ -6,7 +6,7 @@ import type { DecryptionSecrets } from '../../core/ports';
 import type { ClusterEntry } from './clusterStore';
 import { Observable } from './observable';
 
-/** Only the newest backups are compared. One without notes is read only if it is small. */
+/** Only the newest backups are compared. One that is not in the index is read only if it is small. */
 const MAX_COMPARED_BACKUPS = 10;
 const MAX_BACKUP_BYTES = 32_000_000;
 const MAX_CACHED = 1_000;

@@ -13,9 +13,9 @@ import { readEnvironmentSecret } from '../../../src/app/config/environmentSecret
 import { readKeyFile } from '../../../src/app/config/resolvedCluster';
 import { openActivityFolder } from '../../../src/app/state/activityFolder';
 import { openKnownVaults } from '../../../src/app/state/knownVaults';
-import { ListingBuilder } from '../../../src/core/notes/listing';
-import { sealNotes, unsealNotes } from '../../../src/core/notes/sealedNotes';
-import { NotesTable } from '../../../src/core/notes/table';
+import { ListingBuilder } from '../../../src/core/index/listing';
+import { encryptIndex, decryptIndex } from '../../../src/core/index/encryptedIndex';
+import { IndexTable } from '../../../src/core/index/table';
 import { openpgpErrors } from '../../../src/openpgp/errors';
 import { readKeys } from '../../../src/openpgp/keyFiles';
 import { loadHttpSettings, resolveTarget } from '../../../src/systems/consul/api/connection';
@@ -27,7 +27,7 @@ import {
   readBundleHost,
 } from '../../../src/systems/shared/docker/engine/dockerFiles';
 import { openFolderVault } from '../../../src/vault/folderVault';
-import { readNotesFile } from '../../../src/vault/notesFile';
+import { readIndexFile } from '../../../src/vault/indexFile';
 import { enforceMinimumRate } from '../../../src/vault/reader';
 import { faulty } from './reader';
 import type { Reader, Trial } from './reader';
@@ -250,15 +250,15 @@ export const readers: Reader[] = [
     },
   },
   {
-    name: 'notes of a cluster',
+    name: 'index of a cluster',
     usual: '5,000 objects',
     timeFactor: 50,
     expected: {
-      truncated: /^read: no notes$/,
-      endless: /^read: no notes$/,
-      slow: /^read: no notes$/,
-      duplicated: /^read: no notes$/,
-      oversized: /^read: no notes$/,
+      truncated: /^read: no index$/,
+      endless: /^read: no index$/,
+      slow: /^read: no index$/,
+      duplicated: /^read: no index$/,
+      oversized: /^read: no index$/,
     },
     async prepare(trial) {
       const builder = new ListingBuilder();
@@ -267,12 +267,12 @@ export const readers: Reader[] = [
         builder.add({ path, kind: 'key', size: 1, secret: false, fingerprint });
       }
       const key = Buffer.alloc(32);
-      const notes = sealNotes(new NotesTable().withTemporary('a', builder.finish()), [], key);
-      await faultyFile(trial, '.notes', notes);
+      const index = encryptIndex(new IndexTable().withTemporary('a', builder.finish()), [], key);
+      await faultyFile(trial, '.notes', index);
       return async () => {
-        const file = await readNotesFile(trial.folder);
-        const table = file && unsealNotes(file, key);
-        return table ? `${[...table.objects()].length} objects` : 'no notes';
+        const file = await readIndexFile(trial.folder);
+        const table = file && decryptIndex(file, key);
+        return table ? `${[...table.objects()].length} objects` : 'no index';
       };
     },
   },

@@ -6,11 +6,11 @@ import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { requireCluster } from '../../configuration';
 import { counted } from '../../../text/figures';
-import type { ComparedSide } from '../../../app/operations/notesOperations';
+import type { ComparedSide } from '../../../app/operations/indexOperations';
 import { resolveClusterSecrets } from '../../secrets';
 import {
   resolveSource,
-  resolveNotesDecryption,
+  resolveIndexDecryption,
   sourceDocument,
   SOURCE_HELP,
   withDecryptionOptions,
@@ -96,7 +96,7 @@ async function storedSide(
   const source = await resolveSource(cli, text);
   const side = {
     source: source.ref,
-    decryption: await resolveNotesDecryption(cli, source, options),
+    decryption: await resolveIndexDecryption(cli, source, options),
   };
   return { side, source, name: source.name, document: sourceDocument(source) };
 }

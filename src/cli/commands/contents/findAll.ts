@@ -15,7 +15,7 @@ import { utcTimeText } from '../../../text/terminal';
 import type { Cli } from '../../cli';
 import { cliErrors, EXIT } from '../../cliErrors';
 import { invalidConfigError, requireCluster } from '../../configuration';
-import { backupSource, resolveNotesDecryption } from '../../lookup/source';
+import { backupSource, resolveIndexDecryption } from '../../lookup/source';
 import type { DecryptionOptions } from '../../lookup/source';
 import { promptLine } from '../../terminal/prompt';
 
@@ -148,11 +148,11 @@ async function findDecryption(cli: Cli, { vault, name }: ClusterConfig, options:
       // The options name one secret, which must not replace those of all other clusters.
       const configured =
         options.cluster === undefined
-          ? await resolveNotesDecryption({ ...cli, interactive: false }, source, {}).catch(
+          ? await resolveIndexDecryption({ ...cli, interactive: false }, source, {}).catch(
               () => undefined,
             )
           : undefined;
-      Object.assign(decryption, configured ?? (await resolveNotesDecryption(cli, source, options)));
+      Object.assign(decryption, configured ?? (await resolveIndexDecryption(cli, source, options)));
     } catch (cause) {
       const error = toErrorInfo(cause);
       if (error.category === 'cancelled' || error.code === 'cli.variableMissing') throw cause;

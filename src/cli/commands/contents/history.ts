@@ -6,7 +6,7 @@ import { bytesText } from '../../../text/figures';
 import { listBackups } from '../../lookup/vaultBackups';
 import { requireCluster } from '../../configuration';
 import type { WithCli } from '../../cli';
-import { backupSource, resolveNotesDecryption, withDecryptionOptions } from '../../lookup/source';
+import { backupSource, resolveIndexDecryption, withDecryptionOptions } from '../../lookup/source';
 import type { DecryptionOptions } from '../../lookup/source';
 import { utcTimeText } from '../../../text/terminal';
 import { unifiedDiff } from '../../terminal/unifiedDiff';
@@ -37,7 +37,7 @@ export function historyCommand(program: Command, withCli: WithCli): void {
       const decryption =
         encryptedBackup === undefined
           ? {}
-          : await resolveNotesDecryption(cli, backupSource(encryptedBackup), options);
+          : await resolveIndexDecryption(cli, backupSource(encryptedBackup), options);
       const { patch: withPatches = false } = options;
       const { versions, unread } = await (
         await cli.operations()

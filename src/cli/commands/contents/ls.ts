@@ -5,7 +5,7 @@ import { bytesText, counted } from '../../../text/figures';
 import type { WithCli } from '../../cli';
 import {
   resolveSource,
-  resolveNotesDecryption,
+  resolveIndexDecryption,
   sourceDocument,
   SOURCE_HELP,
   withDecryptionOptions,
@@ -22,7 +22,7 @@ export function lsCommand(program: Command, withCli: WithCli): void {
   ).action(
     withCli<DecryptionOptions>(async (cli, [text = '', path = ''], options) => {
       const source = await resolveSource(cli, text);
-      const decryption = await resolveNotesDecryption(cli, source, options);
+      const decryption = await resolveIndexDecryption(cli, source, options);
       const request = { source: source.ref, decryption, path };
       const entries = await (await cli.operations()).contentsFolder(request, cli.context);
       if (entries.length === 0 && path !== '') throw pathNotFoundError(path);

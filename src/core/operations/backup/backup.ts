@@ -4,7 +4,7 @@ import { coreErrors, throwIfCancelled } from '../../errors';
 import type { ErrorOccurrence } from '../../errors';
 import { labelProblem } from '../../model';
 import type { Backup, BackupScope, Manifest, MadeBackup, BackupChoices } from '../../model';
-import { noteTakerOf } from '../../notes/takeNotes';
+import { prepareIndexUpdate } from '../../index/updateIndex';
 import { isHostedMode } from '../../policy/hostedPolicy';
 import type {
   BackupPlan,
@@ -113,7 +113,7 @@ async function writeAndCommit(
   const { capabilities, format } = definition;
   // Wait for the source only if the system may encrypt the backup itself.
   const sealed = capabilities.seals === true && (await pendingSource).sealed === true;
-  const notes = noteTakerOf(parts, context.log);
+  const index = prepareIndexUpdate(parts, context.log);
   const kind = sealed ? 'passphrase' : encryption.kind;
   const writer = await vault.create({
     id: options.id,
@@ -124,8 +124,8 @@ async function writeAndCommit(
   });
   try {
     const { report, content, keyIds, lister } = sealed
-      ? await writePreEncrypted(parts, await pendingSource, writer, notes, context)
-      : await writePlain(parts, pendingSource, writer, notes, context);
+      ? await writePreEncrypted(parts, await pendingSource, writer, index, context)
+      : await writePlain(parts, pendingSource, writer, index, context);
     const source = await pendingSource;
     source.validate?.(report);
     context.progress({ phase: 'Syncing to disk' });
@@ -152,7 +152,7 @@ async function writeAndCommit(
       ...(source.readLive?.length && { readLive: source.readLive }),
       verification: { at: finished, by: VERSION, result: 'ok' },
     });
-    await notes.save(backup, lister);
+    await index.save(backup, lister);
     return backup;
   } catch (error) {
     await writer.abort();

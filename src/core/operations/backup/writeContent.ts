@@ -3,7 +3,7 @@ import { PassThrough, Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { defined } from '../../util/defined';
 import { coreErrors, throwIfCancelled } from '../../errors';
-import type { NoteTaker } from '../../notes/takeNotes';
+import type { IndexUpdate } from '../../index/updateIndex';
 import { releaseBuffer } from '../../util/bufferPool';
 import { AS_STORED } from '../../ports';
 import type {
@@ -24,7 +24,7 @@ export interface WrittenContent {
   /** SHA-256 of the plain content. */
   content: string;
   keyIds: string[];
-  /** Has seen all of the content. Absent if no notes are taken. */
+  /** Has seen all of the content. Absent if the index is not updated. */
   lister: Lister | undefined;
 }
 
@@ -38,12 +38,12 @@ export async function writePlain(
   parts: ClusterParts,
   pendingSource: Promise<BackupSource>,
   writer: VaultWriter,
-  notes: NoteTaker,
+  index: IndexUpdate,
   context: RunContext,
 ): Promise<WrittenContent> {
   const { encryptor, encryption } = parts;
   // Not awaited: its thread starts while the cluster is busy.
-  const verifier = openVerifier(parts, pendingSource, notes);
+  const verifier = openVerifier(parts, pendingSource, index);
   verifier.catch(() => undefined);
   // Unencrypted content has the checksum of the stored file, so it needs no second hash.
   const content = encryption.kind === 'none' ? undefined : createHash('sha256');
@@ -104,10 +104,10 @@ export async function writePreEncrypted(
   parts: ClusterParts,
   source: BackupSource,
   writer: VaultWriter,
-  notes: NoteTaker,
+  index: IndexUpdate,
   context: RunContext,
 ): Promise<WrittenContent> {
-  const { checker, lister } = await openVerifier(parts, Promise.resolve(source), notes);
+  const { checker, lister } = await openVerifier(parts, Promise.resolve(source), index);
   const content = createHash('sha256');
   const message = new PassThrough({ highWaterMark: MAX_AHEAD_BYTES });
   // The decryption may end before everything is written. `reading` reports its errors.
@@ -178,19 +178,19 @@ interface Verifier {
   lister: Lister | undefined;
 }
 
-/** Returns what verifies the bytes, and takes notes on the way. */
+/** Returns what verifies the bytes, and lists their objects on the way. */
 async function openVerifier(
   parts: ClusterParts,
   pendingSource: Promise<BackupSource>,
-  notes: NoteTaker,
+  index: IndexUpdate,
 ): Promise<Verifier> {
-  const lister = await notes.openLister(pendingSource);
+  const lister = await index.openLister(pendingSource);
   const own = lister ?? parts.format.checker();
   // The caller reports a failure of the source, and destroys the checker.
   const source = await pendingSource.catch(() => undefined);
   const report = source?.report?.bind(source);
   if (report === undefined) return { checker: own, lister };
-  // The source verifies its own bytes, so a failure here only costs the notes.
+  // The source verifies its own bytes, so a failure here only keeps the backup out of the index.
   const ignore = () => undefined;
   const checker = {
     push: async (chunk: Uint8Array) => lister?.push(chunk).catch(ignore),

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
-import { blockDigest, unpackBlocks } from '../../../core/notes/blocks';
-import type { Block } from '../../../core/notes/blocks';
-import { ListingBuilder } from '../../../core/notes/listing';
+import { blockDigest, unpackBlocks } from '../../../core/index/blocks';
+import type { Block } from '../../../core/index/blocks';
+import { ListingBuilder } from '../../../core/index/listing';
 import type { Lister, ListerOptions, Listing, SnapshotReport } from '../../../core/ports';
 import { SnapshotReader } from '../snapshot/checker';
 import { RecordFacts } from '../snapshot/recordFacts';

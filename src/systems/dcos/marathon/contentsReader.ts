@@ -1,7 +1,7 @@
 import { ObjectRecords, textRecord } from '../../../core/contents/objectRecords';
 import type { ObjectRecord } from '../../../core/contents/objectRecords';
 import { pathName } from '../../../core/contents/pathName';
-import { ListingBuilder } from '../../../core/notes/listing';
+import { ListingBuilder } from '../../../core/index/listing';
 import type {
   Contents,
   ContentsReader,

@@ -2,7 +2,7 @@ import { createHash, type Hash } from 'node:crypto';
 import { ObjectRecords, textRecord } from '../../../core/contents/objectRecords';
 import type { AddRecord } from '../../../core/contents/objectRecords';
 import { pathName } from '../../../core/contents/pathName';
-import { ListingBuilder } from '../../../core/notes/listing';
+import { ListingBuilder } from '../../../core/index/listing';
 import { maskSharePasswords } from '../../../core/util/redact';
 import type {
   Contents,

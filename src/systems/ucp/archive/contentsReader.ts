@@ -1,5 +1,5 @@
 import { ObjectRecords } from '../../../core/contents/objectRecords';
-import { ListingBuilder } from '../../../core/notes/listing';
+import { ListingBuilder } from '../../../core/index/listing';
 import type {
   Contents,
   ContentsReader,

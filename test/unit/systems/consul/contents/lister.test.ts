@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import * as fc from 'fast-check';
-import { DIGEST_BYTES, listingOf } from '../../../../../src/core/notes/listing';
-import { NotesTable } from '../../../../../src/core/notes/table';
+import { DIGEST_BYTES, listingOf } from '../../../../../src/core/index/listing';
+import { IndexTable } from '../../../../../src/core/index/table';
 import { ConsulLister } from '../../../../../src/systems/consul/contents/lister';
 import { RaftChecker } from '../../../../../src/systems/consul/snapshot/checker';
 import { snapOf } from '../../../../support/snapshots/archives';
@@ -13,12 +13,12 @@ async function assertListsLikeTheReader(snapshot: Buffer): Promise<void> {
   const [lister, checker] = [new ConsulLister(), new RaftChecker()];
   await Promise.all([lister.push(snapshot), checker.push(snapshot)]);
   assert.deepEqual(await lister.finish(), await checker.finish());
-  const empty = new NotesTable();
+  const empty = new IndexTable();
   const ours = empty.withTemporary('it', lister.listing());
   const readers = empty.withTemporary('it', await listingOf(await contentsOf(snapshot)));
   assert.deepEqual([...ours.objects()], [...readers.objects()]);
   assert.ok(ours.backups.length === 1 && ours.rows.length === readers.rows.length);
-  const secrets = (table: NotesTable) => table.tree('it').list('kv/', { limit: Infinity });
+  const secrets = (table: IndexTable) => table.tree('it').list('kv/', { limit: Infinity });
   assert.deepEqual(secrets(ours), secrets(readers));
 }
 
@@ -73,7 +73,7 @@ describe('the lister of Consul snapshots', () => {
 
     it('lists only the keys near a change', async () => {
       const records = [...mixedRecords(), ...keys(5000)];
-      const first = new NotesTable().with(backupOn(1), await list(records));
+      const first = new IndexTable().with(backupOn(1), await list(records));
       const changed = records.toSpliced(4000, 1).toSpliced(2000, 0, kv('app/11950a', 'new'));
       const listing = await list(changed, first.blocks);
       assert.ok(listing.digests.length / DIGEST_BYTES < 500);
@@ -95,7 +95,7 @@ describe('the lister of Consul snapshots', () => {
           return names.includes(Key) ? { type: 2, value: { Key, Session: 'endless' } } : key;
         }),
       ];
-      const { blocks } = new NotesTable().with(backupOn(1), await list(records));
+      const { blocks } = new IndexTable().with(backupOn(1), await list(records));
       const lister = new ConsulLister({ notedBlocks: blocks });
       await lister.push(await snapOf(stateBin(records)));
       assert.deepEqual(
@@ -106,7 +106,7 @@ describe('the lister of Consul snapshots', () => {
     });
 
     it('finds damage among skipped keys, at the same record as the checker', async () => {
-      const { blocks } = new NotesTable().with(backupOn(1), await list(keys(1000)));
+      const { blocks } = new IndexTable().with(backupOn(1), await list(keys(1000)));
       const state = stateBin(keys(1000));
       const snapshot = await snapOf(
         state.fill(0xc1, state.indexOf('app/10900') - 1, state.indexOf('app/10900')),
@@ -128,7 +128,7 @@ describe('the lister of Consul snapshots', () => {
         ...mixedRecords().filter(({ type }) => type !== 2),
         kv('app/10000', 'later'),
       ];
-      const first = new NotesTable().with(backupOn(1), await list(twice));
+      const first = new IndexTable().with(backupOn(1), await list(twice));
       const second = first.with(backupOn(2), await list(twice.slice(0, -1), first.blocks));
       assert.deepEqual(second.compare('1', '2').differences, [
         { change: 'changed', path: 'kv/app/10000', kind: 'key' },
@@ -136,7 +136,7 @@ describe('the lister of Consul snapshots', () => {
     });
 
     it('refuses notes that no longer have a skipped block', async () => {
-      const first = new NotesTable().with(backupOn(1), await list(keys(100)));
+      const first = new IndexTable().with(backupOn(1), await list(keys(100)));
       const second = first.with(backupOn(2), await list([]));
       const listing = await list(keys(100), first.blocks);
       for (const table of [second, first.without(['1']), second.without(['2'])]) {
@@ -167,7 +167,7 @@ describe('the lister of Consul snapshots', () => {
         fc.array(step, { minLength: 2, maxLength: 6 }),
         async (steps) => {
           const records: Records[number][] = keys(300);
-          let ours = new NotesTable();
+          let ours = new IndexTable();
           let full = ours;
           for (const [at, [day, edits, deleted]] of steps.entries()) {
             for (const [start, removed, added] of edits) records.splice(start, removed, ...added);

@@ -2,7 +2,7 @@ import { contentsErrors } from '../contents/errors';
 import { withRoom } from './listing';
 
 /*
- * The rows of the notes, one for each path, in path order. Numbers are varints.
+ * The rows of the index, one for each path, in path order. Numbers are varints.
  *
  *   row   bytes shared with the previous path, number of other bytes, these bytes, number of runs, the runs
  *   run   first backup, type; unless the type is ABSENT: size, fingerprint (8 bytes)
@@ -13,7 +13,7 @@ import { withRoom } from './listing';
 /** The type of a run in which the object does not exist. Other types are 1 + 2 * kind + secret. */
 export const ABSENT = 0;
 
-/** What the notes know about one version of an object. */
+/** What the index knows about one version of an object. */
 export interface State {
   type: number;
   size: number;
@@ -211,5 +211,5 @@ export class RowReader {
 
 /** Damage is detected by the encryption, so only someone who can open the backups can have written such a row. */
 function badRowError() {
-  return contentsErrors.badNotes({ message: 'The notes of the cluster contain an invalid row.' });
+  return contentsErrors.badNotes({ message: 'The index of the cluster contains an invalid row.' });
 }

@@ -5,15 +5,19 @@ import { mkdir, open, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { generateKey } from 'openpgp';
-import { openClusterNotes } from '../../../../src/app/notes/clusterNotes';
+import { openClusterIndex } from '../../../../src/app/index/clusterIndex';
 import { createOperations } from '../../../../src/app/operations';
 import type { Operations } from '../../../../src/app/operations';
 import { vaultOptions } from '../../../../src/app/vaultOptions';
 import { openLister } from '../../../../src/core/contents/openReader';
 import type { Backup } from '../../../../src/core/model';
-import { readBackupSecret } from '../../../../src/core/notes/backupSecret';
-import { Notes } from '../../../../src/core/notes/notes';
-import { readNotesHeader, unsealNotes, unwrapKey } from '../../../../src/core/notes/sealedNotes';
+import { readBackupSecret } from '../../../../src/core/index/backupSecret';
+import { StoredIndex } from '../../../../src/core/index/storedIndex';
+import {
+  readIndexHeader,
+  decryptIndex,
+  unwrapKey,
+} from '../../../../src/core/index/encryptedIndex';
 import { backUp } from '../../../../src/core/operations/backup/backup';
 import type {
   Adapter,
@@ -37,10 +41,10 @@ const PLAIN = { kind: 'none' } as const;
 const passphraseOf = (passphrase: string) => ({ kind: 'passphrase', passphrase }) as const;
 const [OLD, NEW] = ['the previous passphrase', 'the current passphrase'];
 
-describe('the notes of a cluster', () => {
+describe('the index of a cluster', () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let operations: Operations;
-  let [vault, state, notesFile] = ['', '', ''];
+  let [vault, state, indexFile] = ['', '', ''];
   let logged: string[] = [];
   let minutes = 0;
   let newestLister: Lister | undefined;
@@ -51,9 +55,9 @@ describe('the notes of a cluster', () => {
   const vaultParts = () => ({ vault: openFolderVault(vaultOptions(vault, log)), encryptor });
 
   beforeEach(async () => {
-    folder = await temporaryFolder('notes');
+    folder = await temporaryFolder('index');
     [vault, state] = [join(folder.path, 'vault'), join(folder.path, 'state')];
-    notesFile = join(vault, 'prod', '.notes');
+    indexFile = join(vault, 'prod', '.notes');
     const activities = join(folder.path, 'activities');
     operations = createOperations({ activities, state, by: 'a test', env: {} });
     logged = [];
@@ -101,9 +105,9 @@ describe('the notes of a cluster', () => {
     return [...versions.map(({ size }) => size), ...unread.map(({ error }) => error.code)];
   };
 
-  /** The IDs in the saved notes, as far as these secrets open them. */
-  const noted = async (decryption: DecryptionSecrets = {}) =>
-    (await Notes.open({ ...vaultParts(), name: 'prod', decryption }, log)).table.backups.map(
+  /** The IDs in the saved index, as far as these secrets open it. */
+  const indexed = async (decryption: DecryptionSecrets = {}) =>
+    (await StoredIndex.open({ ...vaultParts(), name: 'prod', decryption }, log)).table.backups.map(
       ({ id }) => id,
     );
   const idsOf = (...backups: Backup[]) => backups.map(({ manifest }) => manifest.id);
@@ -117,7 +121,7 @@ describe('the notes of a cluster', () => {
     await file.close();
   }
 
-  it('are taken during the backup, and answer without reading it again', async () => {
+  it('is written during the backup, and answers without reading it again', async () => {
     const backups = [await backUpValue('a'), await backUpValue('a'), await backUpValue('bb')];
     const [first, , last] = backups as [Backup, Backup, Backup];
     for (const backup of backups) await spoil(backup);
@@ -135,7 +139,7 @@ describe('the notes of a cluster', () => {
       [1, 0],
     );
 
-    // Once a backup is known to be damaged, its notes no longer count.
+    // Once a backup is known to be damaged, the index no longer counts for it.
     await operations.verify(sideOf(last), context);
     await assert.rejects(operations.contentsDiff(sides, context), { code: /^(snapshot|verify)\./ });
   });
@@ -145,63 +149,63 @@ describe('the notes of a cluster', () => {
     for (const value of ['a', 'bb', 'bb'])
       backups.push(await backUpValue(value, passphraseOf(NEW)));
     assert.equal(newestLister?.listing().paths.length, 0);
-    assert.deepEqual(await noted({ passphrase: NEW }), idsOf(...backups));
+    assert.deepEqual(await indexed({ passphrase: NEW }), idsOf(...backups));
     assert.deepEqual(await history({ passphrase: NEW }), [1, 2]);
   });
 
-  it('are taken of a swarm, and list its files as the backup does', async () => {
+  it('is written for a swarm, and lists its files as the backup does', async () => {
     const backup = await backUpBytes('swarm', await swarmArchive(await smallCluster()));
-    assert.deepEqual(await noted(), idsOf(backup));
+    assert.deepEqual(await indexed(), idsOf(backup));
     const session = await operations.contentsOpen(sideOf(backup), context);
-    // The notes add each name of a hard-linked file to the size of its folder.
+    // The index adds each name of a hard-linked file to the size of its folder.
     const comparable = (entries: ContentsEntry[]) =>
       entries.map((entry) => (entry.kind === 'folder' ? [entry.path, entry.things] : entry));
     for (const paths = ['']; paths.length > 0;) {
       const path = paths.pop() ?? '';
       const { entries } = await operations.contentsList({ session, path, limit: 99 }, context);
-      const fromNotes = await operations.contentsFolder({ ...sideOf(backup), path }, context);
+      const fromIndex = await operations.contentsFolder({ ...sideOf(backup), path }, context);
       assert.ok(entries.length > 0);
-      assert.deepEqual(comparable(fromNotes), comparable(entries));
+      assert.deepEqual(comparable(fromIndex), comparable(entries));
       paths.push(...entries.flatMap((entry) => (entry.kind === 'folder' ? entry.path : [])));
     }
     await operations.contentsClose({ session }, context);
   });
 
-  it('are made again if they are missing, cut off or changed anywhere', async () => {
+  it('is made again if it is missing, cut off or changed anywhere', async () => {
     const ids = idsOf(await backUpValue('a'), await backUpValue('bb'));
-    const intact = await readFile(notesFile);
+    const intact = await readFile(indexFile);
     const changedAt = (share: number) =>
       intact.map((byte, at) => byte ^ Number(at === Math.floor(share * intact.length)));
     const damaged = [0, 0.05, 0.2, 0.5, 0.7, 0.999].map(changedAt);
     for (const bytes of [undefined, Buffer.alloc(0), intact.subarray(0, -9), ...damaged]) {
-      await (bytes === undefined ? rm(notesFile) : writeFile(notesFile, bytes));
-      assert.deepEqual(await noted(), []);
+      await (bytes === undefined ? rm(indexFile) : writeFile(indexFile, bytes));
+      assert.deepEqual(await indexed(), []);
       assert.deepEqual(await history(), [1, 2]);
-      assert.deepEqual(await noted(), ids);
+      assert.deepEqual(await indexed(), ids);
     }
   });
 
-  it('are not used for a backup whose file has been replaced', async () => {
+  it('is not used for a backup whose file has been replaced', async () => {
     const [first, second] = [await backUpValue('a'), await backUpValue('bb')];
     const manifest = await readFile(first.path + MANIFEST_SUFFIX, 'utf8');
     await writeFile(
       first.path + MANIFEST_SUFFIX,
       manifest.replaceAll(first.manifest.sha256.stored, 'a'.repeat(64)),
     );
-    assert.deepEqual(await noted(), idsOf(second));
+    assert.deepEqual(await indexed(), idsOf(second));
   });
 
-  it('are taken while a backup without notes is verified', async () => {
+  it('gets a missing backup while that is verified', async () => {
     const backup = await backUpValue('a');
-    await rm(notesFile);
+    await rm(indexFile);
     await operations.verify(sideOf(backup), context);
-    assert.deepEqual(await noted(), idsOf(backup));
+    assert.deepEqual(await indexed(), idsOf(backup));
   });
 
-  it("fail neither a backup nor a question if they can't be written", async () => {
-    await mkdir(notesFile, { recursive: true });
+  it("fails neither a backup nor a question if it can't be written", async () => {
+    await mkdir(indexFile, { recursive: true });
     await backUpValue('a');
-    assert.match(logged.join('\n'), /notes of "prod" were not saved/);
+    assert.match(logged.join('\n'), /index of "prod" was not saved/);
     assert.deepEqual(await history(), [1]);
     assert.deepEqual(
       (await readdir(join(vault, 'prod'))).filter((name) => name.endsWith('.tmp')),
@@ -209,34 +213,34 @@ describe('the notes of a cluster', () => {
     );
   });
 
-  it('forget a deleted backup, outlast the newest, and are deleted with the last', async () => {
+  it('forgets a deleted backup, outlasts the newest, and is deleted with the last', async () => {
     const [first, second] = [await backUpValue('a'), await backUpValue('bb')];
     const remove = (backup: Backup) =>
       operations.remove({ vault, plans: [{ backup, items: [] }] }, context);
     await remove(second);
-    assert.deepEqual(readNotesHeader(await readFile(notesFile))?.noted, idsOf(first));
-    assert.deepEqual(await noted(), idsOf(first));
+    assert.deepEqual(readIndexHeader(await readFile(indexFile))?.noted, idsOf(first));
+    assert.deepEqual(await indexed(), idsOf(first));
     await remove(first);
-    assert.equal(existsSync(notesFile), false);
+    assert.equal(existsSync(indexFile), false);
   });
 
-  it('show no path and no hash of a value to someone without the backup', async () => {
+  it('shows no path and no hash of a value to someone without the backup', async () => {
     await backUpValue('hunter2');
-    const file = await readFile(notesFile);
+    const file = await readFile(indexFile);
     const digest = hash('sha256', 'hunter2', 'buffer').subarray(0, 8);
     assert.ok(!file.includes('colour') && !file.includes(digest));
-    const notes = await openClusterNotes({ vault, cluster: 'prod', decryption: {} }, context);
-    assert.ok(notes.table.rows.includes('colour') && !notes.table.rows.includes(digest));
+    const index = await openClusterIndex({ vault, cluster: 'prod', decryption: {} }, context);
+    assert.ok(index.table.rows.includes('colour') && !index.table.rows.includes(digest));
   });
 
-  it('open with one passphrase for all backups, and a wrong one does not replace them', async () => {
+  it('opens with one passphrase for all backups, and a wrong one does not replace it', async () => {
     const backups = [];
     for (const value of ['a', 'bb', 'ccc'])
       backups.push(await backUpValue(value, passphraseOf(NEW)));
-    const saved = await readFile(notesFile);
+    const saved = await readFile(indexFile);
     await assert.rejects(history({ passphrase: OLD }), { code: 'openpgp.wrongPassphrase' });
     await assert.rejects(history(), { code: 'core.needsPassphrase' });
-    assert.deepEqual(await readFile(notesFile), saved);
+    assert.deepEqual(await readFile(indexFile), saved);
 
     let derivations = 0;
     const counting: typeof encryptor = {
@@ -244,7 +248,7 @@ describe('the notes of a cluster', () => {
       sessionKey: (...given) => (derivations++, encryptor.sessionKey(...given)),
     };
     const parts = { ...vaultParts(), encryptor: counting, name: 'prod' };
-    const { table } = await Notes.open({ ...parts, decryption: { passphrase: NEW } }, log);
+    const { table } = await StoredIndex.open({ ...parts, decryption: { passphrase: NEW } }, log);
     assert.deepEqual([table.backups.map(({ id }) => id), derivations], [idsOf(...backups), 1]);
   });
 
@@ -252,49 +256,49 @@ describe('the notes of a cluster', () => {
     const plain = await backUpValue('a');
     const { bytes } = await readBackupSecret(plain, vaultParts(), {});
     const earlierKey = unwrapKey(
-      readNotesHeader(await readFile(notesFile))?.keys[0]?.key ?? '',
+      readIndexHeader(await readFile(indexFile))?.keys[0]?.key ?? '',
       bytes,
     );
     assert.ok(earlierKey);
     const encrypted = await backUpValue('bb', passphraseOf(NEW));
 
-    const file = await readFile(notesFile);
-    assert.equal(unsealNotes(file, earlierKey), undefined);
+    const file = await readFile(indexFile);
+    assert.equal(decryptIndex(file, earlierKey), undefined);
     assert.deepEqual(
-      readNotesHeader(file)?.keys.map(({ id }) => id),
+      readIndexHeader(file)?.keys.map(({ id }) => id),
       idsOf(encrypted),
     );
-    assert.deepEqual(await noted({ passphrase: NEW }), idsOf(plain, encrypted));
+    assert.deepEqual(await indexed({ passphrase: NEW }), idsOf(plain, encrypted));
   });
 
-  it('keep nothing of backups that their own secret does not open, and say so', async () => {
+  it('keeps nothing of backups that its own secret does not open, and says so', async () => {
     for (const value of ['a', 'bb', 'ccc']) await backUpValue(value, passphraseOf(OLD));
     const both = { passphrase: NEW, previousPassphrases: [OLD] };
     const current = await backUpValue('dddd', passphraseOf(NEW), both);
     assert.deepEqual(await history(both), [1, 2, 3, 4]);
     assert.match(logged.join('\n'), /3 backups of "prod" are encrypted differently/);
-    assert.deepEqual(readNotesHeader(await readFile(notesFile))?.noted, idsOf(current));
-    await rm(notesFile);
+    assert.deepEqual(readIndexHeader(await readFile(indexFile))?.noted, idsOf(current));
+    await rm(indexFile);
     await history(both);
-    assert.deepEqual(readNotesHeader(await readFile(notesFile))?.noted, idsOf(current));
+    assert.deepEqual(readIndexHeader(await readFile(indexFile))?.noted, idsOf(current));
 
     const plain = await backUpValue('eeeee');
     assert.deepEqual(await history(both), [1, 2, 3, 4, 5]);
-    assert.deepEqual(readNotesHeader(await readFile(notesFile))?.noted, idsOf(plain));
+    assert.deepEqual(readIndexHeader(await readFile(indexFile))?.noted, idsOf(plain));
   });
 
-  it('exist only with the private key, if only that opens the backups', async () => {
+  it('exists only with the private key, if only that opens the backups', async () => {
     const { publicKey, privateKey } = await generateKey({ userIDs: [{ name: 'Operator' }] });
     const encryption = { kind: 'openpgp' as const, publicKeys: [publicKey] };
     const first = await backUpValue('a', encryption);
-    assert.equal(existsSync(notesFile), false);
-    assert.match(logged.splice(0).join('\n'), /no notes without that key/);
+    assert.equal(existsSync(indexFile), false);
+    assert.match(logged.splice(0).join('\n'), /no index without that key/);
     await assert.rejects(history(), { code: 'core.needsKey' });
-    assert.match(logged.join('\n'), /no notes without that key/);
+    assert.match(logged.join('\n'), /no index without that key/);
 
     const withKey = { privateKeys: [privateKey] };
     assert.deepEqual(await history(withKey), [1]);
     const second = await backUpValue('bb', encryption, withKey);
-    assert.deepEqual([await noted(withKey), await noted()], [idsOf(first, second), []]);
+    assert.deepEqual([await indexed(withKey), await indexed()], [idsOf(first, second), []]);
   });
 });

@@ -5,22 +5,22 @@ import type { ClusterParts } from '../operations/clusterParts';
 import type { Listing, Log } from '../ports';
 import { readBackupSecret, UNPROTECTED } from './backupSecret';
 import type { BackupSecret } from './backupSecret';
-import { readNotesHeader, sealNotes, unsealNotes, unwrapKey, wrapKey } from './sealedNotes';
-import { NotesTable } from './table';
+import { readIndexHeader, encryptIndex, decryptIndex, unwrapKey, wrapKey } from './encryptedIndex';
+import { IndexTable } from './table';
 
-export type NotesParts = Pick<ClusterParts, 'vault' | 'name' | 'encryptor' | 'decryption'>;
+export type IndexParts = Pick<ClusterParts, 'vault' | 'name' | 'encryptor' | 'decryption'>;
 
-/** The notes open with any of this many backups, so that they outlast the deletion of the newest. */
+/** The index opens with any of this many backups, so that it outlasts the deletion of the newest. */
 const MAX_KEYS = 32;
 /** Each attempt may derive a key. */
 const MAX_ATTEMPTS = 3;
 
 /**
- * The notes of one cluster: a cache, so no failure to read or save them is an error. They are as protected as the newest
- * backup. Backups that another secret opens are noted only in memory, so that nobody learns more than they could read.
+ * The index of one cluster: a cache, so no failure to read or save it is an error. It is as protected as the newest
+ * backup. Backups that another secret opens are indexed only in memory, so that nobody learns more than they could read.
  */
-export class Notes {
-  table = new NotesTable();
+export class StoredIndex {
+  table = new IndexTable();
   /** Of the newest backup. Undefined if it can't be opened; nothing is saved then. */
   #secret: BackupSecret | undefined;
   #fileKey: Buffer = randomBytes(32);
@@ -31,7 +31,7 @@ export class Notes {
 
   /** @param backups those that have a file, oldest first */
   private constructor(
-    private readonly parts: NotesParts,
+    private readonly parts: IndexParts,
     readonly backups: readonly Backup[],
     private readonly log: Log,
   ) {}
@@ -40,24 +40,28 @@ export class Notes {
    * @param listed the cluster's backups, newest first, if the caller has them
    * @throws if the vault can't be listed
    */
-  static async open(parts: NotesParts, log: Log, listed?: readonly Backup[]): Promise<Notes> {
+  static async open(parts: IndexParts, log: Log, listed?: readonly Backup[]): Promise<StoredIndex> {
     const all = listed ?? (await parts.vault.list(parts.name));
-    const notes = new Notes(parts, all.filter(({ state }) => state === 'present').reverse(), log);
-    await notes.#load().catch((error: unknown) => {
-      log.debug(`The notes of "${parts.name}" were not read: ${toErrorInfo(error).message}`);
+    const index = new StoredIndex(
+      parts,
+      all.filter(({ state }) => state === 'present').reverse(),
+      log,
+    );
+    await index.#load().catch((error: unknown) => {
+      log.debug(`The index of "${parts.name}" was not read: ${toErrorInfo(error).message}`);
     });
-    return notes;
+    return index;
   }
 
-  /** Whether the notes can be saved with the given secrets. */
+  /** Whether the index can be saved with the given secrets. */
   get isUnlocked(): boolean {
     return this.#secret !== undefined;
   }
 
   /**
-   * Notes a backup that was read to its end and found intact.
+   * Adds a backup that was read to its end and found intact.
    *
-   * @returns whether `save` keeps its notes
+   * @returns whether `save` keeps it
    */
   async add(backup: Backup, listing: Listing): Promise<boolean> {
     const { id, created, sha256 } = backup.manifest;
@@ -73,7 +77,7 @@ export class Notes {
     return true;
   }
 
-  /** Replaces the file, if anything has changed. If two processes do so at once, the notes of one are made again. */
+  /** Replaces the file, if anything has changed. If two processes do so at once, the backups that one has added are read again. */
   async save(): Promise<void> {
     if (!this.#isChanged || !this.isUnlocked) return;
     this.#isChanged = false;
@@ -84,9 +88,9 @@ export class Notes {
     });
     const table = this.table.without(this.#onlyInMemory);
     try {
-      await vault.notes?.write(name, sealNotes(table, keys.slice(0, MAX_KEYS), this.#fileKey));
+      await vault.index?.write(name, encryptIndex(table, keys.slice(0, MAX_KEYS), this.#fileKey));
     } catch (error) {
-      this.log.info(`The notes of "${name}" were not saved. ${toErrorInfo(error).message}`);
+      this.log.info(`The index of "${name}" was not saved. ${toErrorInfo(error).message}`);
     }
   }
 
@@ -94,10 +98,10 @@ export class Notes {
     const { vault, name, decryption } = this.parts;
     const intact = new Map(this.backups.filter(isIntact).map((one) => [one.manifest.id, one]));
     const newest = [...intact.values()].at(-1);
-    if (vault.notes === undefined || newest === undefined) return;
+    if (vault.index === undefined || newest === undefined) return;
     const secret = (this.#secret = await readBackupSecret(newest, this.parts, decryption));
     try {
-      const file = await vault.notes.read(name);
+      const file = await vault.index.read(name);
       if (file !== undefined) await this.#unseal(file, intact, newest);
     } finally {
       this.#keys.set(newest.manifest.id, wrapKey(this.#fileKey, secret.bytes));
@@ -105,25 +109,25 @@ export class Notes {
   }
 
   async #unseal(file: Buffer, intact: ReadonlyMap<string, Backup>, newest: Backup): Promise<void> {
-    const keys = readNotesHeader(file)?.keys.filter(({ id }) => intact.has(id)) ?? [];
+    const keys = readIndexHeader(file)?.keys.filter(({ id }) => intact.has(id)) ?? [];
     for (const { id, key } of keys.slice(0, MAX_ATTEMPTS)) {
       const holder = intact.get(id) as Backup;
       const secret = holder === newest ? this.#secret : await this.#secretOf(holder);
       const fileKey = secret && unwrapKey(key, secret.bytes);
-      const table = fileKey && unsealNotes(file, fileKey);
+      const table = fileKey && decryptIndex(file, fileKey);
       if (secret === undefined || fileKey === undefined || table === undefined) continue;
-      // After encryption was turned on, the earlier key must not open the new notes.
+      // After encryption was turned on, the earlier key must not open the new index.
       const isSameProtection = secret.protection === this.#secret?.protection;
       if (isSameProtection) {
         this.#fileKey = fileKey;
         for (const one of keys) this.#keys.set(one.id, one.key);
       }
       const isEncrypted = isSameProtection && secret.protection !== UNPROTECTED;
-      const stale = table.backups.filter((noted) => {
-        const { sha256, encryption } = intact.get(noted.id)?.manifest ?? {};
-        return sha256?.stored !== noted.sha256 || (!isEncrypted && encryption?.kind !== 'none');
+      const stale = table.backups.filter((indexed) => {
+        const { sha256, encryption } = intact.get(indexed.id)?.manifest ?? {};
+        return sha256?.stored !== indexed.sha256 || (!isEncrypted && encryption?.kind !== 'none');
       });
-      this.table = table.without(stale.map((noted) => noted.id));
+      this.table = table.without(stale.map((indexed) => indexed.id));
       this.#isChanged = stale.length > 0 || !isSameProtection;
       return;
     }

@@ -2,10 +2,10 @@ import { openLister } from '../../core/contents/openReader';
 import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import type { Backup } from '../../core/model';
-import { listingOf } from '../../core/notes/listing';
-import { Notes } from '../../core/notes/notes';
-import type { NotesTable } from '../../core/notes/table';
-import { noNotesWithoutKeyText } from '../../core/notes/takeNotes';
+import { listingOf } from '../../core/index/listing';
+import { StoredIndex } from '../../core/index/storedIndex';
+import type { IndexTable } from '../../core/index/table';
+import { noIndexWithoutKeyText } from '../../core/index/updateIndex';
 import type { StoredSource } from '../../core/operations/storedSource';
 import type { Contents, DecryptionSecrets, Listing, RunContext } from '../../core/ports';
 import { counted } from '../../text/figures';
@@ -13,10 +13,10 @@ import { formatOfSource, loadEncryptor, openSource } from '../createClusterParts
 import { openVault } from '../openVault';
 import { readToEnd } from '../readToEnd';
 
-/** While many backups are read, the notes are saved this often, so that a crash loses little. */
+/** While many backups are read, the index is saved this often, so that a crash loses little. */
 const SAVE_INTERVAL_MS = 10_000;
 
-export interface NotesLocation {
+export interface IndexLocation {
   vault: string;
   /** The name of the cluster's folder in the vault. */
   cluster: string;
@@ -30,43 +30,43 @@ export interface UnreadBackup {
 }
 
 /** @throws if the vault can't be listed */
-export async function openClusterNotes(
-  location: NotesLocation,
+export async function openClusterIndex(
+  location: IndexLocation,
   context: RunContext,
-): Promise<ClusterNotes> {
+): Promise<ClusterIndex> {
   const { cluster: name, decryption } = location;
   const vault = await openVault(location.vault, context.log);
   const parts = { vault, name, decryption, encryptor: await loadEncryptor() };
-  return new ClusterNotes(await Notes.open(parts, context.log), location, context);
+  return new ClusterIndex(await StoredIndex.open(parts, context.log), location, context);
 }
 
-/** The notes of a cluster, and the means to make those that are missing. */
-export class ClusterNotes {
-  /** The backups whose notes can't be kept, since this was last reported. */
+/** The index of a cluster, and the means to add the backups that it lacks. */
+export class ClusterIndex {
+  /** The backups that can't be kept in the index, since this was last reported. */
   #notKept: Backup[] = [];
 
   constructor(
-    private readonly notes: Notes,
-    private readonly location: NotesLocation,
+    private readonly index: StoredIndex,
+    private readonly location: IndexLocation,
     private readonly context: RunContext,
   ) {}
 
   /** The backups that have a file, oldest first. */
   get backups(): readonly Backup[] {
-    return this.notes.backups;
+    return this.index.backups;
   }
 
-  get table(): NotesTable {
-    return this.notes.table;
+  get table(): IndexTable {
+    return this.index.table;
   }
 
-  /** Notes a backup that the caller has read. */
+  /** Adds a backup that the caller has read. */
   async add(backup: Backup, read: Contents | Listing): Promise<void> {
     const listing = 'walk' in read ? await listingOf(read, this.context.signal) : read;
-    if (!(await this.notes.add(backup, listing))) this.#notKept.push(backup);
+    if (!(await this.index.add(backup, listing))) this.#notKept.push(backup);
   }
 
-  /** Reads the backups that have no notes, and saves the notes, also if it is cancelled. */
+  /** Reads the backups that are not in the index, and saves the index, also if it is cancelled. */
   async complete(backups = this.backups): Promise<{ unread: UnreadBackup[] }> {
     const { context, location } = this;
     const missing = backups.filter(({ manifest }) => !this.table.has(manifest.id));
@@ -89,27 +89,27 @@ export class ClusterNotes {
           unread.push({ id, error: toErrorInfo(error) });
         }
         if (performance.now() - saved < SAVE_INTERVAL_MS) continue;
-        await this.notes.save();
+        await this.index.save();
         saved = performance.now();
       }
     } finally {
       await this.save();
     }
     if (unread.some(({ error }) => error.code === 'core.needsKey')) {
-      context.log.warn(noNotesWithoutKeyText(location.cluster));
+      context.log.warn(noIndexWithoutKeyText(location.cluster));
     }
     return { unread };
   }
 
   async save(): Promise<void> {
-    await this.notes.save();
+    await this.index.save();
     const others = this.#notKept
       .splice(0)
       .filter(({ manifest }) => manifest.verification?.result !== 'damaged');
-    // For one or two backups, the notes would save little time.
-    if (others.length <= 2 || !this.notes.isUnlocked) return;
+    // For one or two backups, the index would save little time.
+    if (others.length <= 2 || !this.index.isUnlocked) return;
     this.context.log.warn(
-      `${counted(others.length, 'backup')} of "${this.location.cluster}" are encrypted differently from the newest, so they have no notes and are read each time. To avoid this, re-encrypt them.`,
+      `${counted(others.length, 'backup')} of "${this.location.cluster}" are encrypted differently from the newest, so they are not in the index, and are read each time. To avoid this, re-encrypt them.`,
     );
   }
 }

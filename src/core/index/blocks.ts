@@ -2,8 +2,8 @@ import { coreErrors } from '../errors';
 import type { Listing } from '../ports';
 
 /*
- * A block is a stretch of a backup's bytes with complete objects. The notes keep the digests of the newest backup's
- * blocks. A lister skips a block that it finds there, so the notes of the next backup cost only what has changed.
+ * A block is a stretch of a backup's bytes with complete objects. The index keep the digests of the newest backup's
+ * blocks. A lister skips a block that it finds there, so the index of the next backup cost only what has changed.
  *
  *   block   digest (16 bytes), first object, number of objects, length (4 bytes each)
  */
@@ -11,7 +11,7 @@ import type { Listing } from '../ports';
 const DIGEST_BYTES = 16;
 const BLOCK_BYTES = DIGEST_BYTES + 12;
 
-/** In a listing, objects are numbered as listed, and a skipped block has none. In the notes, they are in path order. */
+/** In a listing, objects are numbered as listed, and a skipped block has none. In the index, they are in path order. */
 export interface Block {
   /** One character for each byte. */
   digest: string;
@@ -53,7 +53,7 @@ export function unpackBlocks(packed: Uint8Array = new Uint8Array()): Block[] {
 /** Lower than the number of any block. */
 export const NO_BLOCK = -1;
 
-/** Finds the objects of a listing's blocks while the listing is merged into the notes. Blocks are numbered as listed. */
+/** Finds the objects of a listing's blocks while the listing is merged into the index. Blocks are numbered as listed. */
 export class BlockMerge {
   readonly #blocks: (Block & { found: number; isScattered: boolean })[];
   readonly #ofListed: Int32Array;
@@ -61,14 +61,14 @@ export class BlockMerge {
   #position = 0;
 
   /**
-   * @param noted the blocks of the newest backup in the notes
-   * @param rowBytes the size of the notes' rows, which limits the number of their objects
-   * @throws if the lister has skipped a block that the notes don't have
+   * @param noted the blocks of the newest backup in the index
+   * @param rowBytes the size of the index' rows, which limits the number of their objects
+   * @throws if the lister has skipped a block that the index don't have
    */
-  constructor(listing: Listing, listedObjects: number, noted: Buffer, rowBytes: number) {
+  constructor(listing: Listing, listedObjects: number, indexed: Buffer, rowBytes: number) {
     const listed = unpackBlocks(listing.blocks);
     const hasSkipped = listed.some(({ count }) => count === 0);
-    const known = new Map(hasSkipped ? unpackBlocks(noted).map((one) => [one.digest, one]) : []);
+    const known = new Map(hasSkipped ? unpackBlocks(indexed).map((one) => [one.digest, one]) : []);
     let notedObjects = 0;
     for (const one of known.values()) notedObjects = Math.max(notedObjects, one.first + one.count);
     this.#ofListed = new Int32Array(listedObjects).fill(NO_BLOCK);
@@ -76,7 +76,7 @@ export class BlockMerge {
     this.#blocks = listed.map((block, number) => {
       const source = block.count > 0 ? block : known.get(block.digest);
       if (source === undefined) {
-        throw coreErrors.unexpected({ message: 'The notes changed while the backup was made.' });
+        throw coreErrors.unexpected({ message: 'The index changed while the backup was made.' });
       }
       const { digest, first, count, length } = source;
       (source === block ? this.#ofListed : this.#ofNoted).fill(number, first, first + count);
@@ -89,7 +89,7 @@ export class BlockMerge {
     return this.#ofListed[object] ?? NO_BLOCK;
   }
 
-  /** Returns the skipped block that has this object of the newest backup in the notes. */
+  /** Returns the skipped block that has this object of the newest backup in the index. */
   ofNoted(object: number): number {
     return object < this.#ofNoted.length ? (this.#ofNoted[object] as number) : NO_BLOCK;
   }

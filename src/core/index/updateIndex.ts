@@ -3,9 +3,9 @@ import type { Backup } from '../model';
 import type { ClusterParts } from '../operations/clusterParts';
 import type { BackupSource, Lister, Log } from '../ports';
 import { MAX_OBJECTS_ON_THE_WAY } from './listing';
-import { Notes } from './notes';
-import type { NotesParts } from './notes';
-import { readNotesHeader } from './sealedNotes';
+import { StoredIndex } from './storedIndex';
+import type { IndexParts } from './storedIndex';
+import { readIndexHeader } from './encryptedIndex';
 
 /**
  * Returns the secrets that open the cluster's new backups. Undefined if it takes a private key that is not here.
@@ -13,25 +13,25 @@ import { readNotesHeader } from './sealedNotes';
 function secretsOfNewBackups({
   encryption,
   decryption,
-}: Pick<ClusterParts, 'encryption' | 'decryption'>): NotesParts['decryption'] | undefined {
+}: Pick<ClusterParts, 'encryption' | 'decryption'>): IndexParts['decryption'] | undefined {
   if (encryption.kind === 'passphrase') return { passphrase: encryption.passphrase };
   return encryption.kind === 'none' || decryption.privateKeys ? decryption : undefined;
 }
 
-export function noNotesWithoutKeyText(cluster: string): string {
-  return `Only a private key opens the backups of "${cluster}", so there are no notes without that key.`;
+export function noIndexWithoutKeyText(cluster: string): string {
+  return `Only a private key opens the backups of "${cluster}", so there is no index without that key.`;
 }
 
-/** Takes the notes of a backup that is being made. */
-export interface NoteTaker {
-  /** Returns undefined if no notes are taken. */
+/** Adds a backup to the index while the backup is made. */
+export interface IndexUpdate {
+  /** Returns undefined if the index is not updated. */
   openLister(source: Promise<BackupSource>): Promise<Lister | undefined>;
   /** Call this when the backup is committed. It does not fail. */
   save(backup: Backup, lister: Lister | undefined): Promise<void>;
 }
 
-/** Prepares the notes while the cluster is busy. The caller has the cluster's lock, which keeps the list of backups valid. */
-export function noteTakerOf(cluster: ClusterParts, log: Log): NoteTaker {
+/** Prepares the index while the cluster is busy. The caller has the cluster's lock, which keeps the list of backups valid. */
+export function prepareIndexUpdate(cluster: ClusterParts, log: Log): IndexUpdate {
   const { format, vault, name } = cluster;
   const { lister: open } = format;
   const decryption = secretsOfNewBackups(cluster);
@@ -39,7 +39,7 @@ export function noteTakerOf(cluster: ClusterParts, log: Log): NoteTaker {
     return {
       openLister: () => Promise.resolve(undefined),
       save() {
-        if (open !== undefined) log.info(noNotesWithoutKeyText(name));
+        if (open !== undefined) log.info(noIndexWithoutKeyText(name));
         return Promise.resolve();
       },
     };
@@ -48,10 +48,10 @@ export function noteTakerOf(cluster: ClusterParts, log: Log): NoteTaker {
   const earlier = vault.list(name);
   earlier.catch(() => undefined);
   const notedBlocks = async () => {
-    const notes = await Notes.open(parts, log, await earlier);
-    // Pruned backups are removed from the notes now, while there is time.
-    await notes.save();
-    return notes.table.blocks;
+    const index = await StoredIndex.open(parts, log, await earlier);
+    // Pruned backups are removed from the index now, while there is time.
+    await index.save();
+    return index.table.blocks;
   };
   return {
     async openLister(source) {
@@ -61,7 +61,7 @@ export function noteTakerOf(cluster: ClusterParts, log: Log): NoteTaker {
         return open({ limit, isVerified: true });
       return open({ limit, notedBlocks: await notedBlocks().catch(() => undefined) });
     },
-    save: async (backup, lister) => lister && saveNotesOf(backup, lister, parts, log, earlier),
+    save: async (backup, lister) => lister && addToIndex(backup, lister, parts, log, earlier),
   };
 }
 
@@ -70,10 +70,10 @@ export function noteTakerOf(cluster: ClusterParts, log: Log): NoteTaker {
  *
  * @param earlier for a new backup: the cluster's other backups, newest first
  */
-export async function saveNotesOf(
+export async function addToIndex(
   backup: Backup,
   lister: Lister,
-  parts: NotesParts,
+  parts: IndexParts,
   log: Log,
   earlier?: Promise<Backup[]>,
 ): Promise<void> {
@@ -82,25 +82,28 @@ export async function saveNotesOf(
     // A slow listing may already have seen the new backup.
     const others = (await earlier)?.filter(({ manifest }) => manifest.id !== backup.manifest.id);
     const all = others && [backup, ...others];
-    const notes = await Notes.open(parts, log, all);
-    await notes.add(backup, listing);
-    await notes.save();
+    const index = await StoredIndex.open(parts, log, all);
+    await index.add(backup, listing);
+    await index.save();
   } catch (error) {
-    log.info(`${backup.manifest.file} has no notes yet. ${toErrorInfo(error).message}`);
+    log.info(`${backup.manifest.file} is not in the index yet. ${toErrorInfo(error).message}`);
   }
 }
 
-/** Whether the notes say that they have this backup. It needs no secret. */
-export async function isNoted({ manifest }: Backup, vault: NotesParts['vault']): Promise<boolean> {
-  const file = await vault.notes?.read(manifest.cluster).catch(() => undefined);
-  return file !== undefined && readNotesHeader(file)?.noted.includes(manifest.id) === true;
+/** Whether the index lists this backup. It needs no secret. */
+export async function isIndexed(
+  { manifest }: Backup,
+  vault: IndexParts['vault'],
+): Promise<boolean> {
+  const file = await vault.index?.read(manifest.cluster).catch(() => undefined);
+  return file !== undefined && readIndexHeader(file)?.noted.includes(manifest.id) === true;
 }
 
-/** Removes deleted backups from the notes. Without the secrets, this happens when the notes are next saved. */
-export async function forgetDeletedBackups(parts: NotesParts, log: Log): Promise<void> {
+/** Removes deleted backups from the index. Without the secrets, this happens when the index is next saved. */
+export async function forgetDeletedBackups(parts: IndexParts, log: Log): Promise<void> {
   try {
-    await (await Notes.open(parts, log)).save();
+    await (await StoredIndex.open(parts, log)).save();
   } catch (error) {
-    log.debug(`The notes of "${parts.name}" were not updated: ${toErrorInfo(error).message}`);
+    log.debug(`The index of "${parts.name}" was not updated: ${toErrorInfo(error).message}`);
   }
 }

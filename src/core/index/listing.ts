@@ -11,7 +11,7 @@ export const DIGEST_BYTES = 16;
 /** The numbers of each object in `Listing.facts`: the end of its path, its type and its size. */
 export const FACTS = 3;
 
-/** Limits the memory that notes add to a backup or a verification. */
+/** Limits the memory that the index adds to a backup or a verification. */
 export const MAX_OBJECTS_ON_THE_WAY = 1_000_000;
 
 /** Collects the objects of a backup in any order. */
@@ -73,7 +73,7 @@ export class ListingBuilder {
       this.#blocks.push({ digest, first, count: this.#count - first, length });
   }
 
-  /** Stands for the objects of a block that the notes already have. */
+  /** Stands for the objects of a block that the index already have. */
   skipBlock(digest: string): void {
     this.#assertBelowLimit(this.#blocks.length);
     this.#blocks.push({ digest, first: 0, count: 0, length: 0 });
@@ -116,7 +116,7 @@ export class ListingBuilder {
     if (count < this.limit) return;
     throw contentsErrors.tooLarge({
       message: `The backup has more than ${this.limit} objects.`,
-      next: 'Its notes are made when they are first needed.',
+      next: 'It is added to the index when that is first needed.',
     });
   }
 

@@ -5,15 +5,15 @@ import type { ObjectVersion } from '../../core/contents/history';
 import { readLiveListing } from '../../core/contents/liveContents';
 import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { Differences } from '../../core/model';
-import { NotesTable } from '../../core/notes/table';
+import { IndexTable } from '../../core/index/table';
 import { toPolicyBackup } from '../../core/policy/policyBackup';
 import type { DecryptionSecrets, Listing, RunContext } from '../../core/ports';
 import { isCompleteBackup } from '../../core/retention/guards';
 import type { ResolvedCluster } from '../config/resolvedCluster';
 import { openSource, withClusterParts } from '../createClusterParts';
 import type { SourceRef } from '../createClusterParts';
-import { openClusterNotes, readListing } from '../notes/clusterNotes';
-import type { ClusterNotes, NotesLocation, UnreadBackup } from '../notes/clusterNotes';
+import { openClusterIndex, readListing } from '../index/clusterIndex';
+import type { ClusterIndex, IndexLocation, UnreadBackup } from '../index/clusterIndex';
 import { openBackupContents } from './openContents';
 import type { Runtime } from './runtime';
 
@@ -28,11 +28,11 @@ interface StoredSide {
 /** A backup or a file, or a cluster as it is now. */
 export type ComparedSide = StoredSide | { cluster: ResolvedCluster };
 
-/** Questions that need no values. For backups in a vault, the notes answer them, and are made if they are missing. */
-export function createNotesOperations({ options }: Runtime) {
-  /** Returns a table with all sides, and their IDs in it. The first side in a vault decides whose notes are used. */
+/** Questions that need no values. For backups in a vault, the index answers them, after missing backups were added. */
+export function createIndexOperations({ options }: Runtime) {
+  /** Returns a table with all sides, and their IDs in it. The first side in a vault decides whose index is used. */
   async function tableOf(sides: readonly ComparedSide[], context: RunContext) {
-    let own: { notes: ClusterNotes; vault: string } | undefined;
+    let own: { index: ClusterIndex; vault: string } | undefined;
     const listings = new Map<string, Listing>();
     const ids: string[] = [];
     for (const side of sides) {
@@ -55,29 +55,29 @@ export function createNotesOperations({ options }: Runtime) {
       if (vault !== undefined && cluster !== undefined) {
         own ??= {
           vault,
-          notes: await openClusterNotes({ vault, cluster, decryption }, context),
+          index: await openClusterIndex({ vault, cluster, decryption }, context),
         };
       }
-      const notes = own?.vault === vault ? own?.notes : undefined;
-      const backup = notes?.backups.find(({ manifest }) => manifest.id === id);
-      if (notes === undefined || backup === undefined) {
+      const index = own?.vault === vault ? own?.index : undefined;
+      const backup = index?.backups.find(({ manifest }) => manifest.id === id);
+      if (index === undefined || backup === undefined) {
         other(await readListing(stored, decryption, context));
         continue;
       }
-      if (!notes.table.has(backup.manifest.id)) {
-        await notes.add(backup, await readListing(stored, decryption, context));
+      if (!index.table.has(backup.manifest.id)) {
+        await index.add(backup, await readListing(stored, decryption, context));
       }
-      await notes.save();
+      await index.save();
       ids.push(backup.manifest.id);
     }
-    let table = own?.notes.table ?? new NotesTable();
+    let table = own?.index.table ?? new IndexTable();
     for (const [id, listing] of listings) table = table.withTemporary(id, listing);
     return { table, ids };
   }
 
   /** Adds the content of each version. A backup that can't be read now is added to `unread`. */
   async function readContents(
-    { vault, decryption, path }: NotesLocation & { path: string },
+    { vault, decryption, path }: IndexLocation & { path: string },
     versions: readonly ObjectVersion[],
     unread: UnreadBackup[],
     context: RunContext,
@@ -120,16 +120,16 @@ export function createNotesOperations({ options }: Runtime) {
      * @returns `unread`: the IDs of backups that could not be read, with their errors
      */
     async contentsHistory(
-      p: NotesLocation & { path: string; texts: boolean },
+      p: IndexLocation & { path: string; texts: boolean },
       context: RunContext,
     ) {
       const { cluster, path } = p;
-      const notes = await openClusterNotes(p, context);
-      const { unread } = await notes.complete();
-      const spans = notes.table.spans(path);
-      const byId = new Map(notes.backups.map((backup) => [backup.manifest.id, backup]));
+      const index = await openClusterIndex(p, context);
+      const { unread } = await index.complete();
+      const spans = index.table.spans(path);
+      const byId = new Map(index.backups.map((backup) => [backup.manifest.id, backup]));
       const history = new ObjectHistory();
-      for (const [position, { id, created }] of notes.table.backups.entries()) {
+      for (const [position, { id, created }] of index.table.backups.entries()) {
         const backup = byId.get(id);
         const isComplete = backup !== undefined && isCompleteBackup(toPolicyBackup(backup));
         const object = spans.find(({ first, last }) => first <= position && position <= last);
@@ -151,23 +151,23 @@ export function createNotesOperations({ options }: Runtime) {
      * Counts the differences between each backup and the next in the list.
      *
      * @param p.ids newest first
-     * @param p.maxBytes larger backups are not read, and count only if they have notes
-     * @returns one entry fewer than `ids`; undefined if one of the two backups has no notes
+     * @param p.maxBytes larger backups are not read, and count only if they are in the index
+     * @returns one entry fewer than `ids`; undefined if one of the two backups is not in the index
      */
     async contentsChanges(
-      p: NotesLocation & { ids: readonly string[]; maxBytes?: number },
+      p: IndexLocation & { ids: readonly string[]; maxBytes?: number },
       context: RunContext,
     ): Promise<(Differences | undefined)[]> {
       const { ids, maxBytes = Infinity } = p;
-      const notes = await openClusterNotes(p, context);
-      const { unread } = await notes.complete(
-        notes.backups.filter(
+      const index = await openClusterIndex(p, context);
+      const { unread } = await index.complete(
+        index.backups.filter(
           ({ manifest }) => ids.includes(manifest.id) && manifest.bytes <= maxBytes,
         ),
       );
       for (const { id, error } of unread)
         context.log.debug(`${id} was not compared: ${error.message}`);
-      const { table } = notes;
+      const { table } = index;
       return ids.slice(1).map((before, at) => {
         const after = ids[at] ?? '';
         if (!table.has(before) || !table.has(after)) return undefined;

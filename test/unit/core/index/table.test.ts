@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import * as fc from 'fast-check';
 import { comparePaths } from '../../../../src/core/contents/pathIndex';
-import { ListingBuilder } from '../../../../src/core/notes/listing';
-import { NotesTable } from '../../../../src/core/notes/table';
+import { ListingBuilder } from '../../../../src/core/index/listing';
+import { IndexTable } from '../../../../src/core/index/table';
 import type { CoverageRule } from '../../../../src/core/ports';
 
 type Objects = readonly (readonly [path: string, value: string])[];
@@ -32,14 +32,14 @@ const path = fc.string({
   maxLength: 3,
 });
 const objects = fc.array(fc.tuple(path, fc.constantFrom('', 's', 'x', 'yy')), { maxLength: 25 });
-/** A backup is noted, in any order, or it is deleted. */
+/** A backup is added, in any order, or it is deleted. */
 const step = fc.tuple(fc.integer({ min: 0, max: 6 }), fc.option(objects, { freq: 4 }));
 
-describe('the table of the notes', () => {
-  it('answers like the backups themselves, in whatever order they were noted and deleted', () => {
+describe('the table of the index', () => {
+  it('answers like the backups themselves, in whatever order they were added and deleted', () => {
     const property = fc.property(fc.array(step, { maxLength: 14 }), (steps) => {
       const model = new Map<number, Map<string, string>>();
-      let table = new NotesTable();
+      let table = new IndexTable();
       for (const [day, contents] of steps) {
         if (contents === null) model.delete(day);
         else model.set(day, new Map(contents));
@@ -89,21 +89,21 @@ describe('the table of the notes', () => {
 
   it('grows only by what has changed, and keeps nothing of a deleted backup', () => {
     const many = Array.from({ length: 1000 }, (_, at) => [`a/${at}`, String(at)] as const);
-    const first = new NotesTable().with(backupOn(1), listingOf(many));
+    const first = new IndexTable().with(backupOn(1), listingOf(many));
     assert.deepEqual(first.with(backupOn(2), listingOf(many)).rows, first.rows);
     const second = first.with(backupOn(2), listingOf([...many, ['a/1', 'new'], ['b', 'x']]));
     assert.ok(second.rows.length - first.rows.length < 50);
     assert.deepEqual(second.without(['day 2']).rows, first.rows);
   });
 
-  it('has other fingerprints for the same value in other notes', () => {
+  it('has other fingerprints for the same value in another index', () => {
     const fingerprint = () =>
-      new NotesTable().with(backupOn(1), listingOf([['a', 'hunter2']])).spans('a')[0]?.fingerprint;
+      new IndexTable().with(backupOn(1), listingOf([['a', 'hunter2']])).spans('a')[0]?.fingerprint;
     assert.notEqual(fingerprint(), fingerprint());
   });
 
   it('lists a folder of one backup, with what is secret', () => {
-    const table = new NotesTable()
+    const table = new IndexTable()
       .with(
         backupOn(1),
         listingOf([
@@ -120,7 +120,7 @@ describe('the table of the notes', () => {
   });
 
   it('does not call an object deleted that a partial backup does not cover', () => {
-    const table = new NotesTable()
+    const table = new IndexTable()
       .with(
         backupOn(1),
         listingOf([
@@ -136,7 +136,7 @@ describe('the table of the notes', () => {
   it('ends on rows of any bytes', () => {
     const property = fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       try {
-        assert.ok([...new NotesTable([], [], Buffer.from(bytes)).objects()].length <= bytes.length);
+        assert.ok([...new IndexTable([], [], Buffer.from(bytes)).objects()].length <= bytes.length);
       } catch (error) {
         assert.equal((error as { code?: string }).code, 'contents.badNotes');
       }

@@ -9,19 +9,19 @@ import { compareBytes, DIGEST_BYTES, FACTS, inPathOrder, pathEnd, pathStart } fr
 import { ABSENT, isSameContent, isSameState, NO_OBJECT, RowReader, RowWriter, runOf } from './rows';
 import type { Run, State } from './rows';
 
-/** A backup in the notes. */
-export interface NotedBackup {
+/** A backup in the index. */
+export interface IndexedBackup {
   id: string;
   /** In ISO 8601. */
   created: string;
-  /** Of the stored file, so that notes are never used for other bytes. */
+  /** Of the stored file, so that the index is never used for other bytes. */
   sha256: string;
   coverage?: readonly CoverageRule[] | undefined;
 }
 
 /** One version of an object, and the backups that contain it. */
 export interface Span {
-  /** Positions in `NotesTable.backups`. Both are included. */
+  /** Positions in `IndexTable.backups`. Both are included. */
   first: number;
   last: number;
   kind: string;
@@ -31,14 +31,14 @@ export interface Span {
 }
 
 /** Every path of a cluster's backups, with the versions of its object. A table never changes. */
-export class NotesTable {
+export class IndexTable {
   /**
    * @param backups oldest first
    * @param key the secret key of the fingerprints
    * @param blocks those of the newest backup, packed by `packBlocks`
    */
   constructor(
-    readonly backups: readonly NotedBackup[] = [],
+    readonly backups: readonly IndexedBackup[] = [],
     readonly kinds: readonly string[] = [],
     readonly rows: Buffer = Buffer.alloc(0),
     readonly key: Buffer = randomBytes(32),
@@ -54,7 +54,7 @@ export class NotesTable {
    *
    * @throws if the listing has skipped a block that this table does not have
    */
-  with(backup: Omit<NotedBackup, 'coverage'>, listing: Listing): NotesTable {
+  with(backup: Omit<IndexedBackup, 'coverage'>, listing: Listing): IndexTable {
     if (this.has(backup.id)) return this.without([backup.id]).with(backup, listing);
     const position = this.backups.findLastIndex((other) => isOlder(other, backup)) + 1;
     const backups = this.backups.toSpliced(position, 0, { ...backup, coverage: listing.coverage });
@@ -98,18 +98,18 @@ export class NotesTable {
     }
     while (hasRow) copyRow();
     const ofNewest = isNewest ? blocks.finish() : this.blocks;
-    return new NotesTable(backups, kinds, writer.finish(), this.key, ofNewest);
+    return new IndexTable(backups, kinds, writer.finish(), this.key, ofNewest);
   }
 
   /** Adds a file or a live cluster, to compare with. */
-  withTemporary(id: string, listing: Listing): NotesTable {
+  withTemporary(id: string, listing: Listing): IndexTable {
     return this.with({ id, created: '9999-01-01T00:00:00Z', sha256: '' }, listing);
   }
 
   /** Returns a table in which nothing remains of these backups. */
-  without(ids: Iterable<string>): NotesTable {
+  without(ids: Iterable<string>): IndexTable {
     const gone = new Set(ids);
-    const backups: NotedBackup[] = [];
+    const backups: IndexedBackup[] = [];
     // A run that began with a backup that is gone begins with the next.
     const positions = this.backups.map((one) =>
       gone.has(one.id) ? backups.length : backups.push(one) - 1,
@@ -122,7 +122,7 @@ export class NotesTable {
       writer.add(row.path, 0, row.length, runs);
     }
     const blocks = backups.at(-1) === this.backups.at(-1) ? this.blocks : undefined;
-    return new NotesTable(backups, this.kinds, writer.finish(), this.key, blocks);
+    return new IndexTable(backups, this.kinds, writer.finish(), this.key, blocks);
   }
 
   /** Iterates over the objects of all backups, in path order. */
@@ -210,13 +210,13 @@ export class NotesTable {
 
   #positionOf(id: string): number {
     const position = this.backups.findIndex((backup) => backup.id === id);
-    if (position < 0) throw new Error(`The backup ${id} has no notes.`);
+    if (position < 0) throw new Error(`The backup ${id} is not in the index.`);
     return position;
   }
 }
 
 /** The order of `Vault.list`, reversed. */
-function isOlder(a: NotedBackup, b: NotedBackup): boolean {
+function isOlder(a: IndexedBackup, b: IndexedBackup): boolean {
   const order = Date.parse(a.created) - Date.parse(b.created);
   return order < 0 || (order === 0 && a.id < b.id);
 }

@@ -1,15 +1,15 @@
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
 import * as z from 'zod';
-import { NotesTable } from './table';
+import { IndexTable } from './table';
 
 /*
- * The file with a cluster's notes:
+ * The file with a cluster's index:
  *
  *   header   one line of JSON
  *   body     AES-256-GCM with the file's key: one line of JSON, the blocks, then the rows
  *
- * The header has the file's key several times, each encrypted with the secret of one backup. So the notes open only for
- * someone who can open such a backup, and they need no passphrase or key of their own.
+ * The header has the file's key several times, each encrypted with the secret of one backup. So the index opens only for
+ * someone who can open such a backup, and it needs no passphrase or key of its own.
  */
 
 const VERSION = 2;
@@ -20,12 +20,12 @@ const NEWLINE = 0x0a;
 
 const headerSchema = z.object({
   version: z.literal(VERSION),
-  /** The IDs of all backups in the notes. */
+  /** The IDs of all backups in the index. */
   noted: z.array(z.string()),
   /** The file's key, encrypted for each of these backups. Newest first. */
   keys: z.array(z.object({ id: z.string(), key: z.base64() })),
 });
-export type NotesHeader = z.infer<typeof headerSchema>;
+export type IndexHeader = z.infer<typeof headerSchema>;
 
 const ruleSchema = z.object({ prefix: z.string(), depth: z.number(), isCovered: z.boolean() });
 const bodySchema = z.object({
@@ -42,7 +42,11 @@ const bodySchema = z.object({
   blockBytes: z.int().min(0),
 });
 
-export function sealNotes(table: NotesTable, keys: NotesHeader['keys'], fileKey: Buffer): Buffer {
+export function encryptIndex(
+  table: IndexTable,
+  keys: IndexHeader['keys'],
+  fileKey: Buffer,
+): Buffer {
   const { backups, kinds, rows, blocks } = table;
   const header = jsonLine({ version: VERSION, noted: backups.map(({ id }) => id), keys });
   const key = table.key.toString('base64');
@@ -51,12 +55,12 @@ export function sealNotes(table: NotesTable, keys: NotesHeader['keys'], fileKey:
 }
 
 /** Returns undefined if the file is damaged, or from a later version. */
-export function readNotesHeader(file: Buffer): NotesHeader | undefined {
+export function readIndexHeader(file: Buffer): IndexHeader | undefined {
   return parseLine(headerSchema, file)?.value;
 }
 
 /** Returns undefined if the file is damaged, or has another key. */
-export function unsealNotes(file: Buffer, fileKey: Buffer): NotesTable | undefined {
+export function decryptIndex(file: Buffer, fileKey: Buffer): IndexTable | undefined {
   const headerEnd = file.indexOf(NEWLINE) + 1;
   const plain = decrypt(fileKey, file.subarray(headerEnd), file.subarray(0, headerEnd));
   const body = plain && parseLine(bodySchema, plain);
@@ -65,7 +69,7 @@ export function unsealNotes(file: Buffer, fileKey: Buffer): NotesTable | undefin
   // A copy, because sending a view to a thread would copy the rows too.
   const blocks = Buffer.from(body.rest.subarray(0, blockBytes));
   const rows = body.rest.subarray(blockBytes);
-  return new NotesTable(backups, kinds, rows, Buffer.from(key, 'base64'), blocks);
+  return new IndexTable(backups, kinds, rows, Buffer.from(key, 'base64'), blocks);
 }
 
 /** Encrypts the file's key with the secret of a backup. */
