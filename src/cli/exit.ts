@@ -34,7 +34,6 @@ export function forceExit(code: number): never {
   process.exit(code);
 }
 
-/** Whether a file operation is pending, or a worker thread that makes such calls is alive. */
 function hasPendingIo(): boolean {
-  return process.getActiveResourcesInfo().some((name) => /^(FSReq|MessagePort$)/.test(name));
+  return process.getActiveResourcesInfo().some((name) => name.startsWith('FSReq'));
 }

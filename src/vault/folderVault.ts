@@ -1,3 +1,4 @@
+import { mkdir } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { coreErrors } from '../core/errors';
 import { manifestSchema } from '../core/manifest';
@@ -5,7 +6,6 @@ import type { Backup, Manifest } from '../core/model';
 import type { Clock, Log, Vault } from '../core/ports';
 import { vaultError, vaultErrors } from './errors';
 import { FOLDER_MODE, assertFolderWritable, type StepHook } from './fs/files';
-import { mkdir } from './fs/plainFs';
 import { lockCluster } from './locks/clusterLock';
 import {
   keepUnknownFields,

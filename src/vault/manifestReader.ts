@@ -1,11 +1,9 @@
 import type { Stats } from 'node:fs';
+import { lstat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Manifest } from '../core/model';
-import { lstat } from './fs/plainFs';
 import { errnoOf, vaultError, vaultErrors } from './errors';
 import { readTextNoFollow } from './fs/files';
-import { scanInThread } from './scanThread';
-import type { FileStamp } from './scanThread';
 import { parseManifest, vaultProblem } from './manifestFile';
 import type { StoredManifest, VaultProblem } from './manifestFile';
 import { MANIFEST_SUFFIX } from './names';
@@ -16,6 +14,9 @@ export interface CachedManifest {
   /** `manifest.created` as a number, to sort by. */
   time: number;
 }
+
+/** The stats that show whether a file has changed. */
+export type FileStamp = Pick<Stats, 'size' | 'mtimeMs' | 'ctimeMs' | 'ino'>;
 
 interface CachedReading {
   facts: FileStamp;
@@ -65,43 +66,6 @@ export class ManifestReader {
       if (errnoOf(error) === 'ENOENT') return undefined;
       return vaultProblem(path, vaultError(error, 'Reading the manifest', path, 'read'));
     }
-  }
-
-  /**
-   * Reads many manifests at once. Each was a regular file when the folder was listed.
-   *
-   * @param onManifest receives each manifest and its backup file's stats, or undefined if that is not a regular file
-   * @returns the names that were read; the others have to be read one by one
-   */
-  async readMany(
-    root: string,
-    cluster: string,
-    names: readonly string[],
-    onManifest: (reading: CachedManifest | VaultProblem, file: FileStamp | undefined) => void,
-  ): Promise<ReadonlySet<string>> {
-    const { known: cachedByName } = this.cacheOf(root, cluster);
-    const done = new Set<string>();
-    if (names.length === 0) return done;
-    const request = {
-      folder: join(root, cluster),
-      names,
-      known: names.map((name) => cachedByName.get(name)?.facts),
-      ending: MANIFEST_SUFFIX,
-      maxBytes: MAX_MANIFEST_BYTES,
-    };
-    await scanInThread(request, (seen) => {
-      for (const { at, facts, text, file } of seen) {
-        const name = names[at] ?? '';
-        const reading =
-          text === undefined
-            ? cachedByName.get(name)?.reading
-            : this.parseAndCache(root, cluster, name, facts, text);
-        if (reading === undefined) continue;
-        done.add(name);
-        onManifest(reading, file);
-      }
-    });
-    return done;
   }
 
   /** Reads a manifest with all its fields, bypassing the cache, for an update. */

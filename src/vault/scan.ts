@@ -1,21 +1,23 @@
 import type { Dirent, Stats } from 'node:fs';
+import { lstat, opendir, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { CLUSTER_NAME_PATTERN, type Backup, type Manifest } from '../core/model';
 import { storedSizeError } from '../core/operations/verify/verifySource';
 import { VERSION } from '../core/version';
 import { errnoOf, unlessMissing, vaultError } from './errors';
 import { mapLimited } from './fs/files';
-import { lstat, opendir, readEntries } from './fs/plainFs';
 import { ownerFileState } from './locks/ownerFile';
 import { vaultProblem, type VaultProblem } from './manifestFile';
-import type { FileStamp } from './scanThread';
-import { backupFileOf, type CachedManifest, type ManifestReader } from './manifestReader';
+import {
+  backupFileOf,
+  type CachedManifest,
+  type FileStamp,
+  type ManifestReader,
+} from './manifestReader';
 import { DELETING_SUFFIX, isGeneratedName, MANIFEST_SUFFIX } from './names';
 import { FileLimitError } from './fs/smallFile';
 
 const PARALLEL_READS = 32;
-/** From this many backups on, a thread reads them. Fewer are read before a thread has started. */
-const MIN_BACKUPS_FOR_THREAD = 2_000;
 const MAX_FILES_PER_CLUSTER = 2_000_000;
 
 export interface FoundBackup {
@@ -32,13 +34,13 @@ export interface ScanResult {
 
 /** Lists a folder. A missing folder is empty. */
 export async function readFolder(folder: string): Promise<Dirent[]> {
-  return (await unlessMissing(readEntries(folder), 'Listing the vault', folder)) ?? [];
+  return (
+    (await unlessMissing(readdir(folder, { withFileTypes: true }), 'Listing the vault', folder)) ??
+    []
+  );
 }
 
-/**
- * Maps each name in a cluster's folder to whether it is a regular file. It reads in batches, because a hundred thousand
- * backups would block the thread, which may be the editor's.
- */
+/** Maps each name in a cluster's folder to whether it is a regular file. It reads in batches, to stop at the limit. */
 async function readClusterFolder(folder: string): Promise<Map<string, boolean>> {
   const entries = new Map<string, boolean>();
   try {
@@ -95,16 +97,7 @@ async function scanCluster(
     (name) => name.endsWith(MANIFEST_SUFFIX) && !name.startsWith('._'),
   );
   const result: ScanResult = { found: [], problems: [] };
-  const addResult = (reading: CachedManifest | VaultProblem, file: FileStamp | undefined): void => {
-    if ('error' in reading) result.problems.push(reading);
-    else result.found.push(toFoundBackup(root, reading, file));
-  };
-  const isPlain = (name: string): boolean =>
-    entries.get(name) === true && !entries.has(backupFileOf(name) + DELETING_SUFFIX);
-  const threadNames = names.length < MIN_BACKUPS_FOR_THREAD ? [] : names.filter(isPlain);
-  const done = await reader.readMany(root, cluster, threadNames, addResult);
-  const remaining = names.filter((name) => !done.has(name));
-  await mapLimited(remaining, PARALLEL_READS, async (name) => {
+  await mapLimited(names, PARALLEL_READS, async (name) => {
     const reading = await reader.read(root, cluster, name, entries.get(name));
     if (reading === undefined) return;
     const file = backupFileOf(name);
@@ -113,7 +106,8 @@ async function scanCluster(
       const facts = entries.get(file) === true ? await statRegularFile(path) : undefined;
       const isBeingDeleted = entries.has(file + DELETING_SUFFIX) && !('error' in reading);
       if (isBeingDeleted && (await isDeleted(path, facts !== undefined))) return;
-      addResult(reading, facts);
+      if ('error' in reading) result.problems.push(reading);
+      else result.found.push(toFoundBackup(root, reading, facts));
     } catch (error) {
       // One unreadable file must not hide the others.
       result.problems.push(vaultProblem(path + MANIFEST_SUFFIX, error));

@@ -1,6 +1,6 @@
+import { lstat } from 'node:fs/promises';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { defined } from '../core/util/defined';
-import { lstat } from './fs/plainFs';
 import { succeeds } from '../core/util/catchErrors';
 import { manifestSchema } from '../core/manifest';
 import type { Backup, Manifest } from '../core/model';

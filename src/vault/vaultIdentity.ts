@@ -1,9 +1,9 @@
+import { lstat, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ulid } from 'ulid';
 import * as z from 'zod';
 import { FileLimitError, readSmallText, withFileTimeout } from './fs/smallFile';
-import { lstat, mkdir } from './fs/plainFs';
 import { errnoOf, vaultError, vaultErrors } from './errors';
 import { FOLDER_MODE, renameSynced, writeNewFile } from './fs/files';
 import { IDENTITY_FILE, TEMP_SUFFIX } from './names';

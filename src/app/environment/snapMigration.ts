@@ -1,10 +1,9 @@
-import { mkdir, readlink } from 'node:fs/promises';
+import { mkdir, readdir, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { toErrorInfo } from '../../core/errors';
 import { homeFolder } from '../../core/util/home';
 import type { Log } from '../../core/ports';
 import { FOLDER_MODE } from '../../vault/fs/files';
-import { readEntries } from '../../vault/fs/plainFs';
 import { rename } from '../../vault/fs/retryingFs';
 import { openFolderVault } from '../../vault/folderVault';
 import { moveBackups } from '../moveBackups';
@@ -61,12 +60,12 @@ async function findSnapFolders(home: string): Promise<{ folder: string; isCurren
 }
 
 async function listSubfolders(folder: string): Promise<string[]> {
-  const entries = await readEntries(folder).catch(() => []);
+  const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
   return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
 }
 
 async function moveState(from: string, to: string): Promise<void> {
-  const entries = await readEntries(from).catch(() => []);
+  const entries = await readdir(from, { withFileTypes: true }).catch(() => []);
   for (const entry of entries.filter(({ name }) => !UNMOVED_STATE.includes(name))) {
     const [source, target] = [join(from, entry.name), join(to, entry.name)];
     if (entry.isDirectory()) await moveState(source, target);

@@ -1,7 +1,7 @@
+import { createHash } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { smallSha256 } from '../../core/util/smallSha256';
 import { writeFileAtomic } from '../../vault/fs/retryingFs';
 import { readSmallText } from '../../vault/fs/smallFile';
 import type { KnownVaults } from '../../vault/vaultIdentity';
@@ -17,7 +17,7 @@ const MAX_IDS_PER_FOLDER = 50;
  */
 export function openKnownVaults(state: string): KnownVaults {
   const fileOf = (folder: string): string => {
-    const name = smallSha256(folder).slice(0, 16);
+    const name = createHash('sha256').update(folder).digest('hex').slice(0, 16);
     return join(state, 'vaults', `${name}.json`);
   };
   const ids = async (folder: string): Promise<string[]> => {

@@ -1,9 +1,9 @@
 import { defined } from '../../core/util/defined';
 import { coreErrors, hasCode } from '../../core/errors';
 import type { BackupRequest, BackupSource, RunContext } from '../../core/ports';
+import { sleepUnlessCancelled } from '../../core/util/retry';
 import { remarkText, snapshotRemarks } from './snapshot/report';
 import type { HttpReply } from '../shared/http/client';
-import { sleepUnlessCancelled } from '../shared/retry';
 import { consulErrors } from './errors';
 import type { ConsulClient } from './api/client';
 import { readSettledStatus, readStatus, type ConsulStatus } from './status';

@@ -1,7 +1,7 @@
 import { defined } from '../../core/util/defined';
 import type { ClusterStatus, ServerStatus } from '../../core/model';
 import type { ClusterBackupError } from '../../core/errors';
-import { sleepUnlessCancelled } from '../shared/retry';
+import { sleepUnlessCancelled } from '../../core/util/retry';
 import { targetWarnings } from './api/connection';
 import { consulErrors } from './errors';
 import { unlessDenied } from './api/client';

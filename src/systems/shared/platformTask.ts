@@ -1,9 +1,9 @@
 import type { ErrorOccurrence } from '../../core/errors';
 import { isCancellation, rewordError, hasCode, coreErrors } from '../../core/errors';
 import type { ProgressUpdate, RunContext } from '../../core/ports';
+import { sleepUnlessCancelled } from '../../core/util/retry';
 import { capitalised, counted } from '../../text/figures';
 import { retryOnStatuses } from './http/jsonApi';
-import { sleepUnlessCancelled } from './retry';
 
 /** How to poll the tasks of a platform. Times are in milliseconds. */
 export interface Platform extends Pick<PollOptions<unknown>, 'pauses' | 'stallTimeoutMs'> {

@@ -2,8 +2,7 @@ import { constants, type Stats } from 'node:fs';
 import { access, chmod, mkdir, stat, statfs } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { descriptors } from './plainFs';
-import { open, openDescriptor, rename, rm } from './retryingFs';
+import { open, rename, rm } from './retryingFs';
 import { errnoOf, vaultError } from '../errors';
 
 /** Called with the name of each step of a change, before it runs. For tests that kill the process at that step. */
@@ -16,7 +15,7 @@ export const FOLDER_MODE = 0o700;
 const SHARED_MODE_BITS = 0o2070;
 
 // Windows has no such flag, so links are detected only by lstat there.
-export const NO_FOLLOW = process.platform === 'win32' ? 0 : constants.O_NOFOLLOW;
+const NO_FOLLOW = process.platform === 'win32' ? 0 : constants.O_NOFOLLOW;
 
 /** Opens a file to read; a symbolic link fails with ELOOP. */
 export function openNoFollow(path: string): Promise<FileHandle> {
@@ -32,15 +31,15 @@ export async function readTextNoFollow(
   path: string,
   validate: (stat: Stats) => void,
 ): Promise<{ stat: Stats; text: string }> {
-  const file = await openDescriptor(path, constants.O_RDONLY | NO_FOLLOW);
+  const file = await openNoFollow(path);
   try {
-    const stat = await descriptors.stat(file);
+    const stat = await file.stat();
     validate(stat);
     const buffer = Buffer.allocUnsafe(stat.size);
-    const bytesRead = await descriptors.read(file, buffer);
+    const { bytesRead } = await file.read(buffer);
     return { stat, text: buffer.toString('utf8', 0, bytesRead) };
   } finally {
-    await descriptors.close(file);
+    await file.close();
   }
 }
 

@@ -4,14 +4,15 @@ import {
   rm as rmOnce,
   unlink as unlinkOnce,
 } from 'node:fs/promises';
-import { setTimeout as delay } from 'node:timers/promises';
 import writeAtomically from 'write-file-atomic';
-import { descriptors } from './plainFs';
+import { backOffMs, retry } from '../../core/util/retry';
 
 /** How long to retry a change while another program has the file open. */
 const CHANGE_RETRY_MS = 5_000;
 /** Shorter for reading, because each of many files may be permanently unreadable. */
 const READ_RETRY_MS = 1_000;
+const FIRST_PAUSE_MS = 8;
+const MAX_PAUSE_MS = 200;
 
 /**
  * The error codes for a file that another program has open. Windows returns them while a virus scanner, a search index
@@ -22,20 +23,16 @@ const IN_USE_CODES =
   process.platform === 'win32' ? ['EBUSY', 'EPERM', 'EACCES'] : ['EBUSY', 'ETXTBSY'];
 
 /** Retries while another program has the file open. After the timeout, it throws the last error. */
-export async function retryWhileInUse<T>(
+export function retryWhileInUse<T>(
   work: () => Promise<T>,
   timeoutMs = CHANGE_RETRY_MS,
 ): Promise<T> {
   const deadline = Date.now() + timeoutMs;
-  for (let pause = 5; ; pause = Math.min(2 * pause, 200)) {
-    try {
-      return await work();
-    } catch (error) {
-      const code = error instanceof Error && 'code' in error ? String(error.code) : '';
-      if (!IN_USE_CODES.includes(code) || Date.now() > deadline) throw error;
-    }
-    await delay(pause * (0.5 + Math.random()));
-  }
+  return retry(work, (error, failures) => {
+    const code = error instanceof Error && 'code' in error ? String(error.code) : '';
+    if (!IN_USE_CODES.includes(code) || Date.now() > deadline) return undefined;
+    return Math.min(backOffMs(FIRST_PAUSE_MS, failures), MAX_PAUSE_MS);
+  });
 }
 
 export const rename = (from: string, to: string) => retryWhileInUse(() => renameOnce(from, to));
@@ -44,8 +41,6 @@ export const rm = (path: string, options?: { force: boolean; recursive?: boolean
 export const unlink = (path: string) => retryWhileInUse(() => unlinkOnce(path));
 export const open = (path: string, flags: string | number = 'r', mode?: number) =>
   retryWhileInUse(() => openOnce(path, flags, mode), READ_RETRY_MS);
-export const openDescriptor = (path: string, flags: number) =>
-  retryWhileInUse(() => descriptors.open(path, flags), READ_RETRY_MS);
 
 /** A crash leaves the old content or the new one. */
 export const writeFileAtomic = (

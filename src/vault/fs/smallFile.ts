@@ -1,6 +1,4 @@
-import { constants } from 'node:fs';
-import { descriptors } from './plainFs';
-import { openDescriptor } from './retryingFs';
+import { open } from './retryingFs';
 
 /** The size limit for a file with certificates, a key or settings. All trusted certificates of a system take 200 kB. */
 export const MAX_SMALL_FILE_BYTES = 16 * 1024 ** 2;
@@ -80,15 +78,15 @@ export function unreadableReasonText(error: unknown): string {
 }
 
 async function readUpTo(path: string, maxBytes: number): Promise<Buffer> {
-  const file = await openDescriptor(path, constants.O_RDONLY);
+  const file = await open(path);
   try {
-    const info = await descriptors.stat(file);
+    const info = await file.stat();
     if (info.isFile() && info.size > maxBytes) throw tooLargeError(maxBytes);
     const chunks: Uint8Array[] = [];
     let bytes = 0;
     const buffer = Buffer.allocUnsafe(64 * 1024);
     for (;;) {
-      const bytesRead = await descriptors.read(file, buffer);
+      const { bytesRead } = await file.read(buffer);
       if (bytesRead === 0) return Buffer.concat(chunks);
       // A copy: a pipe that delivers single bytes would otherwise keep a whole buffer for each.
       chunks.push(Buffer.from(buffer.subarray(0, bytesRead)));
@@ -96,7 +94,7 @@ async function readUpTo(path: string, maxBytes: number): Promise<Buffer> {
       if (bytes > maxBytes) throw tooLargeError(maxBytes);
     }
   } finally {
-    await descriptors.close(file);
+    await file.close();
   }
 }
 

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
+import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { getSystemErrorName } from 'node:util';
 import { setTimeout as delay } from 'node:timers/promises';
 import * as z from 'zod';
 import { rename, rm } from '../fs/retryingFs';
-import { lstat } from '../fs/plainFs';
 import { readSmallText } from '../fs/smallFile';
 import type { Clock, VaultLock } from '../../core/ports';
 import { errnoOf, vaultError, vaultErrors } from '../errors';

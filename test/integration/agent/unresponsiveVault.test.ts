@@ -56,10 +56,6 @@ describe('The agent whose vault falls silent', function () {
        for (const [name, call] of Object.entries(promises)) {
          if (typeof call !== 'function') continue;
          promises[name] = (path, ...rest) => hang(path).then(() => call.call(promises, path, ...rest));
-       }
-       for (const name of ['lstat', 'mkdir', 'open', 'opendir', 'readdir']) {
-         const call = fs[name];
-         fs[name] = (path, ...rest) => isDead(path) ? void hang(path).then(() => call(path, ...rest)) : call(path, ...rest);
        }`,
     );
     return `--require=${script}`;

@@ -50,8 +50,8 @@ describe('The command line against a real Consul', function () {
     await writeFile(
       script,
       `const fs = require('node:fs');
-      const { opendir } = fs;
-      fs.opendir = (path, ...rest) => {
+      const { opendir } = fs.promises;
+      fs.promises.opendir = (path, ...rest) => {
         const names = fs.existsSync(path) ? fs.readdirSync(path) : [];
         const manifests = names.filter((name) => name.endsWith('.manifest.json'));
         if (manifests.length === Number(process.env.BACKUPS)) fs.writeSync(2, 'LISTED\\n');

@@ -16,12 +16,9 @@ describe('The end of the command line', function () {
       const pipe = join(folder.path, 'pipe');
       await promisify(execFile)('mkfifo', [pipe]);
       const script = `
-        const { Worker } = require('node:worker_threads');
         const { exitProcess } = require(${JSON.stringify(LEAVE)});
-        const hang = "require('node:fs').openSync(" + JSON.stringify(${JSON.stringify(pipe)}) + ", 'r')";
-        const thread = new Worker(hang, { eval: true });
-        thread.on('message', () => undefined);
-        thread.on('online', () => exitProcess(0, async (text) => console.log(text)));`;
+        require('node:fs/promises').open(${JSON.stringify(pipe)});
+        exitProcess(0, async (text) => console.log(text));`;
       const ended = promisify(execFile)(process.execPath, ['-e', script], {
         timeout: 40_000,
         killSignal: 'SIGTERM',

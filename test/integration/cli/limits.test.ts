@@ -17,11 +17,11 @@ describe('Input without an end', function () {
     await writeFile(
       script,
       `const fs = require('node:fs');
-       const { open } = fs;
-       fs.open = (path, ...rest) => {
+       const { open } = fs.promises;
+       fs.promises.open = (path, ...rest) => {
          if (path !== ${JSON.stringify(at.config)}) return open(path, ...rest);
          process.stderr.write('It hangs.');
-         setTimeout(() => undefined, 60_000);
+         return new Promise(() => setTimeout(() => undefined, 60_000));
        };`,
     );
     const { child, result } = at.start(['list'], { env: { NODE_OPTIONS: `--require=${script}` } });

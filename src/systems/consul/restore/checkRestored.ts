@@ -1,6 +1,6 @@
 import { isClusterBackupError } from '../../../core/errors';
 import type { RestoreCheck, RunContext, SnapshotReport } from '../../../core/ports';
-import { sleepUnlessCancelled } from '../../shared/retry';
+import { sleepUnlessCancelled } from '../../../core/util/retry';
 import { consulErrors } from '../errors';
 import type { ConsulClient } from '../api/client';
 import { countClusterObjects, readTokenAccess, assertTokenValid } from '../inventory';

@@ -6,8 +6,8 @@ import { throwIfCancelled } from '../../../core/errors';
 import { ErrorRecordingConnector } from './connector';
 import { connectionError, httpErrors, timeoutText, stalledError } from './httpErrors';
 import type { ConnectionErrorContext } from './httpErrors';
+import { parseRetryAfter, withRetries } from './retryPolicy';
 import { StallDetector } from './stallDetector';
-import { parseRetryAfter, withRetries } from '../retry';
 import { readResponseText } from './readResponseText';
 
 /** The TLS settings of one cluster. Process-wide settings are never changed. */

@@ -5,7 +5,7 @@ import type { ClusterBackupError, ErrorOccurrence } from '../../../core/errors';
 import { redact } from '../../../core/util/redact';
 import { HttpClient, HttpStatusError } from './client';
 import type { HttpReply, HttpSettings, TlsSettings } from './client';
-import { parseRetryAfter, withRetries } from '../retry';
+import { parseRetryAfter, withRetries } from './retryPolicy';
 import type { TokenCache } from './tokenCache';
 
 type ErrorFactory = (occurrence: ErrorOccurrence) => ClusterBackupError;

@@ -1,9 +1,9 @@
 import type { RunContext } from '../../../core/ports';
+import { sleepUnlessCancelled } from '../../../core/util/retry';
 import type { ContentWriter, SwarmArchiveWriter } from '../archive/archiveWriter';
 import { RAFT_FOLDER, volumeFolder, type Definition } from '../archive/layout';
 import { JoinedTar } from '../../shared/tar/joinedTar';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
-import { sleepUnlessCancelled } from '../../shared/retry';
 import { swarmErrors } from '../../shared/docker/cluster/errors';
 import { HelperContainers, type HelperMount } from '../../shared/docker/cluster/helperContainers';
 import type { ContentSpool } from '../pause/contentSpool';

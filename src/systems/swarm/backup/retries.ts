@@ -1,8 +1,8 @@
 import { isClusterBackupError } from '../../../core/errors';
 import type { ClusterBackupError } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
+import { sleepUnlessCancelled } from '../../../core/util/retry';
 import { EngineStatusError, isForbidden } from '../../shared/docker/engine/errors';
-import { sleepUnlessCancelled } from '../../shared/retry';
 
 /**
  * The delays between attempts when an engine is busy or does not respond: 15 seconds in total. Tests use shorter ones.

@@ -1,5 +1,5 @@
 import type { RestoreCheck, RunContext, WholeRestoreRequest } from '../../../core/ports';
-import { sleepUnlessCancelled } from '../../shared/retry';
+import { sleepUnlessCancelled } from '../../../core/util/retry';
 import type { UcpConnections } from '../api/connections';
 import { ucpErrors } from '../errors';
 import { checkManagersHealth, reachManagers, type ManagersHealth } from '../health/managerHealth';

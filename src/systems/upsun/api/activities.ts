@@ -1,9 +1,9 @@
 import { defined } from '../../../core/util/defined';
 import { hasCode, isCancellation, coreErrors, messageOf } from '../../../core/errors';
 import type { RunContext, ProgressUpdate } from '../../../core/ports';
+import { sleepUnlessCancelled } from '../../../core/util/retry';
 import { capitalised } from '../../../text/figures';
 import type { PlatformTask } from '../../shared/platformTask';
-import { sleepUnlessCancelled } from '../../shared/retry';
 import { LOG_TIMEOUTS, streamActivityOutput } from './activityOutput';
 import type { UpsunApi } from './upsunApi';
 import { upsunErrors } from '../errors';

@@ -4,7 +4,7 @@ import { redact } from '../../../core/util/redact';
 import { HttpClient, HttpStatusError } from '../../shared/http/client';
 import type { HttpSettings } from '../../shared/http/client';
 import { retryOnStatuses, parseJson } from '../../shared/http/jsonApi';
-import { withRetries } from '../../shared/retry';
+import { withRetries } from '../../shared/http/retryPolicy';
 import { sharedTokenCache, TokenCache } from '../../shared/http/tokenCache';
 import type { Token } from '../../shared/http/tokenCache';
 import { upsunErrors } from '../errors';

@@ -1,4 +1,4 @@
-import { sleepUnlessCancelled } from '../../shared/retry';
+import { sleepUnlessCancelled } from '../../../core/util/retry';
 import type { UpsunApi } from '../api/upsunApi';
 import { upsunErrors } from '../errors';
 import type { Environment } from '../api/apiSchemas';

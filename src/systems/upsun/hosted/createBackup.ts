@@ -3,7 +3,7 @@ import type { HostedBackup } from '../../../core/model';
 import type { PlanLine } from '../../../core/plan';
 import { applicableLines, info, warning } from '../../../core/planLines';
 import type { BackupPlan, BackupRequest, RunContext } from '../../../core/ports';
-import { sleepUnlessCancelled } from '../../shared/retry';
+import { sleepUnlessCancelled } from '../../../core/util/retry';
 import { ensureEnvironmentReady } from '../environments/activate';
 import { runActivity } from '../api/activities';
 import type { UpsunApi } from '../api/upsunApi';

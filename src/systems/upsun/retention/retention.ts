@@ -8,8 +8,8 @@ import type {
   RetentionPlan,
   RetentionSettings,
 } from '../../../core/retention/settings';
+import { sleepUnlessCancelled } from '../../../core/util/retry';
 import { hasHttpStatus } from '../../shared/http/jsonApi';
-import { sleepUnlessCancelled } from '../../shared/retry';
 import { followActivities } from '../api/activities';
 import type { UpsunApi } from '../api/upsunApi';
 import type { UpsunConnections } from '../api/connections';

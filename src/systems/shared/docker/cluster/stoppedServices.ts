@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { tryParse } from '../../../../core/util/catchErrors';
+import { sleepUnlessCancelled } from '../../../../core/util/retry';
 import { counted } from '../../../../text/figures';
-import { sleepUnlessCancelled } from '../../retry';
 import type { DockerEngine } from '../engine/engine';
 import { isStatus } from '../engine/errors';
 import { swarmErrors } from './errors';

@@ -5,8 +5,8 @@ import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { HttpClient, HttpStatusError } from '../../../../../src/systems/shared/http/client';
-import { parseRetryAfter } from '../../../../../src/systems/shared/retry';
 import { isClusterBackupError } from '../../../../../src/core/errors';
+import { parseRetryAfter } from '../../../../../src/systems/shared/http/retryPolicy';
 
 const forever = new AbortController().signal;
 

@@ -1,5 +1,5 @@
-import { setTimeout as delay } from 'node:timers/promises';
-import { throwIfCancelled } from '../../core/errors';
+import { throwIfCancelled } from '../../../core/errors';
+import { backOffMs, retry } from '../../../core/util/retry';
 
 /** Includes the first attempt. */
 const MAX_ATTEMPTS = 4;
@@ -24,29 +24,15 @@ export async function withRetries<T>(
   shouldRetry: (error: unknown) => RetryDecision | undefined,
   signal: AbortSignal,
 ): Promise<T> {
-  for (let failures = 1; ; failures++) {
+  throwIfCancelled(signal);
+  const policy = (error: unknown, failures: number) => {
     throwIfCancelled(signal);
-    try {
-      return await attempt();
-    } catch (error) {
-      throwIfCancelled(signal);
-      const retry = shouldRetry(error);
-      const pause = retry?.after ?? backOffMs(failures);
-      if (retry === undefined || failures === MAX_ATTEMPTS || pause > MAX_PAUSE_MS) throw error;
-      await sleepUnlessCancelled(pause, signal);
-    }
-  }
-}
-
-/** Sleeps, and throws `core.cancelled` immediately when the signal is aborted. */
-export async function sleepUnlessCancelled(
-  milliseconds: number,
-  signal: AbortSignal,
-): Promise<void> {
-  await delay(milliseconds, undefined, { signal }).catch((error: unknown) => {
-    throwIfCancelled(signal);
-    throw error;
-  });
+    const decision = shouldRetry(error);
+    if (decision === undefined || failures === MAX_ATTEMPTS) return undefined;
+    const pauseMs = decision.after ?? backOffMs(FIRST_PAUSE_MS, failures);
+    return pauseMs > MAX_PAUSE_MS ? undefined : pauseMs;
+  };
+  return retry(attempt, policy, signal);
 }
 
 /**
@@ -59,9 +45,4 @@ export function parseRetryAfter(header: string | undefined, now: number): number
   if (/^\d+$/.test(header.trim())) return Number(header) * 1000;
   const date = Date.parse(header);
   return Number.isNaN(date) ? undefined : Math.max(0, date - now);
-}
-
-function backOffMs(failures: number): number {
-  // Jitter of 50% to 100%, so that many callers do not retry at the same moment.
-  return FIRST_PAUSE_MS * 2 ** (failures - 1) * (0.5 + Math.random() / 2);
 }
