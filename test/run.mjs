@@ -10,9 +10,8 @@ import { ensureInstalled, root } from './install.mjs';
 import { all, quick, rest } from './steps.mjs';
 
 const STEP_MINUTES = 30;
-const SLOWEST = 10;
-/** The maximum number of failed files that are retried. More failures than this are not flakiness. */
-const AGAIN = 8;
+const SLOWEST_FILES = 30;
+const SLOWEST_TESTS = 10;
 const strict = ['1', 'true'].includes(process.env.CI ?? '');
 /** The folder for each step's output. */
 const folder = join(root, 'test-output', 'steps');
@@ -76,12 +75,12 @@ async function runStep(step) {
   await out.close();
   const seconds = Math.round((Date.now() - began) / 1000);
   const result = { passed: 0, failed: 0, skipped: 0 };
-  Object.assign(result, { failures: [], failedFiles: [], missing: [], slow: [] });
+  Object.assign(result, { failures: [], files: {}, missing: [], slow: [] });
   if (step.tests) Object.assign(result, await readFile(counts, 'utf8').then(JSON.parse, () => {}));
   // Mocha's exit code is the number of failed tests, including those that lack a program.
   const expected = step.tests ? result.failed + result.missing.length : 0;
-  let problem = how === expected || (how !== 0 && expected > 0) ? undefined : `ended with ${how}`;
-  if (result.failed > 0) problem ??= `${result.failed} failed`;
+  const isExpected = how === 0 || (typeof how === 'number' && expected > 0);
+  let problem = isExpected ? undefined : `ended with ${how}`;
   if (step.tests && result.passed + result.failed + result.missing.length === 0) {
     problem ??= 'ran no test';
   }
@@ -89,6 +88,8 @@ async function runStep(step) {
     problem ??= `skipped ${result.skipped}, which CI does not allow`;
   return { step, file, seconds, problem, ...result };
 }
+
+const hasFailed = ({ problem, failed = 0 }) => problem !== undefined || failed > 0;
 
 /** Runs steps in parallel, each after its dependencies. Returns the results in the order of the steps. */
 async function runAll(steps) {
@@ -100,7 +101,7 @@ async function runAll(steps) {
   for (const step of steps) {
     const needed = (step.after ?? []).flatMap((name) => ends.get(name) ?? []);
     const end = Promise.all(needed).then((before) => {
-      const failed = before.find(({ problem }) => problem !== undefined);
+      const failed = before.find(hasFailed);
       if (failed !== undefined) return { step, problem: `not run: ${failed.step.name} failed` };
       const run = async () => {
         const result = await runStep(step);
@@ -114,40 +115,42 @@ async function runAll(steps) {
   return Promise.all(ends.values());
 }
 
-/**
- * Runs each failed file again on its own, because tests with real servers can time out on a busy machine. A file that
- * then passes is listed at the end with its first failure.
- */
+/** Runs a step's failed files again, each on its own, if support/repeat.ts allows it. */
 async function runAgain(result) {
-  const { step, failedFiles = [], failed } = result;
-  const [{ again } = {}] = step.commands;
-  if (failed === 0 || again === undefined || stopping) return;
-  if (failedFiles.length === 0 || failedFiles.length > AGAIN) return;
-  for (const [at, file] of failedFiles.entries()) {
-    const once = { ...step, name: `${step.name}-again-${at + 1}`, commands: [again([file])] };
-    const { problem } = await runStep(once);
-    console.log(`${problem === undefined ? 'ok' : 'FAILED'}  ${file}, run again on its own`);
-    if (problem !== undefined) return;
+  const { step, problem, failed, files } = result;
+  if (problem !== undefined || failed === 0 || stopping) return;
+  const { countRepeated, filesToRepeat } = await import('../out/test/support/repeat.js');
+  let repeated = 0;
+  for (const [at, file] of filesToRepeat(result).entries()) {
+    const name = `${step.name}-again-${at + 1}`;
+    const second = await runStep({ ...step, name, commands: [step.commands[0].again([file])] });
+    await tell({ ...second, step: { ...second.step, title: `${file}, run again on its own` } });
+    if (hasFailed(second) || second.missing.length > 0) return;
+    repeated += countRepeated(files[file], second.passed);
   }
-  const unsteady = { unsteady: result.failures, failures: [] };
-  Object.assign(result, {
-    problem: undefined,
-    passed: result.passed + failed,
-    failed: 0,
-    ...unsteady,
-  });
+  if (repeated === 0) return;
+  Object.assign(result, { repeated, firstFailures: result.failures, failed: 0, failures: [] });
 }
 
-async function tell({ step, file, problem, ...result }) {
-  if (problem !== undefined) console.log(`\n${await readFile(file, 'utf8')}`);
-  console.log(`${lineOf({ step, problem, ...result })}  ${step.title}`);
+async function tell(result) {
+  if (hasFailed(result)) console.log(`\n${await readFile(result.file, 'utf8')}`);
+  console.log(`${lineOf(result)}  ${result.step.title}`);
 }
 
-function lineOf({ step, seconds = 0, problem, passed, failed, skipped, missing = [] }) {
-  const tests = step.tests && passed !== undefined ? `${passed} passed, ${failed} failed` : '';
-  const others = skipped > 0 ? `, ${skipped} skipped` : '';
-  const state = problem === undefined ? (missing.length > 0 ? 'part' : 'ok') : 'FAILED';
-  return `${state.padEnd(7)}${step.name.padEnd(13)}${`${seconds} s`.padStart(6)}  ${tests}${others}`;
+function lineOf(result) {
+  const { step, seconds = 0, passed, failed, skipped, repeated, missing = [] } = result;
+  const tests = step.tests && passed !== undefined ? [`${passed} passed, ${failed} failed`] : [];
+  if (skipped > 0) tests.push(`${skipped} skipped`);
+  if (repeated > 0) tests.push(`${repeated} repeated`);
+  const state = hasFailed(result) ? 'FAILED' : missing.length > 0 ? 'part' : 'ok';
+  return `${state.padEnd(7)}${step.name.padEnd(13)}${`${seconds} s`.padStart(6)}  ${tests.join(', ')}`;
+}
+
+function printSlowest(heading, count, timed) {
+  console.log(`\n${heading}`);
+  for (const { step, title, ms } of timed.sort((a, b) => b.ms - a.ms).slice(0, count)) {
+    console.log(`${(ms / 1000).toFixed(1).padStart(6)} s  ${step.name}: ${title}`);
+  }
 }
 
 function chosenSteps(names) {
@@ -172,23 +175,29 @@ await mkdir(folder, { recursive: true });
 const results = await runAll(steps);
 for (const result of results) await runAgain(result);
 
-console.log('\nThe slowest tests');
-const slow = results.flatMap(({ step, slow: tests = [] }) => tests.map((t) => ({ step, ...t })));
-for (const { step, title, ms } of slow.sort((a, b) => b.ms - a.ms).slice(0, SLOWEST)) {
-  console.log(`${(ms / 1000).toFixed(1).padStart(6)} s  ${step.name}: ${title}`);
-}
+printSlowest(
+  'The slowest files',
+  SLOWEST_FILES,
+  results.flatMap(({ step, files = {} }) =>
+    Object.entries(files).map(([title, { ms }]) => ({ step, title, ms })),
+  ),
+);
+printSlowest(
+  'The slowest tests',
+  SLOWEST_TESTS,
+  results.flatMap(({ step, slow = [] }) => slow.map((test) => ({ step, ...test }))),
+);
 console.log('\nAll steps');
 for (const result of results) console.log(lineOf(result));
-for (const { step, problem, missing = [], failures = [], unsteady = [] } of results) {
+for (const { step, problem, missing = [], failures = [], firstFailures = [] } of results) {
   for (const part of new Set(missing)) console.log(`\nNot tested in ${step.name}: ${part}`);
   if (problem !== undefined) console.log(`\nFAILED: ${step.name}: ${problem}`);
   for (const failure of failures) console.log(`\nFAILED in ${step.name}: ${failure}`);
-  for (const failure of unsteady) {
-    console.log(`\nUNSTEADY in ${step.name}, passed when run again on its own: ${failure}`);
-  }
+  for (const failure of firstFailures) console.log(`\nREPEATED in ${step.name}: ${failure}`);
 }
 const sum = (kind) => results.reduce((all, result) => all + (result[kind] ?? 0), 0);
-const broken = results.filter(({ problem }) => problem !== undefined).length;
+const broken = results.filter(hasFailed).length;
 console.log(`\n${Math.round((Date.now() - began) / 1000)} s in all`);
+console.log(`${sum('repeated')} repeated: failed at first, and succeeded when run again`);
 console.log(`${sum('passed')} passed, ${Math.max(sum('failed'), broken)} failed`);
 process.exitCode = broken > 0 ? 1 : 0;

@@ -30,9 +30,8 @@ function mocha(what, { without = [], seconds = 180, env } = {}) {
 }
 
 /** Runs a command with Node.js for Windows, under Wine. */
-function onWindows({ args, env, again }) {
-  const run = (more) => ({ ...node(join('out', 'test', 'support', 'onWindows.js'), ...more), env });
-  return { ...run(args), again: (files) => run(again(files).args) };
+function onWindows({ args }) {
+  return node(join('out', 'test', 'support', 'onWindows.js'), ...args);
 }
 
 /** Tests in the extension host: all, or those of one file. */

@@ -39,7 +39,7 @@ function chosenSuites(args: readonly string[]): readonly Suite[] {
 function add(total: TestCounts, one: TestCounts): void {
   for (const kind of ['passed', 'failed', 'skipped'] as const) total[kind] += one[kind];
   total.failures.push(...one.failures);
-  total.failedFiles.push(...one.failedFiles);
+  Object.assign(total.files, one.files);
   total.missing.push(...one.missing);
   total.slow.push(...one.slow);
 }

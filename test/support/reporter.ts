@@ -9,12 +9,19 @@ export interface TestCounts {
   skipped: number;
   /** The failed tests with their errors, printed again at the end of the run. */
   failures: string[];
-  /** Built files with a failed test, e.g. `out/test/unit/a.test.js`: they can be run again on their own. */
-  failedFiles: string[];
+  /** By built file, e.g. `out/test/unit/a.test.js`. */
+  files: Record<string, FileCounts>;
   /** Programs that this machine lacks, so their tests did not run. With CI set, that is a failure. */
   missing: string[];
   /** Tests and hooks that took a second or more. */
   slow: { title: string; ms: number }[];
+}
+
+export interface FileCounts {
+  passed: number;
+  failedTitles: string[];
+  /** The time of its tests and hooks. */
+  ms: number;
 }
 
 const MAX_STACK_LINES = 25;
@@ -27,18 +34,34 @@ export function writeCounts(counts: TestCounts): void {
 }
 
 export function emptyCounts(): TestCounts {
-  return { passed: 0, failed: 0, skipped: 0, failures: [], failedFiles: [], missing: [], slow: [] };
+  return { passed: 0, failed: 0, skipped: 0, failures: [], files: {}, missing: [], slow: [] };
 }
 
 /** Returns counts that are updated while the tests run. */
 export function collectCounts(runner: Mocha.Runner): TestCounts {
   const events = Mocha.Runner.constants;
   const counts = emptyCounts();
+  const ofFile = (one: Mocha.Runnable): FileCounts => {
+    const path = (one.file ?? one.parent?.file ?? '').replaceAll('\\', '/');
+    const file = /out\/test\/.*$/.exec(path)?.[0] ?? 'hooks of all files';
+    return (counts.files[file] ??= { passed: 0, failedTitles: [], ms: 0 });
+  };
   const timed = (one: Mocha.Runnable): void => {
     const ms = one.duration ?? 0;
+    ofFile(one).ms += ms;
     if (ms >= SLOW_MS) counts.slow.push({ title: one.fullTitle(), ms });
   };
-  runner.on(events.EVENT_TEST_PASS, () => (counts.passed += 1));
+  const fail = (test: Mocha.Runnable, error: unknown): void => {
+    const { failed } = counts;
+    recordFailure(counts, test.fullTitle(), error);
+    if (counts.failed > failed) ofFile(test).failedTitles.push(test.fullTitle());
+  };
+  runner.on(events.EVENT_TEST_PASS, (test) => {
+    counts.passed += 1;
+    ofFile(test).passed += 1;
+  });
+  // Mocha's `this.retries()` would hide a failure.
+  runner.on(events.EVENT_TEST_RETRY, fail);
   runner.on(events.EVENT_TEST_PENDING, () => (counts.skipped += 1));
   runner.on(events.EVENT_TEST_END, timed);
   runner.on(events.EVENT_HOOK_END, timed);
@@ -48,10 +71,7 @@ export function collectCounts(runner: Mocha.Runner): TestCounts {
     const known = test instanceof Mocha.Hook ? lacking.get(test.parent) : undefined;
     const missing = error instanceof MissingPart ? error : known;
     if (missing !== undefined) lacking.set(test.parent, missing);
-    recordFailure(counts, test.fullTitle(), missing ?? error);
-    const path = test.file ?? test.parent?.file ?? '';
-    const file = /out[\\/]test[\\/].*$/.exec(path)?.[0].replaceAll('\\', '/');
-    if (file !== undefined && !counts.failedFiles.includes(file)) counts.failedFiles.push(file);
+    fail(test, missing ?? error);
   });
   return counts;
 }

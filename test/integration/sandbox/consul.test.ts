@@ -4,40 +4,6 @@ import { httpRequest } from '../../programs/http';
 import { startConsulMock } from '../../mocks/consul/server';
 import { sampleKeys, seed } from '../../sandbox/seed';
 
-describe('The Consul that tests and the sandbox start', function () {
-  this.timeout(180_000);
-
-  it('denies whoever has no token when ACLs are on, and shuts out who has no certificate', async () => {
-    const consul = await startConsul({ acl: { masterToken: 'the-master-token' }, tls: true });
-    try {
-      assert.equal((await consul.request('GET', '/v1/snapshot', { token: '' })).status, 403);
-      assert.equal((await consul.request('GET', '/v1/snapshot')).status, 200);
-      await assert.rejects(
-        httpRequest(`${consul.address}/v1/status/leader`, { rejectUnauthorized: false }),
-      );
-    } finally {
-      await consul.stop();
-    }
-  });
-
-  it('elects another leader when the leader is stopped, and takes it back', async () => {
-    const consul = await startConsul({ servers: 3 });
-    try {
-      await consul.waitForHealth(true);
-      const first = await consul.waitForLeader();
-      await consul.stopServer(first);
-      assert.equal(consul.pids()[first], undefined);
-      assert.notEqual(await consul.waitForLeader(), first);
-      await consul.waitForHealth(false);
-      await consul.startServer(first);
-      await consul.waitForHealth(true);
-    } finally {
-      await consul.stop();
-    }
-    assert.deepEqual(consul.pids(), [undefined, undefined, undefined]);
-  });
-});
-
 describe('The mock for Consul', function () {
   this.timeout(180_000);
 

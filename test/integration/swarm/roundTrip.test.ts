@@ -45,6 +45,8 @@ describe('Docker Swarm: back up, change, restore, compare', function () {
   it('has everything as it was', async () => {
     const files = await inVolume(engine, 'data', FILES);
     const spec = await specOf(engine, 'web');
+    const configId = async () => (await engine.docker('config', 'ls', '--quiet')).trim();
+    const oldConfigId = await configId();
     const made = await at.run(['create', 'prod', '--json']);
     assert.equal(made.code, 0, made.err);
     const { id } = outputSchemas.create.parse(JSON.parse(made.out)).backup.manifest;
@@ -60,11 +62,9 @@ describe('Docker Swarm: back up, change, restore, compare', function () {
     assert.equal(restored.code, 0, `${restored.out}${restored.err}`);
     assert.equal(await inVolume(engine, 'data', FILES), files);
     assert.match(files, /orders\/first regular file 640 0:0 4 \d+[^]*one/);
-    const { TaskTemplate: task, ...rest } = await specOf(engine, 'web');
-    const { TaskTemplate: before, ...others } = spec;
-    assert.deepEqual(rest, others);
-    assert.ok(JSON.stringify(task).includes('"Env":["A=b"]'));
-    assert.equal(JSON.stringify(task).length, JSON.stringify(before).length);
+    // The config was created again, so the service refers to it by a new ID.
+    const expected = JSON.stringify(spec).replace(oldConfigId, await configId());
+    assert.deepEqual(await specOf(engine, 'web'), JSON.parse(expected));
     assert.match(await engine.docker('config', 'inspect', '--pretty', 'site'), /listen 80;/);
   });
 });

@@ -55,7 +55,7 @@ describe('Upsun: backups of the mock, listed, made and deleted', function () {
         proxy.reset();
         const cluster = await site.cluster({ apiAddress: proxy.address, parallel });
         const rows = await site.list(cluster);
-        assert.equal(rows.length, state.backups.length);
+        assert.deepEqual(rows.map(({ id }) => id).sort(), state.backups.map(({ id }) => id).sort());
         assert.ok(proxy.maxConcurrent() <= parallel, `${proxy.maxConcurrent()} of ${parallel}`);
         if (parallel > 1) assert.ok(proxy.maxConcurrent() > 1, 'they were asked one after another');
       }

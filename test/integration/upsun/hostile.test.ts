@@ -29,7 +29,7 @@ describe('Upsun: odd answers, many environments and a crash, with the mock', fun
     const cluster = await site.cluster();
     const { backups, warnings } = await site.operations.listHosted({ cluster }, run);
     assert.deepEqual(warnings, []);
-    assert.equal(backups.length, state.backups.length);
+    assert.deepEqual(backups.map(({ id }) => id).sort(), state.backups.map(({ id }) => id).sort());
     assert.equal(site.sent(/^GET .*\/backups$/).length, 1000);
     const last = run.updates.at(-1);
     assert.deepEqual([last?.done, last?.total], [1000, 1000]);

@@ -97,8 +97,6 @@ export interface UpsunMock {
   readonly requests: readonly UpsunRequest[];
   /** Violations of the API descriptions. Must be empty at the end of each test. */
   readonly violations: readonly string[];
-  /** The API descriptions in use: `the project's own`, and `the vendor's` if its file exists. */
-  readonly validatedAgainst: readonly string[];
   /** `true` pauses all activities, and `false` resumes them. */
   hold(held: boolean): void;
   /** Resolves when all activities have finished, except stuck ones. */

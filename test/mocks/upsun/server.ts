@@ -199,7 +199,6 @@ export async function startUpsunMock(options: UpsunMockOptions = {}): Promise<Up
     },
     requests,
     violations,
-    validatedAgainst: validators.map(({ name }) => name),
     hold: (held) => activities.hold(held),
     idle: () => activities.idle(),
     stop: async () => {

@@ -31,6 +31,8 @@ export class Views extends Questions {
 
   /** Waits for a row whose text contains `text` or matches it. */
   async row(view: string, text: string | RegExp, timeoutMs?: number): Promise<Locator> {
+    // Where the mouse rests, a hover opens. It may cover this row, and stays until the mouse moves.
+    await this.page.mouse.move(0, 0);
     const row = this.#rows(view).filter({ hasText: text }).first();
     await row.waitFor(timeoutMs === undefined ? {} : { timeout: timeoutMs }).catch(async () => {
       const existingRows = await this.rows(view);

@@ -406,29 +406,35 @@ describe('Clusters in the editor', function () {
     assert.deepEqual(node().entry.backups, []);
   });
 
-  it('list the vault only once after a backup', async function () {
-    // A busy machine can be slower than the store waits. Without that wait, every attempt fails.
-    this.retries(2);
+  it('list the vault only once after a backup', async () => {
+    const { store } = services;
+    await writeSampleBackup(vault(), 'prod', { created: new Date(0) });
     await configure(services, { clusters: { prod: entry() } });
-    const [cluster] = services.store.entries;
-    assert.ok(cluster);
-    const open = await services.store.vaultOf(cluster);
-    const list = open.list.bind(open);
-    let listings = 0;
-    open.list = async (name) => {
-      const found = await list(name);
-      if (found.length > 0) listings += 1;
-      return found;
-    };
-    // The operation ends only after the watcher has reported the new manifest.
-    const { client } = services;
-    const call = client.call.bind(client);
-    client.call = (method, ...rest) =>
-      call(method, ...rest).finally(() => delay(method === 'backup' ? 400 : 0));
-    await backUp('counted').finally(() => (client.call = call));
-    // The watcher reports each change again after two seconds.
-    await delay(2_500);
-    assert.equal(listings, 1);
+    // The editor reports the written configuration at any later time, and each reload lists the vault.
+    const reload = store.reload.bind(store);
+    store.reload = () => Promise.resolve();
+    try {
+      await reload();
+      const [cluster] = store.entries;
+      assert.ok(cluster);
+      const open = await store.vaultOf(cluster);
+      const list = open.list.bind(open);
+      let listings = 0;
+      open.list = async (name) => {
+        const found = await list(name);
+        if (found.length === 2) listings += 1;
+        return found;
+      };
+      // A real backup can take more than two seconds, after which the store rightly lists the vault in between. This
+      // one ends just after the watcher has reported the new manifest.
+      const backup = writeSampleBackup(vault(), 'prod', { created: new Date() });
+      await store.refreshAfter(backup.then(() => delay(400)));
+      // The watcher reports each change again after two seconds.
+      await delay(2_500);
+      assert.equal(listings, 1);
+    } finally {
+      store.reload = reload;
+    }
   });
 
   it('see a file dropped into the vault, and one that another program wrote or deleted', async () => {
