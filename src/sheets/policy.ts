@@ -138,7 +138,7 @@ export function fileSettingsOf(config: ClusterConfig, written: WrittenPolicy): F
     setIn: own?.[name] ? 'cluster' : inherited?.[name] ? 'file' : 'nobody',
   });
   return [
-    { field: 'vault', title: 'Vault', values: [config.vault], setIn: vault },
+    { field: 'backupFolder', title: 'Vault', values: [config.vault], setIn: vault },
     {
       field: 'encryption',
       title: 'Encryption',

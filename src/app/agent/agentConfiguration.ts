@@ -1,6 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { parse } from 'jsonc-parser';
 import * as z from 'zod';
+import { writtenBackupFolder } from '../../core/config/backupFolderField';
 import type { AgentCluster } from '../../core/agent/ports';
 import { configErrors } from '../../core/config/configErrors';
 import { resolveConfigPath } from '../../core/config/parse';
@@ -188,13 +189,14 @@ export async function findMissingSecrets(
 
 const optionalString = z.string().min(1).optional().catch(undefined);
 const optionalRecord = z.record(z.string(), z.unknown()).optional().catch(undefined);
+const optionalFolder = { backupFolder: optionalString, vault: optionalString };
 const entryShape = z.object({
   system: optionalString,
-  vault: optionalString,
+  ...optionalFolder,
   policy: optionalRecord,
 });
 const fileShape = z.object({
-  vault: optionalString,
+  ...optionalFolder,
   policy: optionalRecord,
   clusters: z.record(z.string(), entryShape.catch({})).catch({}),
 });
@@ -215,7 +217,7 @@ export async function readInvalidEntry(
   const { clusters, ...defaults } = fileShape.parse(read);
   const entry = clusters[name] ?? {};
   if (entry.policy === undefined && defaults.policy === undefined) return undefined;
-  const vault = entry.vault ?? defaults.vault;
+  const vault = writtenBackupFolder(entry) ?? writtenBackupFolder(defaults);
   const system = options.systems.find(({ id }) => id === entry.system);
   return {
     name,

@@ -5,6 +5,7 @@ import type { PolicyConfig } from './policy';
 
 const EMPTY_CONFIG = `{
   // Clusters and where their backups are stored. Secrets are references, never values.
+  // To choose the folder for the backups, add "backupFolder": "~/backups".
   "clusters": {}
 }
 `;

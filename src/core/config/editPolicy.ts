@@ -1,6 +1,7 @@
 import { findNodeAtLocation, getNodeValue, parseTree } from 'jsonc-parser';
 import type { JSONPath } from 'jsonc-parser';
 import { defined } from '../util/defined';
+import { BACKUP_FOLDER_FIELDS } from './backupFolderField';
 import { configErrors } from './configErrors';
 import { editConfig, EDITED_FIELDS } from './edit';
 import type { EditedField } from './edit';
@@ -35,8 +36,10 @@ export function readPolicy(text: string, cluster: string): WrittenPolicy {
     throw configErrors.invalid({ message: `The cluster "${cluster}" is no longer in the file.` });
   }
   const setIn = (field: string): SetIn => {
-    if (valueAt(text, ['clusters', cluster, field]) !== undefined) return 'cluster';
-    return valueAt(text, [field]) === undefined ? 'nobody' : 'file';
+    const isSet = (parent: JSONPath) =>
+      namesOf(field).some((name) => valueAt(text, [...parent, name]) !== undefined);
+    if (isSet(['clusters', cluster])) return 'cluster';
+    return isSet([]) ? 'file' : 'nobody';
   };
   return {
     ...(own !== undefined && { own: parsePolicy(own, `The policy of "${cluster}"`) }),
@@ -44,7 +47,7 @@ export function readPolicy(text: string, cluster: string): WrittenPolicy {
       inherited: parsePolicy(inherited, 'The policy of the whole file'),
     }),
     encryption: setIn('encryption'),
-    vault: setIn('vault'),
+    vault: setIn('backupFolder'),
   };
 }
 
@@ -121,8 +124,9 @@ function editFields(text: string, path: JSONPath, before: object, after: object)
 /** Returns the offset of the field that applies to a cluster, or that of the cluster if the field is not set. */
 export function fieldOffset(text: string, cluster: string, field: string): number {
   const tree = parseTree(text);
-  const names = field.split('.');
-  for (const path of [['clusters', cluster, ...names], names, ['clusters', cluster]]) {
+  const inFile = namesOf(field).map((name) => name.split('.'));
+  const inCluster = inFile.map((path) => ['clusters', cluster, ...path]);
+  for (const path of [...inCluster, ...inFile, ['clusters', cluster]]) {
     const node = tree && findNodeAtLocation(tree, path);
     if (node !== undefined) return node.parent?.offset ?? node.offset;
   }
@@ -137,6 +141,11 @@ export function parsePolicy(value: unknown, subject: string): PolicyConfig {
   throw configErrors.invalid({
     message: `${subject} can't be read: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}.`,
   });
+}
+
+/** Returns the names under which a field can be written. */
+function namesOf(field: string): readonly string[] {
+  return BACKUP_FOLDER_FIELDS.includes(field) ? BACKUP_FOLDER_FIELDS : [field];
 }
 
 function valueAt(text: string, path: JSONPath): unknown {

@@ -9,6 +9,8 @@ import { CLUSTER_NAME_PATTERN } from '../model';
 import type { CopyTarget, PolicyConfig } from './policy';
 import { canonicalPath, pathKey } from '../util/paths';
 import type { SystemDefinition } from '../ports';
+import { writtenBackupFolder } from './backupFolderField';
+import type { BackupFolderSettings } from './backupFolderField';
 import { duplicateFieldProblems } from './duplicateFields';
 import { findDuplicateFields, lineCounter, nodeAt, parseJsonc } from './textFile';
 import { closestName, schemaProblems } from './schemaProblems';
@@ -97,9 +99,6 @@ export function parseConfig(source: string, file: string, options: ParseOptions)
   return result;
 }
 
-/** Zod would compile a parser for each schema, which takes longer than it saves here. */
-const WITHOUT_COMPILING = { jitless: true };
-
 type Report = (offset: number, message: string, cluster?: string) => void;
 
 interface ParseContext {
@@ -114,7 +113,7 @@ interface ParseContext {
 function parseClusters(reading: ParseContext, clusters: ClusterConfig[]): void {
   const { tree, options, lineOf, report, warn } = reading;
   const { clusters: entries, ...head } = getNodeValue(tree) as Record<string, unknown>;
-  const headResult = defaultsSchema(options.systems, head).safeParse(head, WITHOUT_COMPILING);
+  const headResult = defaultsSchema(options.systems).safeParse(head);
   if (!headResult.success) {
     const schema = configFileSchema(options.systems);
     for (const { path, message } of schemaProblems(headResult.error, schema, head)) {
@@ -137,7 +136,7 @@ function parseClusters(reading: ParseContext, clusters: ClusterConfig[]): void {
   const unusable = new Set(faults.map(({ cluster }) => cluster));
   for (const [name, entry] of Object.entries(entries as Record<string, unknown>)) {
     if (unusable.has(name)) continue;
-    const cluster = parseCluster(reading, headResult.data, name, entry);
+    const cluster = parseCluster(reading, headResult.data as Defaults, name, entry);
     if (cluster !== undefined) clusters.push(cluster);
   }
   warnOfSharedFolders(reading, clusters);
@@ -163,8 +162,7 @@ function warnOfSharedFolders(
 }
 
 /** The file's settings for all of its clusters. */
-interface Defaults {
-  vault?: string | undefined;
+interface Defaults extends BackupFolderSettings {
   encryption?: EncryptionConfig | undefined;
   copies?: z.infer<typeof copiesSchema> | undefined;
   drill?: PolicyConfig['drill'];
@@ -205,24 +203,25 @@ function parseCluster(
     report(nodeAt(tree, ['clusters', name, 'system'])?.offset ?? at(), message, name);
     return undefined;
   }
-  const parsed = clusterSchema(system, entry).safeParse(entry, WITHOUT_COMPILING);
+  const schema = clusterSchema(system);
+  const parsed = schema.safeParse(entry);
   if (!parsed.success) {
-    for (const problem of schemaProblems(parsed.error, clusterSchema(system), entry)) {
+    for (const problem of schemaProblems(parsed.error, schema, entry)) {
       const offset = offsetAt(tree, ['clusters', name, ...problem.path]);
       report(offset, `Cluster "${name}": ${problemSentence(problem)}`, name);
     }
     return undefined;
   }
   const {
-    system: _,
-    vault,
     encryption,
     copies = defaults.copies,
     drill: clusterRehearsal,
     policy,
-    ...connection
-  } = parsed.data as Defaults & Record<string, unknown>;
-  const folder = vault ?? defaults.vault;
+  } = parsed.data as Defaults;
+  const connection = Object.fromEntries(
+    Object.entries(parsed.data).filter(([field]) => field in system.schema.shape),
+  );
+  const folder = writtenBackupFolder(parsed.data) ?? writtenBackupFolder(defaults);
   // The file's default applies only to cluster types that can be rehearsed.
   const mergedRehearsal = clusterRehearsal && { ...defaults.drill, ...clusterRehearsal };
   const drill =

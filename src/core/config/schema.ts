@@ -3,21 +3,10 @@ import { defined } from '../util/defined';
 import { parseCopyAddress } from '../copies/copyAddress';
 import { CLUSTER_NAME_PATTERN } from '../model';
 import type { SystemDefinition } from '../ports';
+import { backupFolderFields, refuseTwoBackupFolders } from './backupFolderField';
 import { folderProblem } from './folderProblem';
 import { interval, policySchema } from './policy';
 import { secretReferenceSchema } from './secrets';
-
-const vaultFolder = z
-  .string()
-  .min(1)
-  .superRefine((text, context) => {
-    const message = folderProblem(text);
-    if (message !== undefined) context.addIssue({ code: 'custom', message });
-  })
-  .describe(
-    'Folder for the backups, on this machine or a mounted share. It can be relative to this file, and "~" is the home folder. ' +
-      'Default: your user data folder.',
-  );
 
 /** How backups of a cluster are encrypted before they reach the disk. */
 export const encryptionSchema = z
@@ -124,80 +113,45 @@ function rehearsalConfigSchema(host: SystemDefinition['rehearsalHostSchema']) {
     );
 }
 
-/** Optional fields without a default, each with a function that builds its schema. */
-type OptionalFields = Record<string, () => z.ZodType>;
-
-/**
- * Builds the schemas of the fields, which takes much longer than parsing. So if the value to parse is known, the fields
- * that it does not have are left out.
- */
-function shapeOf(fields: OptionalFields, value: object | undefined): Record<string, z.ZodType> {
-  const needed = Object.entries(fields).filter(([name]) => value === undefined || name in value);
-  return Object.fromEntries(needed.map(([name, build]) => [name, build()]));
-}
-
-/** The schemas of each cluster type, by the names of their common fields. */
-const schemas = new WeakMap<SystemDefinition, Map<string, z.ZodObject>>();
-
-/**
- * Returns the schema of a cluster's entry. It is cached, because building it takes longer than parsing an entry.
- *
- * @param entry the only value that the schema has to parse
- */
-export function clusterSchema(system: SystemDefinition, entry?: object): z.ZodObject {
-  const common = {
-    vault: () => vaultFolder.optional(),
-    copies: () => copies,
-    encryption: () => encryptionSchema.optional(),
-    policy: () => policySchema.optional(),
-    drill: () => rehearsalConfigSchema(system.rehearsalHostSchema),
-  };
-  const key = Object.keys(common)
-    .filter((name) => entry === undefined || name in entry)
-    .join();
-  const known = schemas.get(system) ?? new Map<string, z.ZodObject>();
-  const schema =
-    known.get(key) ??
-    z.strictObject({
+/** The schema of a cluster's entry. */
+export function clusterSchema(system: SystemDefinition): z.ZodObject {
+  return z
+    .strictObject({
       system: z.literal(system.id).describe(system.title),
       ...system.schema.shape,
-      ...shapeOf(common, entry),
-    });
-  schemas.set(system, known.set(key, schema));
-  return schema;
+      ...backupFolderFields,
+      copies,
+      encryption: encryptionSchema.optional(),
+      policy: policySchema.optional(),
+      drill: rehearsalConfigSchema(system.rehearsalHostSchema),
+    })
+    .superRefine(refuseTwoBackupFolders);
 }
 
-/**
- * The settings of `cluster-backup.jsonc` that apply to all clusters.
- *
- * @param settings the only value that the schema has to parse
- */
-export function defaultsSchema(systems: readonly SystemDefinition[], settings?: object) {
-  const fields = {
-    $schema: () => z.string().optional(),
-    vault: () => vaultFolder.optional(),
-    encryption: () =>
-      encryptionSchema
+/** The settings of `cluster-backup.jsonc` that apply to all clusters. */
+export function defaultsSchema(systems: readonly SystemDefinition[]) {
+  return z
+    .strictObject({
+      $schema: z.string().optional(),
+      ...backupFolderFields,
+      encryption: encryptionSchema
         .optional()
         .describe(
           'How backups are encrypted, unless a cluster has its own setting. Default: "none".',
         ),
-    copies: () =>
-      copies.describe(
+      copies: copies.describe(
         'Locations to which backups are copied, unless a cluster has its own setting. Default: none.',
       ),
-    drill: () =>
-      rehearsalConfigSchema(
+      drill: rehearsalConfigSchema(
         systems.find(({ rehearsalHostSchema }) => rehearsalHostSchema)?.rehearsalHostSchema,
       ),
-    policy: () =>
-      policySchema
+      policy: policySchema
         .optional()
         .describe(
           'Schedules, retention, verification and notifications for all clusters. A cluster can override each field.',
         ),
-  };
-  return z.strictObject(shapeOf(fields, settings));
+    })
+    .superRefine(refuseTwoBackupFolders);
 }
 
 /** The whole of `cluster-backup.jsonc`. */

@@ -2,6 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import * as vscode from 'vscode';
 import { isDeletedWithContainer } from '../../app/environment/container';
+import { backupFolderFieldFor } from '../../core/config/backupFolderField';
 import { editConfig } from '../../core/config/edit';
 import { coreErrors } from '../../core/errors';
 import { homeFolder } from '../../core/util/home';
@@ -45,7 +46,7 @@ export async function ensureVaultSurvivesRebuild(
   if (folder === undefined) throw coreErrors.cancelled({ message: 'No vault was selected.' });
   if (folder !== vault) await createVaultAndMoveBackups(services, entry, folder);
   await changeConfigText(file, (text) =>
-    editConfig(text, ['clusters', name, 'vault'], portablePath(file, folder)),
+    editConfig(text, ['clusters', name, backupFolderFieldFor(text)], portablePath(file, folder)),
   );
   await store.reload();
   return store.entries.find(({ key }) => key === entry.key) ?? entry;

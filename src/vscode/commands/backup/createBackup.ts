@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { parse } from 'jsonc-parser';
+import { BACKUP_FOLDER_FIELDS } from '../../../core/config/backupFolderField';
 import { canChooseServer } from '../../../core/backupQuestions';
 import { isCancellation, toErrorInfo } from '../../../core/errors';
 import { clusterNameProblem } from '../../../core/model';
@@ -229,7 +230,7 @@ async function buildCompanionEntry(
     field,
     mainEntry[field] ?? value,
   ];
-  const common = ['vault', 'encryption'].filter((field) => field in mainEntry);
+  const common = [...BACKUP_FOLDER_FIELDS, 'encryption'].filter((field) => field in mainEntry);
   return {
     system: definition.id,
     ...Object.fromEntries(Object.entries(fields).map(([field, value]) => inherit(field, value))),
