@@ -53,7 +53,10 @@ export function createCommand(program: Command, withCli: WithCli): void {
     .argument('[cluster]', 'name of a cluster of the configuration')
     .option('--all', 'back up all clusters of the configuration, one after the other')
     .option('--label <label>', 'any text that describes the backup')
-    .option('--mode <mode>', 'backup mode, e.g. consistent or stale (default: the safest)')
+    .option(
+      '--mode <mode>',
+      'backup mode; the default depends on the cluster type: consistent for Consul, live for a swarm',
+    )
     .option('--part <id>', 'also back up this part, e.g. raft; repeatable', collectValues)
     .addOption(noPart.argParser(collectValues))
     .option(

@@ -22,7 +22,7 @@ export function compareCommand(program: Command, withCli: WithCli): void {
   withDecryptionOptions(
     program
       .command('compare')
-      .description('compare an object in a backup with the same object in the cluster')
+      .description('compare an object of a swarm or DC/OS with its backup; for Consul, use "diff"')
       .argument('<source>', SOURCE_HELP)
       .argument(
         '<id>',
@@ -80,7 +80,7 @@ async function assertComparable(cli: Cli, systemId: string, id: string): Promise
   if (kinds.length === 0) {
     throw coreErrors.unsupported({
       message: `Objects of ${system.title} can't be compared.`,
-      next: 'To see the contents of the backup, run "cluster-backup inspect".',
+      next: 'To compare whole backups, run "cluster-backup diff".',
     });
   }
   const kind = id.split('/')[0] ?? '';

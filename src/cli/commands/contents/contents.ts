@@ -9,7 +9,7 @@ import { warningsOf } from '../../../sheets/row';
 export function contentsCommand(program: Command, withCli: WithCli): void {
   program
     .command('contents')
-    .description('list the objects in a cluster: nodes, stacks, services and volumes')
+    .description('list what runs in a cluster; for Consul, use "ls" on a backup')
     .argument('<cluster>', 'name of a cluster of the configuration')
     .action(
       withCli<object>(async (cli, [name = '']) => {
@@ -18,7 +18,7 @@ export function contentsCommand(program: Command, withCli: WithCli): void {
         if (system !== undefined && system.capabilities.contents === undefined) {
           throw coreErrors.unsupported({
             message: `The objects of ${system.title} can't be listed.`,
-            next: 'To see the contents of a backup, run "cluster-backup inspect".',
+            next: 'To see the contents of a backup, run "cluster-backup ls BACKUP".',
           });
         }
         const cluster = await resolveClusterSecrets(cli, config);

@@ -24,7 +24,12 @@ describe('the backup folder in a configuration', () => {
       assert.deepEqual([problems, warnings], [[], []]);
       assert.equal(clusters[0]?.vault, resolve('/etc/backup/all'));
       const schema = configJsonSchema(systems);
-      assert.ok(new Ajv({ strict: false, validateFormats: false }).validate(JSON.parse(schema) as object, JSON.parse(text)));
+      assert.ok(
+        new Ajv({ strict: false, validateFormats: false }).validate(
+          JSON.parse(schema) as object,
+          JSON.parse(text),
+        ),
+      );
       assert.doesNotMatch(schema, /deprecat/i);
     });
 
