@@ -1,12 +1,21 @@
-import { Transform } from 'node:stream';
-import type { Readable } from 'node:stream';
+import { Readable, Transform } from 'node:stream';
 import type { Dispatcher, Pool } from 'undici';
 import { defined } from '../../../core/util/defined';
 import { throwIfCancelled } from '../../../core/errors';
+import { redact } from '../../../core/util/redact';
+import type { HttpProxy } from '../../../network/proxy';
 import { ErrorRecordingConnector } from './connector';
-import { connectionError, httpErrors, timeoutText, stalledError } from './httpErrors';
+import {
+  connectionError,
+  httpErrors,
+  namingProxy,
+  proxyStatusError,
+  timeoutText,
+  stalledError,
+} from './httpErrors';
 import type { ConnectionErrorContext } from './httpErrors';
 import { parseRetryAfter, withRetries } from './retryPolicy';
+import { ProxyRoute } from './proxyRoute';
 import { StallDetector } from './stallDetector';
 import { readResponseText } from './readResponseText';
 
@@ -30,6 +39,8 @@ export interface HttpSettings {
   /** Sent with every request. */
   headers: Record<string, string>;
   tls?: TlsSettings;
+  /** Default: a direct connection. */
+  proxy?: HttpProxy;
   /** Milliseconds: to connect, until the response starts, and between two chunks of a body. */
   timeouts: { connect: number; headers: number; idle: number };
   /** The maximum number of parallel connections. Default: 6. */
@@ -73,17 +84,34 @@ export class HttpStatusError extends Error {
     readonly headers: Readonly<Record<string, string>>,
     /** The start of the response body. */
     readonly text: string,
+    /** To append to a message, if a proxy may have responded in the server's place. */
+    readonly proxyHint = '',
   ) {
     super(`HTTP status ${status}`);
   }
+
+  /**
+   * Returns the server's message as one short line, without secrets or HTML.
+   *
+   * @param extract finds the message in the body. Default: the whole body
+   */
+  serverMessage(secrets: Iterable<string>, extract?: (text: string) => string | undefined): string {
+    const message = isHtml(this.text) ? 'a page of HTML' : (extract?.(this.text) ?? this.text);
+    const line = message.replace(/\s+/g, ' ').trim() || 'no text';
+    return redact(line, secrets).slice(0, 300) + this.proxyHint;
+  }
+}
+
+export function isHtml(text: string): boolean {
+  return /^\s*</.test(text);
 }
 
 /** A request with a body. It is never retried. */
 export interface HttpUpload extends HttpRequest {
   /** Default: PUT. */
   method?: 'PUT' | 'POST' | 'PATCH' | 'DELETE';
-  body: Readable;
-  /** The size of the body in bytes, if known. */
+  body: Readable | Buffer;
+  /** The size of a streamed body in bytes, if known. */
   size?: number | undefined;
   contentType: string;
   /** Called with the number of bytes written to the connection, and whether that is all of them. */
@@ -93,6 +121,7 @@ export interface HttpUpload extends HttpRequest {
 interface Transport {
   pool: Pool;
   connector: ErrorRecordingConnector;
+  route: ProxyRoute | undefined;
 }
 
 /** Size limits for an error response, and for a response that is read as text. */
@@ -134,7 +163,9 @@ export class HttpClient {
    * @throws the error of the body; HttpStatusError; `http.*`; `core.cancelled`
    */
   async put(request: HttpUpload): Promise<HttpText> {
-    const { body, size } = request;
+    const { body, size } = Buffer.isBuffer(request.body)
+      ? { body: Readable.from([request.body]), size: request.body.length }
+      : { body: request.body, size: request.size };
     let sent = 0;
     const outgoing = new Transform({
       highWaterMark: 256 * 1024,
@@ -177,7 +208,7 @@ export class HttpClient {
     } finally {
       body.destroy();
       outgoing.destroy();
-      await transport.pool.destroy();
+      await closeTransport(transport);
     }
   }
 
@@ -185,7 +216,7 @@ export class HttpClient {
   async close(): Promise<void> {
     const transport = this.#transport;
     this.#transport = undefined;
-    await (await transport)?.pool.destroy();
+    if (transport !== undefined) await closeTransport(await transport);
   }
 
   async #getOnce(request: HttpRequest): Promise<HttpReply> {
@@ -202,7 +233,7 @@ export class HttpClient {
   }
 
   async #send(
-    { pool, connector }: Transport,
+    { pool, connector, route }: Transport,
     request: HttpRequest,
     options: Pick<Dispatcher.RequestOptions, 'method' | 'body'> & {
       headers?: Record<string, string>;
@@ -218,12 +249,14 @@ export class HttpClient {
       where: settings.where,
       signal: request.signal,
       timeouts,
+      proxy: settings.proxy,
     };
+    const path = settings.pathPrefix + request.path + queryText(request.query ?? {});
     try {
       const reply = await pool.request({
         ...options,
-        path: settings.pathPrefix + request.path + queryText(request.query ?? {}),
-        headers: { ...settings.headers, ...request.headers, ...options.headers },
+        path: (route?.pathPrefix ?? '') + path,
+        headers: { ...settings.headers, ...request.headers, ...options.headers, ...route?.headers },
         headersTimeout: timeouts.headers,
         // `guardBody` has its own limit, which keep-alive whitespace does not extend.
         bodyTimeout: 0,
@@ -242,12 +275,17 @@ export class HttpClient {
   #assertAcceptedStatus(request: HttpRequest, reply: Omit<HttpReply, 'body'>, text: string): void {
     const { status, headers } = reply;
     if (status < 300 || request.accept?.includes(status)) return;
+    const { origin, where } = this.settings;
+    // In a tunnel, only the server can respond.
+    const proxy = origin.startsWith('http:') ? this.settings.proxy : undefined;
     if (status < 400) {
-      throw httpErrors.redirected({
-        message: `${this.settings.where} redirects (status ${status}) to ${redirectTargetText(headers['location'])}.`,
-      });
+      const message = `${where} redirects (status ${status}) to ${redirectTargetText(headers['location'])}.`;
+      throw namingProxy(httpErrors.redirected({ message }), proxy);
     }
-    throw new HttpStatusError(status, headers, text);
+    if (proxy === undefined) throw new HttpStatusError(status, headers, text);
+    if (status === 407) throw proxyStatusError(status, where, proxy);
+    const hint = `; this may come from the proxy ${proxy.url.origin}, see ${proxy.variable} and NO_PROXY`;
+    throw new HttpStatusError(status, headers, text, hint);
   }
 
   readonly #shouldRetry = (error: unknown) => {
@@ -262,15 +300,17 @@ export class HttpClient {
 
   async #open(connections: number): Promise<Transport> {
     const undici = await import('./undici');
-    const { origin, socketPath, tls, timeouts } = this.settings;
-    const connector = new ErrorRecordingConnector(undici, {
+    const { origin, socketPath, tls, proxy, timeouts } = this.settings;
+    const direct = undici.buildConnector({
       timeout: timeouts.connect,
       ...defined({ socketPath }),
       ...tls,
     });
+    const route = proxy && new ProxyRoute(undici, proxy, new URL(origin), this.settings);
+    const connector = new ErrorRecordingConnector(route?.connector(direct) ?? direct);
     const { connect } = connector;
     const pool = new undici.Pool(origin, { connections, allowH2: false, pipelining: 1, connect });
-    return { pool, connector };
+    return { pool, connector, route };
   }
 
   #readText(body: Readable, size: number, request: HttpRequest): Promise<string> {
@@ -286,6 +326,10 @@ export class HttpClient {
         }),
     });
   }
+}
+
+async function closeTransport({ pool, route }: Transport): Promise<void> {
+  await Promise.all([pool.destroy(), route?.close()]);
 }
 
 /**

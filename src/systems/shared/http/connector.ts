@@ -1,7 +1,5 @@
 import type { buildConnector } from 'undici';
 
-type Undici = typeof import('./undici');
-
 /** A small number is enough, because an error is looked up right after it occurs. */
 const MAX_RECORDED_ERRORS = 32;
 
@@ -13,8 +11,7 @@ export class ErrorRecordingConnector {
   readonly connect: buildConnector.connector;
   readonly #errorsByPort = new Map<number, Error>();
 
-  constructor(undici: Undici, options: buildConnector.BuildOptions) {
-    const plain = undici.buildConnector(options);
+  constructor(plain: buildConnector.connector) {
     this.connect = (target, done) =>
       plain(target, (...result) => {
         const socket = result[1];

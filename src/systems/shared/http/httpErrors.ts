@@ -1,5 +1,6 @@
 import type { ClusterBackupError } from '../../../core/errors';
-import { coreErrors, errorTable, isClusterBackupError } from '../../../core/errors';
+import { coreErrors, errorTable, isClusterBackupError, rewordError } from '../../../core/errors';
+import type { HttpProxy } from '../../../network/proxy';
 
 /**
  * Errors of the connection to a cluster. Requests that change nothing are tried up to four times, with growing
@@ -7,8 +8,8 @@ import { coreErrors, errorTable, isClusterBackupError } from '../../../core/erro
  */
 export const httpErrors = errorTable('http', {
   /**
-   * Could not connect: nothing is listening at this address, the name is unknown, or there is no route. A remote
-   * window of VS Code connects from the remote machine.
+   * Could not connect: nothing is listening at this address, the name is unknown, or there is no route, also for a
+   * proxy on the way. A remote window of VS Code connects from the remote machine.
    */
   unreachable: {
     category: 'failed',
@@ -69,6 +70,16 @@ export const httpErrors = errorTable('http', {
     category: 'usage',
     next: 'Set `caFile` to a file with PEM certificates.',
   },
+  /** HTTPS_PROXY or HTTP_PROXY is not the address of an HTTP proxy. SOCKS is not supported. */
+  badProxy: {
+    category: 'usage',
+    next: 'Correct the variable, or add the host of the cluster to NO_PROXY.',
+  },
+  /** The proxy requires another user or password, or does not allow this address. The cluster received nothing. */
+  proxyRefused: {
+    category: 'refused',
+    next: 'Check the proxy in HTTPS_PROXY or HTTP_PROXY, or add the host of the cluster to NO_PROXY.',
+  },
   /** The response to a small request was too large. */
   tooLarge: { category: 'failed', next: 'Check that the address is that of the cluster.' },
 });
@@ -82,6 +93,7 @@ export interface ConnectionErrorContext {
   received?: number;
   /** Milliseconds, as configured. */
   timeouts: { connect: number; headers: number; idle: number };
+  proxy?: HttpProxy | undefined;
 }
 
 const UNTRUSTED_CODES = new Set([
@@ -122,6 +134,43 @@ export function connectionError(
 ): ClusterBackupError {
   if (isClusterBackupError(error)) return error;
   if (context.signal.aborted) return coreErrors.cancelled({ message: 'Cancelled.', cause: error });
+  return namingProxy(classifyError(error, context), context.proxy);
+}
+
+/** Adds to an error that the request went through a proxy, which may be the cause. */
+export function namingProxy(
+  error: ClusterBackupError,
+  proxy: HttpProxy | undefined,
+): ClusterBackupError {
+  if (proxy === undefined) return error;
+  return rewordError(error, ({ message, next }) => ({
+    message: `${message} The request went through the proxy ${proxy.url.origin}.`,
+    next: `${next} ${proxy.advice}`,
+  }));
+}
+
+/** Creates the error for a status with which a proxy declines to pass a request on. */
+export function proxyStatusError(
+  status: number,
+  where: string,
+  { url, advice }: HttpProxy,
+): ClusterBackupError {
+  const occurrence = (reason: string) => ({
+    message: `${where} could not be reached. The proxy ${url.origin} ${reason} (status ${status}).`,
+    next: advice,
+  });
+  if (status >= 500) return httpErrors.unreachable(occurrence('could not connect to it'));
+  if (status !== 407) return httpErrors.proxyRefused(occurrence('refused the connection'));
+  return httpErrors.proxyRefused(
+    occurrence(
+      url.username === ''
+        ? 'requires a user and a password in its address'
+        : 'does not accept the user and the password in its address',
+    ),
+  );
+}
+
+function classifyError(error: unknown, context: ConnectionErrorContext): ClusterBackupError {
   const { where, timeouts } = context;
   const code = codeOf(error);
   const withCause = { cause: error };
@@ -182,12 +231,11 @@ export function connectionError(
 
 /** Creates the error for a body that delivers too little data. */
 export function stalledError(
-  { where, timeouts }: ConnectionErrorContext,
+  { where, timeouts, proxy }: ConnectionErrorContext,
   received: number,
 ): ClusterBackupError {
-  return httpErrors.stalled({
-    message: `${where} sent almost no data for ${timeoutText(timeouts.idle)} after ${received} bytes.`,
-  });
+  const message = `${where} sent almost no data for ${timeoutText(timeouts.idle)} after ${received} bytes.`;
+  return namingProxy(httpErrors.stalled({ message }), proxy);
 }
 
 function codeOf(error: unknown): string {

@@ -1,0 +1,121 @@
+import { BlockList, isIP } from 'node:net';
+import type { ClusterBackupError, ErrorOccurrence } from '../core/errors';
+import { isLoopback } from './loopback';
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/** The points in which tools disagree about HTTPS_PROXY, HTTP_PROXY and NO_PROXY. */
+export interface ProxyRules {
+  /** The spelling that counts if a variable is set in both. */
+  prefers: 'upperCase' | 'lowerCase';
+  /** Whether `.example.com` in NO_PROXY covers `example.com` itself, besides its subdomains. */
+  dotCoversDomain: boolean;
+  /** Separates the entries of NO_PROXY. */
+  separator: RegExp;
+}
+
+/** The rules of programs written in Go (golang.org/x/net, http/httpproxy/proxy.go). */
+export const GO_PROXY_RULES: ProxyRules = {
+  prefers: 'upperCase',
+  dotCoversDomain: false,
+  separator: /,/,
+};
+
+/** The rules of curl, and of the tools that are built on it or follow it. */
+export const CURL_PROXY_RULES: ProxyRules = {
+  prefers: 'lowerCase',
+  dotCoversDomain: true,
+  separator: /[\s,]/,
+};
+
+/** The proxy for one server. */
+export interface HttpProxy {
+  /** May contain a password: messages show only its `origin`. */
+  url: URL;
+  /** The variable that names the proxy. */
+  variable: string;
+  /** The next step after an error on the way through the proxy. */
+  advice: string;
+}
+
+/**
+ * Returns the proxy that the environment names for an address, unless NO_PROXY covers it. This machine is always
+ * reached directly.
+ *
+ * @param badProxy creates the error for a value that is not the address of an HTTP proxy
+ */
+export function proxyFor(
+  address: URL,
+  env: Environment,
+  rules: ProxyRules,
+  badProxy: (occurrence: ErrorOccurrence) => ClusterBackupError,
+): HttpProxy | undefined {
+  const named = readVariable(env, address.protocol.replace(':', '_proxy'), rules);
+  const host = withoutBrackets(address.hostname);
+  if (named === undefined || isLoopback(host) || host.endsWith('.localhost')) return undefined;
+
+  const exceptions = readVariable(env, 'no_proxy', rules);
+  const entries = exceptions?.value.toLowerCase().split(rules.separator) ?? [];
+  if (entries.some((entry) => covers(entry.trim(), host, portOf(address), rules))) return undefined;
+
+  const { variable, value } = named;
+  // Name the spelling that counts, if it is not the usual one.
+  const noProxy = exceptions?.variable === 'no_proxy' ? 'NO_PROXY (here: no_proxy)' : 'NO_PROXY';
+  const bypass = `add ${host} to ${noProxy} to connect directly`;
+  const text = value.includes('://') ? value : `http://${value}`;
+  if (!/^https?:/i.test(text) || !URL.canParse(text)) {
+    // The value is left out, because a password in it can't be told from the rest.
+    throw badProxy({
+      message: `The proxy in ${variable} can't be used for ${address.origin}: it is not an http:// or https:// address.`,
+      next: `Set ${variable} to an address like http://proxy.example:3128, or ${bypass}.`,
+    });
+  }
+  return { url: new URL(text), variable, advice: `Check the proxy in ${variable}, or ${bypass}.` };
+}
+
+/** Returns the port of an http:// or https:// address, also if it is the default. */
+export function portOf(address: URL): string {
+  return address.port || (address.protocol === 'https:' ? '443' : '80');
+}
+
+/** Returns an IPv6 address of a URL as sockets take it. */
+export function withoutBrackets(host: string): string {
+  return host.replace(/^\[(.*)\]$/, '$1');
+}
+
+/** An empty variable counts as not set. */
+function readVariable(env: Environment, lowerCase: string, { prefers }: ProxyRules) {
+  const upperCase = lowerCase.toUpperCase();
+  const spellings = prefers === 'upperCase' ? [upperCase, lowerCase] : [lowerCase, upperCase];
+  return spellings
+    .map((variable) => ({ variable, value: env[variable]?.trim() ?? '' }))
+    .find(({ value }) => value !== '');
+}
+
+/** @param entry of NO_PROXY: `*`, a subnet, or an IP address or a domain with an optional port */
+function covers(entry: string, host: string, port: string, rules: ProxyRules): boolean {
+  if (entry === '*') return true;
+  const [, network, bits] = /^(.+)\/(\d+)$/.exec(entry) ?? [];
+  if (network !== undefined) return isInSubnet(host, network, Number(bits));
+
+  const [, withoutPort = entry, onlyPort = port] = /^(\[.*\]|[^:]*):(\d+)$/.exec(entry) ?? [];
+  if (onlyPort !== port) return false;
+  const name = withoutBrackets(withoutPort);
+  if (isIP(name) !== 0) return isInSubnet(host, name);
+
+  const domain = name.replace(/^\*?\./, '');
+  if (domain === '') return false;
+  const coversDomain = domain === name || rules.dotCoversDomain;
+  return host.endsWith(`.${domain}`) || (coversDomain && host === domain);
+}
+
+/** @param bits the length of the prefix. Default: the whole address */
+function isInSubnet(host: string, network: string, bits?: number): boolean {
+  const version = isIP(network);
+  const [family, allBits] = version === 6 ? (['ipv6', 128] as const) : (['ipv4', 32] as const);
+  const prefix = bits ?? allBits;
+  if (version === 0 || version !== isIP(host) || prefix > allBits) return false;
+  const subnet = new BlockList();
+  subnet.addSubnet(network, prefix, family);
+  return subnet.check(host, family);
+}
