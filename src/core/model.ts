@@ -44,7 +44,8 @@ export interface ClusterStatus {
   /** The platform's name for the cluster, if it differs from ours: a project's title. */
   title?: string;
   version?: string;
-  datacenter?: string;
+  /** Where the cluster runs, in its type's own term: `{ kind: 'region', name: 'eu-2' }`. */
+  site?: { kind: string; name: string };
   /** Address of the leader; absent when there is none. */
   leader?: string;
   /** `healthy`, `degraded` (works, but lost redundancy), `noLeader`; unreachable is an error instead. */
@@ -99,7 +100,7 @@ export type ConflictPolicy = 'skip' | 'replace' | 'rename';
 
 /** The user's choices for a restore of single objects. */
 export interface RestoreChoices {
-  /** Only these objects; the kind `stack` selects a whole stack. Default: all. */
+  /** Only these objects or groups (`PlannedChange.groupKind`). Default: all. */
   only?: ItemSelector[] | undefined;
   /** IDs of changes to skip. */
   except?: string[] | undefined;

@@ -61,6 +61,8 @@ export interface PlanQuestion {
 /** A row of "replaced": a count in the cluster now, and after the restore. */
 export interface RestoreComparison {
   name: string;
+  /** From `SystemDefinition.countTitles`. */
+  title?: string;
   now: number | undefined;
   after: number;
 }
@@ -80,8 +82,10 @@ export interface PlannedChange {
   name: string;
   /** The new name, if it is renamed. */
   target?: string;
-  /** E.g. its stack. */
+  /** The name of the group that it belongs to. */
   group?: string;
+  /** What the cluster type calls that group, e.g. `stack`. A selector of this kind chooses the whole group. */
+  groupKind?: string;
   action: ChangeAction;
   /** Only changes that the user has chosen are carried out. */
   chosen: boolean;
@@ -163,7 +167,7 @@ export interface RestorePlan extends PlannedRestore {
   looks?: CachedReads;
   /** The scope of the safety backup. Default: everything. */
   safetyScope?: BackupScope;
-  /** Set if the restored tokens may replace the one in use. */
+  /** Set if the restore may invalidate the secret in this field, so that the check afterwards needs another one. */
   asksForSecret?: { field: string; reason: string };
 }
 

@@ -13,13 +13,13 @@ export function selectorOf({ id, kind, name }: Pick<PlannedChange, 'id' | 'kind'
 }
 
 /**
- * Whether a selector matches a change: by kind and name, by stack, or by folder. A folder's final slash is optional.
+ * Whether a selector matches a change: by kind and name, by group, or by folder. A folder's final slash is optional.
  */
 export function selectorMatches(
   selector: ItemSelector,
-  change: Pick<PlannedChange, 'id' | 'kind' | 'name' | 'group'>,
+  change: Pick<PlannedChange, 'id' | 'kind' | 'name' | 'group' | 'groupKind'>,
 ): boolean {
-  if (selector.kind === 'stack' && change.group === selector.name) return true;
+  if (selector.kind === change.groupKind && selector.name === change.group) return true;
   const { name } = selectorOf(change);
   return (
     selector.kind === change.kind &&
@@ -32,7 +32,7 @@ export function selectorMatches(
 
 export function isChosen(
   choices: RestoreChoices,
-  change: Pick<PlannedChange, 'id' | 'kind' | 'name' | 'group'>,
+  change: Pick<PlannedChange, 'id' | 'kind' | 'name' | 'group' | 'groupKind'>,
 ): boolean {
   if (choices.except?.includes(change.id) === true) return false;
   return choices.only?.some((selector) => selectorMatches(selector, change)) ?? true;

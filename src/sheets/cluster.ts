@@ -3,8 +3,9 @@ import type { PolicyConfig } from '../core/config/policy';
 import type { ClusterStatus, HostedBackup } from '../core/model';
 import { formatIntervalText } from '../core/retention/interval';
 import { applicableEntries } from '../core/sheet';
+import type { SystemDefinition } from '../core/ports';
 import type { Fact, Notice, Tone } from '../core/sheet';
-import { ageText, counted, spanText } from '../text/figures';
+import { ageText, capitalised, counted, spanText } from '../text/figures';
 import { backupState } from './backup';
 import { BACKUP_PROBLEM_LABELS, nextBackupText } from './clusterState';
 import type { ClusterState } from './clusterState';
@@ -22,15 +23,17 @@ export const HEALTH_DISPLAY = {
 const FAILURE_LABELS: Record<string, string> = {
   denied: 'access denied',
   noLeader: 'no leader',
-  wrongDatacenter: 'wrong datacenter',
 };
 
 /** Whether the cluster responds, but rejects the token or login, or denies it a permission. */
-export function isCredentialError(code: string): boolean {
-  return /(denied|login|\.token(Unknown|Expired)|\.badToken|\.notOffered)$/i.test(code);
+export function isCredentialError(
+  code: string,
+  { credentialErrors = [] }: SystemDefinition,
+): boolean {
+  return /denied$/i.test(code) || credentialErrors.includes(code);
 }
 
-export function healthDisplay({ health }: ClusterEntry): {
+export function healthDisplay({ health, definition }: ClusterEntry): {
   word: string;
   icon: string;
   tone: Tone;
@@ -42,7 +45,10 @@ export function healthDisplay({ health }: ClusterEntry): {
   return code === 'config.secretMissing'
     ? { word: 'needs a secret', icon: 'lock', tone: 'warning' }
     : {
-        word: FAILURE_LABELS[code.split('.')[1] ?? ''] ?? 'unreachable',
+        word:
+          definition.errorLabels?.[code] ??
+          FAILURE_LABELS[code.split('.')[1] ?? ''] ??
+          'unreachable',
         icon: 'error',
         tone: 'bad',
       };
@@ -119,13 +125,16 @@ export function clusterSheet(
   };
 }
 
-function statusFacts({ quorum, servers, ...status }: ClusterStatus, at: Date): Fact[] {
+function statusFacts(
+  { quorum, servers, site, ...status }: ClusterStatus,
+  at: Date,
+): (Fact | undefined)[] {
   const voters =
     quorum && `${quorum.alive} of ${quorum.total} voters alive, ${quorum.needed} needed`;
   return [
     ['Reason', status.reason],
     ['Version', status.version],
-    ['Datacenter', status.datacenter],
+    site && [capitalised(site.kind), site.name],
     ['Leader', status.leader ?? 'none'],
     ['Quorum', voters],
     ...servers.map(({ name, address = '', leader, voter, healthy }): Fact => {

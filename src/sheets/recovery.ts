@@ -101,7 +101,7 @@ export function recoveryStepNotices(recovery: Recovery, page?: RecoveryState): N
 /** What is happening now, or has just happened. */
 function activityNotice({ busy, problem, taken }: RecoveryState): Notice | undefined {
   if (busy?.kind === 'reading') {
-    const text = 'A manager that has lost its leader takes up to 25 seconds to answer.';
+    const text = 'Without a leader, a cluster can take up to 25 seconds to respond.';
     return { tone: 'info', icon: 'sync', title: 'Checking the engines', text };
   }
   if (busy?.kind === 'asked') {

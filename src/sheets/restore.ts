@@ -50,7 +50,7 @@ export function restoreSheet(plan: AnyPlan): Sheet {
 export function restoreFacts(plan: AnyPlan): Fact[] {
   if (isHostedPlan(plan))
     return [['Backup', `${plan.source}, on the platform`], ...mainHostedFacts(plan.backup)];
-  const { identity, stats, counts, totalSize, contentBytes } = plan.content;
+  const { identity, stats = [], counts, totalSize, contentBytes } = plan.content;
   const records = stats.reduce((sum, { count }) => sum + count, 0);
   const size = bytesText(totalSize);
   return [
@@ -212,24 +212,6 @@ export function restoreSteps(plan: AnyPlan): List<Notice> {
   ];
 }
 
-const RECORD_NAMES: Readonly<Record<string, string>> = {
-  KVS: 'Keys',
-  Service: 'Service instances',
-  ServiceName: 'Services',
-  Node: 'Nodes',
-  Check: 'Health checks',
-  Session: 'Sessions',
-  ACLToken: 'ACL tokens',
-  ACLPolicy: 'ACL policies',
-  ACLRole: 'ACL roles',
-  PreparedQuery: 'Prepared queries',
-  ConfigEntry: 'Config entries',
-  Intention: 'Intentions',
-  Peering: 'Peerings',
-  ConnectCA: 'CA roots',
-  Volume: 'Volumes',
-};
-
 function countsTable(
   title: string,
   [first = '', ...figures]: string[],
@@ -254,11 +236,11 @@ export function replacedContentsSheet(
   const growth = ({ now = 0, after }: RestoreComparison) => after - now;
   const sorted = plan.comparison.toSorted((a, b) => Math.abs(growth(b)) - Math.abs(growth(a)));
   const rows = sorted.map((row) => {
-    const [{ name, now, after }, value] = [row, growth(row)];
+    const [{ name, title, now, after }, value] = [row, growth(row)];
     const text = value
       ? `${countText(Math.abs(value))} ${value > 0 ? 'more' : 'fewer'}`
       : 'same number';
-    const typeLabel = RECORD_NAMES[name] ? `${RECORD_NAMES[name]} (${name})` : name;
+    const typeLabel = title === undefined ? name : `${title} (${name})`;
     return {
       cells: [typeLabel, now ?? 'not known', after, now === undefined ? '' : { text, value }],
     };

@@ -3,7 +3,7 @@ import type { AnyPlan, PlannedChange } from '../core/plan';
 import { isActiveChange } from '../core/restoreChoices';
 import { applicableEntries } from '../core/sheet';
 import type { Notice, Question, Section } from '../core/sheet';
-import { bytesText, counted, pluralOf } from '../text/figures';
+import { bytesText, capitalised, counted, pluralOf } from '../text/figures';
 import { acceptQuestion, secretQuestion } from './planLines';
 
 /** What a restore will do with an object, or has done. */
@@ -68,7 +68,7 @@ export interface ChangesView {
 
 export const DEFAULT_CHANGES_VIEW: ChangesView = { by: 'group', filter: '', statuses: [] };
 
-/** Returns the groups with matching objects. Objects in no stack come last. The counts include hidden objects. */
+/** Returns the groups with matching objects. Objects in no group come last. The counts include hidden objects. */
 export function groupChanges(
   all: readonly Change[],
   { by, filter, statuses } = DEFAULT_CHANGES_VIEW,
@@ -87,8 +87,8 @@ export function groupChanges(
   const groups = [...byKey];
   if (by === 'group') groups.sort(([a], [b]) => Number(!a) - Number(!b) || a.localeCompare(b));
   const titleOf = (key: string) => {
-    if (by === 'kind') return pluralOf(key.charAt(0).toUpperCase() + key.slice(1));
-    return hasStacks(all) ? stackTitle(key) : 'All objects';
+    if (by === 'kind') return pluralOf(capitalised(key));
+    return groupTitle(groupKindOf(all), key);
   };
   return groups.flatMap(([key, groupMembers]) => {
     const title = titleOf(key);
@@ -97,9 +97,15 @@ export function groupChanges(
   });
 }
 
-export const hasStacks = (all: readonly Change[]): boolean => all.some(({ group }) => group);
+/** Returns what the cluster type calls the groups of these objects, or undefined if none is in a group. */
+export function groupKindOf(all: readonly Change[]): string | undefined {
+  return all.find(({ groupKind }) => groupKind !== undefined)?.groupKind;
+}
 
-export const stackTitle = (stack = ''): string => (stack ? `Stack ${stack}` : 'In no stack');
+export function groupTitle(kind: string | undefined, name: string): string {
+  if (kind === undefined) return 'All objects';
+  return name === '' ? `In no ${kind}` : `${capitalised(kind)} ${name}`;
+}
 
 export function changeReasonText({ message, reason, action }: Change): string | undefined {
   const differs = 'The existing object differs from the backup.';
@@ -108,7 +114,7 @@ export function changeReasonText({ message, reason, action }: Change): string | 
 
 const MAX_DIFFERENCES = 10;
 
-/** Builds a section for each stack, with its objects. */
+/** Builds a section for each group, with its objects. */
 export function changeSections(all: readonly Change[], choices: RestoreChoices = {}): Section[] {
   const toNotice = (change: Change): Notice => {
     const { id, chosen, target, bytes, code, acceptable, asks, differences = [] } = change;

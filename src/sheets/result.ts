@@ -128,7 +128,7 @@ export function verifyResultSheet(
     const { message: text, next, code } = error;
     return { title: name, verdict: { ...verdict, text, next, code } };
   }
-  const records = report.stats.reduce((sum, { count }) => sum + count, 0);
+  const records = (report.stats ?? []).reduce((sum, { count }) => sum + count, 0);
   const files = report.counts['File'];
   // A format that contains files has objects, not records.
   const countsText =
@@ -137,9 +137,10 @@ export function verifyResultSheet(
       : `${counted(records, 'object')} and ${counted(files, 'file')}`;
   const intact = incomplete ? `The rest of ${name} is intact` : verdict.title;
   const verb = files === undefined && records === 1 ? 'was' : 'were';
+  const read = report.stats === undefined ? 'all data was' : `${countsText} ${verb}`;
   return {
     title: name,
-    verdict: { ...verdict, title: `${intact}: checksums match, and ${countsText} ${verb} read.` },
+    verdict: { ...verdict, title: `${intact}: checksums match, and ${read} read.` },
     facts: [
       ['Size', storedBytes, { as: 'bytes', row: true }],
       // A format without records has counts of its own.

@@ -1,4 +1,4 @@
-import type { FileKind, FormatInfo, SnapshotFormat } from '../core/ports';
+import type { FileKind, FormatInfo, Packing, SnapshotFormat } from '../core/ports';
 import { open } from '../vault/fs/retryingFs';
 import { systems } from './registry';
 import { snapshotErrors } from './shared/snapshotErrors';
@@ -17,7 +17,11 @@ export function editorOf(format: string): string | undefined {
 }
 
 /** The format assumed for unrecognized files. Its checker reports what is wrong. */
-export const defaultFormatId = formats[0]?.id ?? '';
+export const defaultFormatId = fallbackFormatId('any') ?? '';
+
+function fallbackFormatId(packing: Packing | 'any'): string | undefined {
+  return formats.find(({ fallbackFor }) => fallbackFor?.includes(packing))?.id;
+}
 
 /** The number of bytes needed to detect the kind of a file. */
 export const DETECT_HEAD_BYTES = 64 * 1024;
@@ -90,8 +94,8 @@ export function detectFormatId(head: Buffer, assumed: string): string | undefine
   const packing = packingOf(head);
   const format = identifyFormat(head, '')?.format;
   if (format?.packing === packing) return format.id;
-  const alike = formats.filter((known) => known.packing === packing);
-  return packing === 'text' || alike.some(({ id }) => id === assumed) ? undefined : alike[0]?.id;
+  const fitsAssumed = formats.some((known) => known.id === assumed && known.packing === packing);
+  return fitsAssumed ? undefined : fallbackFormatId(packing);
 }
 
 /** Returns the ID of the format that recognized the file, which need not be a backup of that system. */
@@ -99,7 +103,7 @@ export function recognizingFormatId(head: Buffer, name: string): string | undefi
   return identifyFormat(head, name.toLowerCase())?.format.id;
 }
 
-function packingOf(bytes: Buffer): FormatInfo['packing'] {
+function packingOf(bytes: Buffer): Packing {
   if (bytes[0] === 0x1f && bytes[1] === 0x8b) return 'gzip';
   return isTar(bytes) ? 'tar' : 'text';
 }

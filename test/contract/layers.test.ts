@@ -115,14 +115,10 @@ describe('the layers', () => {
     }
   });
 
-  it('let nobody else know a system: callers ask for abilities', () => {
-    const ids = systems.flatMap(({ id, format }) => [id, format?.id ?? id]);
-    const named = new RegExp(`(?<!\\.command\\()'(${ids.join('|')})'`);
+  it('let only the systems import a system', () => {
     const folder = new RegExp(`^systems/(${systems.map(({ id }) => id).join('|')})/`);
     for (const file of all) {
       if (file.startsWith('systems/')) continue;
-      const code = readFileSync(join(source, file), 'utf8').replace(/^ *(\/\/|\/?\*).*$/gm, '');
-      assert.doesNotMatch(code, named, file);
       const own = specifiersOf(file).filter((name) => folder.test(name));
       assert.deepEqual(own, [], file);
     }

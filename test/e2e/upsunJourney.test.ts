@@ -43,7 +43,7 @@ describe('A person with a project on Upsun', function () {
     await workbench.answer('shop', { expect: 'A name for the cluster' });
     await workbench.pick('workspace');
     const told = await workbench.notification('Added shop');
-    assert.match(await told.innerText(), /Shop, datacenter eu-2\.platform\.sh, healthy/);
+    assert.match(await told.innerText(), /Shop, region eu-2\.platform\.sh, healthy/);
     const text = await readFile(join(workbench.workspace, 'cluster-backup.jsonc'), 'utf8');
     assert.match(text, /"project": "shop4uy2mkqwe"/);
     assert.match(text, /"main",\s+"staging",\s+"feature\/checkout",\s+"feature\/old-idea"/);

@@ -4,7 +4,9 @@ import { defined } from '../../core/util/defined';
 import { parseSelector } from '../../core/model';
 import type { ConflictPolicy, ItemSelector, RestoreChoices } from '../../core/model';
 import type { AnyPlan, PlanLine } from '../../core/plan';
+import type { AnswerFlag } from '../../core/ports';
 import { selectorMatches } from '../../core/restoreChoices';
+import { answerFlags } from '../../systems/answerFlags';
 import { cliErrors } from '../cliErrors';
 
 type Pair = [name: string, value: string];
@@ -18,14 +20,13 @@ export interface ChoiceOptions {
   rename?: Pair[];
   accept?: string[];
   answer?: Pair[];
-  initSwarm?: string;
 }
 
 const CONFLICT_POLICIES = ['skip', 'replace', 'rename'] as const;
 
 /** Adds the options for restoring individual objects. */
 export function withChoiceOptions(command: Command): Command {
-  return command
+  command
     .option(
       '--only <kind:name>',
       'restore only this: an object, stack:NAME, or a path shown by "ls"; repeatable',
@@ -35,7 +36,7 @@ export function withChoiceOptions(command: Command): Command {
     .addOption(
       new Option(
         '--conflict <policy>',
-        'what to do if an object exists and differs (default: replace for single files and Consul objects, else skip)',
+        'what to do if an object exists and differs (default: skip or replace, depending on the cluster type and the object)',
       ).choices([...CONFLICT_POLICIES]),
     )
     .option(
@@ -45,16 +46,28 @@ export function withChoiceOptions(command: Command): Command {
     )
     .option('--rename <id=name>', 'new name of an object; repeatable', collectPairs)
     .option('--accept <code>', 'continue despite this blocker; repeatable', collectValues)
-    .option('--answer <key=value>', 'answer to a question in the plan; repeatable', collectPairs)
-    .option('--init-swarm <address>', 'create a new swarm with this advertise address');
+    .option('--answer <key=value>', 'answer to a question in the plan; repeatable', collectPairs);
+  for (const { flag, argument, description } of answerFlags) {
+    command.option(`${flag} ${argument}`, description);
+  }
+  return command;
+}
+
+/** Returns the flags of cluster types that were given, with their values. */
+export function givenAnswerFlags(options: ChoiceOptions): (AnswerFlag & { value: string })[] {
+  const values = new Map<string, unknown>(Object.entries(options));
+  return answerFlags.flatMap((flag) => {
+    const value = values.get(flag.answer);
+    return typeof value === 'string' ? { ...flag, value } : [];
+  });
 }
 
 /** Converts the options to restore choices, omitting those that were not given. */
 export function toRestoreChoices(options: ChoiceOptions): RestoreChoices {
-  const { only, except, conflict, conflictOf, rename, accept, answer, initSwarm } = options;
+  const { only, except, conflict, conflictOf, rename, accept, answer } = options;
   const answers: Pair[] = [
     ...(answer ?? []),
-    ...(initSwarm === undefined ? [] : [['initSwarm', initSwarm] satisfies Pair]),
+    ...givenAnswerFlags(options).map((given): Pair => [given.answer, given.value]),
   ];
   return defined({
     only,

@@ -9,7 +9,7 @@ import type {
   RestoreChoices,
   ChangeResult,
 } from '../model';
-import type { CachedReads, PlannedChange, RestorePlanItem } from '../plan';
+import type { CachedReads, PlannedChange, RestorePlan, RestorePlanItem } from '../plan';
 import type { Recovery } from '../recovery/quorumRecovery';
 import type { BackupPlan, BackupRequest, BackupSource } from './backup';
 import type { HostedBackups, HostedRetention } from './hosted';
@@ -98,6 +98,8 @@ export interface WholeRestorePlan {
   noSafetyBackup?: string;
   /** Existing data is deleted before the first byte is sent, so the whole backup is verified again first. */
   removesFirst?: boolean;
+  /** The answer is passed to `checkRestored`. */
+  asksForSecret?: RestorePlan['asksForSecret'];
 }
 
 /** The adapter of a system that replaces all its data with a snapshot. */

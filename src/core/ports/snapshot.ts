@@ -13,10 +13,11 @@ export interface SnapshotReport {
   /** Format id, e.g. `consul`. */
   format: string;
   identity: NonNullable<Manifest['snapshot']>;
-  /** Servers of the cluster's own configuration in the snapshot. */
-  servers: { id: string; address: string; voter: boolean }[];
-  stats: RecordStat[];
-  /** Sum of all records' bytes. */
+  /** The servers of the cluster, if the snapshot names them. */
+  servers?: { id: string; address: string; voter: boolean }[];
+  /** Set if the snapshot consists of records. */
+  stats?: RecordStat[];
+  /** Bytes of the contents, once unpacked. */
   totalSize: number;
   /** Records by name, plus what a restore check compares (e.g. `Service`, `Node`, `Check`). */
   counts: Record<string, number>;

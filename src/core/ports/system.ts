@@ -16,6 +16,8 @@ export interface BackupModeInfo {
   hosted?: boolean;
   /** The platform stores no label, so none is asked for. */
   unlabelled?: boolean;
+  /** The mode of a safety backup if the cluster refuses this one. It must not disturb the cluster more than this one. */
+  safetyFallback?: string;
 }
 
 /** A part of a backup that can be left out. */
@@ -46,7 +48,7 @@ export interface Capabilities {
     scopes: readonly string[];
     groups: readonly { id: string; title: string }[];
     compares: readonly string[];
-    /** Names of codicons by group and kind, which override the defaults. */
+    /** Names of codicons, by the ID of a group or the kind of an object. */
     icons?: Readonly<Record<string, string>>;
   };
   /**
@@ -110,6 +112,8 @@ export interface Capabilities {
   };
 }
 
+export type Packing = 'gzip' | 'tar' | 'text';
+
 /** What is known about a system's backup files without loading their reader. */
 export interface FormatInfo {
   /** The format's name in manifests. */
@@ -117,7 +121,12 @@ export interface FormatInfo {
   /** The file ending, with the dot. */
   ending: string;
   /** The container format. A `text` is shown directly. */
-  packing: 'gzip' | 'tar' | 'text';
+  packing: Packing;
+  /**
+   * This format's checker explains what is wrong with files that no format recognizes: those with such a packing, or
+   * with `any` all others. Only one format may name each value.
+   */
+  fallbackFor?: readonly (Packing | 'any')[];
   /** The view types of the editors for such files (`customEditors` in package.json). The first opens backups. */
   editors?: readonly string[];
   /**
@@ -128,6 +137,15 @@ export interface FormatInfo {
    */
   identify(head: Buffer, name: string): FileKind | undefined;
   load(): Promise<SnapshotFormat>;
+}
+
+/** A flag of `restore` that is short for `--answer`. */
+export interface AnswerFlag {
+  flag: string;
+  argument: string;
+  description: string;
+  /** `PlanQuestion.answer`. It is the flag in camel case, which is the name that commander gives its value. */
+  answer: string;
 }
 
 /** A cluster as configured, its secrets resolved. Never logged, never stored. */
@@ -275,6 +293,8 @@ export interface SystemDefinition {
   secretFields: readonly string[];
   /** Environment variables with secrets that the system reads by default. */
   secretVariables?: readonly string[];
+  /** Environment variables that decide the address if the entry has none. */
+  addressVariables?: readonly string[];
   /**
    * Fields of that schema which hold a path, resolved against the configuration file's folder. `engines[].caFile` is a
    * field of each object in a list.
@@ -283,6 +303,12 @@ export interface SystemDefinition {
   capabilities: Capabilities;
   /** The format that `backup()` returns. Absent if nothing is stored in a vault; every mode is then `hosted`. */
   format?: FormatInfo;
+  /** Titles for the keys of `Inventory.counts` that do not explain themselves. */
+  countTitles?: Readonly<Record<string, string>>;
+  /** What the tree shows instead of "unreachable", by error code. */
+  errorLabels?: Readonly<Record<string, string>>;
+  /** Codes of errors that other credentials may fix. Those that end in "denied" need not be listed. */
+  credentialErrors?: readonly string[];
   /** What *Add Cluster* asks, in order. */
   setup?: readonly SetupQuestion[];
   /** Detects clusters on this machine. Called only when the user adds a cluster. */

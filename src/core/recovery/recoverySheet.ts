@@ -92,19 +92,24 @@ export function recoverySheetCluster(
     steps: stepsWith({ env, remotes }),
     rehearsal: rehearsalText(definition, backups),
     printer: {
-      environment: environmentText({ env, remotes }),
+      environment: environmentText({ env, remotes }, definition?.addressVariables),
       steps: stepsWith({ env: {}, remotes: new Map() }),
     },
   };
 }
 
-/** Variables that decide which addresses and remotes a process finds. None is a secret. */
+/** Variables that decide which folders and remotes a process finds. None is a secret. */
 const LOCATION_VARIABLES =
-  /^(HOME|USERPROFILE|APPDATA|XDG_CONFIG_HOME|RCLONE_CONFIG|CONSUL_HTTP_ADDR|DOCKER_HOST|AWS_\w*(PROFILE|REGION|ENDPOINT|CONFIG_FILE|CREDENTIALS_FILE)\w*)$/;
+  /^(HOME|USERPROFILE|APPDATA|XDG_CONFIG_HOME|RCLONE_CONFIG|AWS_\w*(PROFILE|REGION|ENDPOINT|CONFIG_FILE|CREDENTIALS_FILE)\w*)$/;
 
-function environmentText({ env, remotes }: Pick<RecoverySheetFacts, 'env' | 'remotes'>): string {
+function environmentText(
+  { env, remotes }: Pick<RecoverySheetFacts, 'env' | 'remotes'>,
+  addressVariables: readonly string[] = [],
+): string {
   const names = Object.keys(env).filter(
-    (name) => LOCATION_VARIABLES.test(name) && (env[name] ?? '') !== '',
+    (name) =>
+      (LOCATION_VARIABLES.test(name) || addressVariables.includes(name)) &&
+      (env[name] ?? '') !== '',
   );
   // A process may have no rclone, or no password for its configuration.
   const hasRclone = [...remotes.values()].some((settings) => 'type' in settings);
@@ -157,8 +162,8 @@ export function recoverySheet(
       : [
           `**Missing on this page: ${missing.map(markdownCode).join(', ')}.** Fix the configuration, then print the page again.`,
         ]),
-    'Run the commands in bash, from top to bottom. They need gpg, tar, rclone, and the tool of the cluster (consul or docker). If a command fails, stop and read what it says.',
-    'This page does not contain the keys, certificates and Docker contexts that the commands name. Keep a copy of them on another machine.',
+    'Run the commands in bash, from top to bottom. They need gpg, tar, rclone, and the cluster’s own tool. If a command fails, stop and read what it says.',
+    'This page does not contain the keys, certificates and other files that the commands name. Keep a copy of them on another machine.',
   ];
   return `${[...head, ...clusters.map(clusterText)].join('\n\n')}\n`;
 }

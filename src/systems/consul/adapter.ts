@@ -16,7 +16,7 @@ import { countClusterObjects, toInventory } from './inventory';
 import { KeyValueDigests } from './restore/keyValueDigests';
 import { readRecovery } from './recovery';
 import { servicesWithoutAgent, sendRestore } from './restore/restoreSnapshot';
-import { restorePlanItems, readTargetState } from './restore/restorePlan';
+import { restorePlanItems, readTargetState, tokenForCheck } from './restore/restorePlan';
 import { readStatus } from './status';
 import { testSnapshotAccess } from './testAccess';
 import { ObjectRestore } from './restore/restoreObjects';
@@ -64,7 +64,8 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
   readonly planRestore: WholeAdapter['planRestore'] = async ({ content }, context) => {
     const target = await readTargetState(await this.#defaultClient(), content, context);
     this.#servicesWithoutAgent = servicesWithoutAgent(content, target.live);
-    return { items: restorePlanItems(content, target) };
+    const items = restorePlanItems(content, target);
+    return { items, asksForSecret: tokenForCheck(items) };
   };
 
   readonly restore: WholeAdapter['restore'] = async ({ content, stream, size }, context) => {

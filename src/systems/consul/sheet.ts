@@ -82,7 +82,10 @@ function sheetOf(report: SnapshotReport, file: KnownFile, read: ReadBackup, keys
       ['Datacenter', typeof datacenter === 'string' && datacenter],
       ['Unpacked', identity.size, { as: 'bytes' }],
     ],
-    tables: [...(file.forPage ? sizeTables(report.stats, keys?.rows) : []), serversTable(report)],
+    tables: [
+      ...(file.forPage ? sizeTables(report.stats ?? [], keys?.rows) : []),
+      serversTable(report),
+    ],
   };
 }
 
@@ -149,7 +152,7 @@ function verdictNotice(
   return verifiedNotice(`${checked}, and ${decoded} decoded.`);
 }
 
-function countRecords({ stats }: SnapshotReport): number {
+function countRecords({ stats = [] }: SnapshotReport): number {
   return stats.reduce((sum, { count }) => sum + count, 0);
 }
 
@@ -158,7 +161,7 @@ function readablePartText(report: SnapshotReport): string {
   const records = countRecords(report);
   const isNamed = report.identity.id !== undefined;
   if (records === 0) return isNamed ? 'its identity, but no record.' : 'nothing.';
-  const read = `${counted(records, 'record')} of ${counted(report.stats.length, 'type')}`;
+  const read = `${counted(records, 'record')} of ${counted(report.stats?.length ?? 0, 'type')}`;
   return `${read}${isNamed ? ', and the identity' : ', but not the identity'}. What is shown was read before the damage.`;
 }
 
@@ -173,7 +176,7 @@ function sizeTables(types: readonly RecordStat[], prefixes: readonly RecordStat[
   ];
 }
 
-function serversTable({ servers }: SnapshotReport): Table {
+function serversTable({ servers = [] }: SnapshotReport): Table {
   const rows = servers.map(({ id, address, voter }): Row => ({
     cells: [{ text: address, as: 'code' }, { text: id, as: 'code' }, voter ? 'Voter' : 'Non-voter'],
   }));

@@ -26,6 +26,8 @@ const ELECTION_TIMEOUT_MS = 5000;
 
 /** The cluster status, with details that only this adapter needs. */
 export interface ConsulStatus extends ClusterStatus {
+  /** Also a released member of `clusters --json`. */
+  datacenter?: string;
   /**
    * Whether server health is available: `pending` for about two seconds under a new leader, `denied` if the token may
    * not read it.
@@ -83,7 +85,7 @@ export async function readStatus(client: ConsulClient, signal: AbortSignal): Pro
   const version = leading?.Version ?? (forwarded ? undefined : agent?.Version);
   return {
     ...(version !== undefined && version !== '' && { version }),
-    ...defined({ datacenter }),
+    ...(datacenter !== undefined && { datacenter, site: { kind: 'datacenter', name: datacenter } }),
     ...(leader !== '' && { leader }),
     ...assessHealth(leader, health, servers),
     servers,

@@ -193,6 +193,7 @@ export const dcos: SystemDefinition = {
     announces: true,
   },
   format: marathonFormatInfo,
+  credentialErrors: ['dcos.badLogin', 'dcos.tokenExpired'],
   setup: dcosSetup,
   labelProblem,
   secretBinding: (connection) => new URL(dcosConnectionSchema.parse(connection).address).origin,

@@ -233,6 +233,7 @@ export const ucp: SystemDefinition = {
       scopes: [],
       groups: [{ id: 'managers', title: 'Managers' }],
       compares: [],
+      icons: { managers: 'server', manager: 'server' },
     },
     recovery: true,
     hosted: { title: 'On the Managers', fetch: true },
@@ -241,6 +242,9 @@ export const ucp: SystemDefinition = {
     takenOn: { kind: 'manager', title: 'Manager', equal: true },
   },
   format: ucpFormatInfo,
+  countTitles: { Volume: 'Volumes' },
+  credentialErrors: ['ucp.apiLogin'],
+  addressVariables: ['DOCKER_HOST'],
   setup: ucpSetup,
   // The only secret is the password, and it is sent only to the API.
   manualRestoreSteps,

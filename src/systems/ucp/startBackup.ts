@@ -223,7 +223,7 @@ export function archiveWarnings(
   { facts, stats }: Pick<SnapshotReport, 'facts' | 'stats'>,
 ): string[] {
   const { rule, doubt } = facts;
-  const missing = LEGACY_VOLUMES.filter((volume) => !stats.some(({ name }) => name === volume));
+  const missing = LEGACY_VOLUMES.filter((volume) => !stats?.some(({ name }) => name === volume));
   return [
     ...(typeof doubt === 'string' ? [doubt] : []),
     ...(version.rule === 'older' && rule !== 'older'

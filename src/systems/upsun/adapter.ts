@@ -76,8 +76,11 @@ async function readUpsunStatus(
   const [project, all] = await Promise.all([api.readProject(signal), api.environments(signal)]);
   const { shown, warnings: missing } = selectEnvironments(all, upsun.connection.environments);
   const reason = findProjectProblem(project);
+  const { title, region } = project;
   return {
-    ...defined({ title: project.title, datacenter: project.region }),
+    ...defined({ title }),
+    // `clusters --json` was released with the region as `datacenter`.
+    ...(region !== undefined && { site: { kind: 'region', name: region }, datacenter: region }),
     health: reason === undefined ? 'healthy' : 'degraded',
     ...defined({ reason }),
     servers: [],

@@ -169,6 +169,7 @@ export const upsun: SystemDefinition = {
       scopes: [],
       groups: [{ id: 'environments', title: 'Environments' }],
       compares: [],
+      icons: { environments: 'layers', environment: 'cloud' },
     },
     hosted: {
       title: 'On the Platform',
@@ -184,6 +185,7 @@ export const upsun: SystemDefinition = {
     announces: true,
     takenOn: { kind: 'environment', title: 'Environment', modes: ['consistent', 'live'] },
   },
+  credentialErrors: ['upsun.badToken', 'upsun.notOffered'],
   setup: upsunSetup,
   // The auth server gets the API token. The API gets only the access tokens from that server.
   secretBinding: (connection) => {

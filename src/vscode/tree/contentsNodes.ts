@@ -7,23 +7,8 @@ import { kindText } from '../ui/text';
 import { contextValue, errorNode, noteNode } from './nodes';
 import type { SheetNode } from './nodes';
 
-/** By the kind of an object. A group has the icon of its objects. */
-const ICONS: Readonly<Record<string, string>> = {
-  node: 'server',
-  manager: 'server',
-  stack: 'layers',
-  service: 'server-process',
-  volume: 'database',
-  network: 'type-hierarchy',
-  config: 'settings',
-  secret: 'key',
-  task: 'circle-small-filled',
-  environments: 'layers',
-  environment: 'cloud',
-};
-
 function iconOf({ definition }: ClusterEntry, kind: string): string | undefined {
-  return definition.capabilities.contents?.icons?.[kind] ?? ICONS[kind] ?? ICONS[kind.slice(0, -1)];
+  return definition.capabilities.contents?.icons?.[kind];
 }
 
 /** A problem always has a word, not only a colour. */

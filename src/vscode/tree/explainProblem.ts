@@ -58,7 +58,7 @@ async function askMissingSecrets(
 
 async function showError(services: Services, entry: ClusterEntry, error: ErrorInfo): Promise<void> {
   const { message, next, code } = error;
-  const canEnter = isCredentialError(code) && storedSecretNeeds(entry).length > 0;
+  const canEnter = isCredentialError(code, entry.definition) && storedSecretNeeds(entry).length > 0;
   const buttons = applicableEntries([canEnter && ENTER_SECRETS, TRY_AGAIN, OPEN_CONFIGURATION]);
   const answer = await services.ui.error(`${message} ${next} [${code}]`, ...buttons);
   // The configuration may have changed while the notification was open.

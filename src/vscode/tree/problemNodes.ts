@@ -58,7 +58,7 @@ export function clusterProblemNodes(entry: ClusterEntry, { lines }: ClusterState
   const error = health.state === 'unreachable' ? health.error : undefined;
   return applicableEntries([
     isIdle && { ...warning('Schedules off: click to run'), command: commands.startSchedules },
-    error && errorNode(entry, connectionErrorTitle(error.code), error),
+    error && errorNode(entry, connectionErrorTitle(entry, error.code), error),
     vaultError &&
       errorNode(entry, vaultErrorLabel(vaultError).replace('vault', 'Vault'), vaultError),
     copiesAt !== undefined && warning(`Using the copies at ${locationText(copiesAt)}`),
@@ -68,9 +68,9 @@ export function clusterProblemNodes(entry: ClusterEntry, { lines }: ClusterState
   ]);
 }
 
-function connectionErrorTitle(code: string): string {
+function connectionErrorTitle({ definition }: ClusterEntry, code: string): string {
   if (code === 'config.secretMissing') return 'Needs a secret';
-  return isCredentialError(code) ? 'Access denied' : 'Not reachable';
+  return isCredentialError(code, definition) ? 'Access denied' : 'Not reachable';
 }
 
 /** Returns one row for each remedy, named after the worst problem that it solves. */

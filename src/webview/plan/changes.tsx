@@ -4,7 +4,7 @@ import * as objects from '../../sheets/restoreChanges';
 import type { Change, ChangeStatus } from '../../sheets/restoreChanges';
 import { secretQuestion } from '../../sheets/planLines';
 import { pageText } from '../../text/escape';
-import { bytesText, counted } from '../../text/figures';
+import { bytesText, capitalised, counted } from '../../text/figures';
 import {
   Button,
   Checkbox,
@@ -60,9 +60,9 @@ export function Changes(props: { state: PlanState; changes: Change[]; isOver: bo
       )}
     </tbody>
   );
-  const hasStacks = objects.hasStacks(changes);
+  const groupKind = objects.groupKindOf(changes);
   const groupings = [
-    { value: 'group', label: hasStacks ? 'Stack' : 'Nothing' },
+    { value: 'group', label: capitalised(groupKind ?? 'nothing') },
     { value: 'kind', label: 'Kind' },
   ] as const;
   const title = isOver ? 'Result for each object' : 'What happens to each object';
@@ -71,7 +71,7 @@ export function Changes(props: { state: PlanState; changes: Change[]; isOver: bo
       <div class="actions" role="group" aria-label="Which objects">
         <SearchField
           label="Filter"
-          placeholder={hasStacks ? 'Name, kind, stack, reason' : 'Name, kind, reason'}
+          placeholder={groupKind ? `Name, kind, ${groupKind}, reason` : 'Name, kind, reason'}
           value={view.filter}
           onChange={(filter) => setView({ filter })}
         />
@@ -153,7 +153,7 @@ function ChangeRow({ state, change, by }: RowProps) {
   // Volumes of two nodes can have the same name.
   const node = id.endsWith(`/${name}`) ? selectorOf(change).name.slice(0, -name.length - 1) : '';
   const detail =
-    (by === 'kind' && change.group ? objects.stackTitle(change.group) : kind) +
+    (by === 'kind' && change.group ? objects.groupTitle(change.groupKind, change.group) : kind) +
     (node && ` on ${node}`);
   const ownPolicy = choices.conflicts?.[id];
   // Some objects, such as a folder in place of a file, are replaced only on request.

@@ -57,13 +57,20 @@ describe('A sixth system', function () {
     assert.match(await well('list'), / copy +no +ok +shopping\n/);
     assert.match(await well('show', backup.id), /^Note +2$/m);
     assert.match(await well('inspect', backup.id), /^Notebook backup\n[^]*Contents +2 Note\n/);
-    await well('verify', backup.id);
+    assert.match(await well('verify', backup.id), /all data was read/);
 
     await writeFile(book, 'nothing\n');
     const planned = await at.run(['restore', backup.id, '--to', 'book', '--dry-run']);
     assert.match(planned.out, /Replaces the 1 notes that are there/);
     await well('restore', backup.id, '--to', 'book', '--yes');
     assert.equal(await readFile(book, 'utf8'), 'milk\nbread\n');
+  });
+
+  it('is not asked to explain unknown files, although it is first in the registry', async () => {
+    await writeFile(join(at.folder, 'unknown.bin'), 'Neither a notebook nor a snapshot.');
+    const { code, out, err } = await at.run(['verify', './unknown.bin']);
+    assert.equal(code, 3);
+    assert.doesNotMatch(out + err, /notes are missing/);
   });
 
   it('says what is wrong with a backup of its own', async () => {

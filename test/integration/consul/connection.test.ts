@@ -52,7 +52,7 @@ describe('Consul: connections', function () {
         },
       );
       try {
-        assert.equal((await adapter.status(context())).datacenter, 'dc1');
+        assert.equal((await adapter.status(context())).site?.name, 'dc1');
       } finally {
         await adapter.close();
       }

@@ -185,7 +185,7 @@ describe('Consul: behind a connection that fails', function () {
 
   it('a status that is reset once is asked again', async () => {
     proxy.inject({ kind: 'reset' }, { times: 1 });
-    assert.equal((await adapter().status(context())).datacenter, 'dc1');
+    assert.equal((await adapter().status(context())).site?.name, 'dc1');
   });
 
   describe('a restore is never sent twice', () => {

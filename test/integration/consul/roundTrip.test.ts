@@ -73,7 +73,7 @@ describe('Consul: save and restore, with everything in it', function () {
       { timeoutMs: 20_000 },
     );
     assert.equal(status.version, consul.version);
-    assert.equal(status.datacenter, 'dc1');
+    assert.equal(status.site?.name, 'dc1');
     assert.equal(status.health, 'healthy');
     assert.deepEqual(status.quorum, { needed: 1, alive: 1, total: 1 });
     assert.equal(status.servers[0]?.leader, true);
@@ -191,7 +191,7 @@ describe('Consul: save and restore, with everything in it', function () {
       );
       assert.match(`${error.message} ${error.next}`, /acl = "write"/);
       const status = await anonymous.status(context());
-      assert.equal(status.datacenter, 'dc1');
+      assert.equal(status.site?.name, 'dc1');
       assert.match(status.warnings.join(), /agent = "read" and operator = "read"/);
       assert.deepEqual((await anonymous.inventory(context())).counts, {});
     });

@@ -39,7 +39,7 @@ describe('Consul: three servers', function () {
     assert.deepEqual(status.quorum, { needed: 2, alive: 3, total: 3 });
     assert.equal(status.servers.filter(({ leader }) => leader).length, 1);
     const { report } = await save(adapter(0));
-    assert.equal(report.servers.length, 3);
+    assert.equal(report.servers?.length, 3);
   });
 
   it('tells how far behind a follower was', async () => {

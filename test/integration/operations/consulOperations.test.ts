@@ -329,7 +329,7 @@ describe('operations on a real Consul', function () {
     };
     assert.equal(told.product.id, 'consul');
     assert.equal(told.verification.result, 'ok');
-    assert.equal(told.report.servers.length, 1);
+    assert.equal(told.report.servers?.length, 1);
     assert.deepEqual(
       told.keys.rows.map((r) => [r.name, r.count]),
       [['app', 2]],

@@ -25,7 +25,8 @@ describe('Upsun: a project of the mock, found and looked at', function () {
     const status = await site.operations.status({ cluster }, site.context());
     assert.equal(status.health, 'healthy');
     assert.equal(status.title, 'Shop');
-    assert.equal(status.datacenter, 'eu-2.platform.sh');
+    assert.deepEqual(status.site, { kind: 'region', name: 'eu-2.platform.sh' });
+    assert.equal('datacenter' in status && status.datacenter, 'eu-2.platform.sh');
     assert.deepEqual(status.warnings, [
       'The configuration names the environment "gone", which does not exist in the project.',
     ]);

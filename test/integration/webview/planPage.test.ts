@@ -11,6 +11,7 @@ const many = (differing: Partial<PlannedChange> = {}): PlannedChange[] =>
   Array.from({ length: ROWS }, (_, i) =>
     change(`service/s${i}`, {
       group: `stack${i % 100}`,
+      groupKind: 'stack',
       renamable: true,
       reason: 'It is created as it was',
       ...(i % 5 === 0
@@ -131,7 +132,9 @@ describe('The page of a restore plan in a browser', function () {
     const groupings = () => page.page.getByLabel('Group by').locator('option').allInnerTexts();
     await page.show({ plan: itemisedPlan([change('kv/late')]) });
     assert.deepEqual(await groupings(), ['Nothing', 'Kind']);
-    await page.show({ plan: itemisedPlan([change('service/web', { group: 'shop' })]) });
+    await page.show({
+      plan: itemisedPlan([change('service/web', { group: 'shop', groupKind: 'stack' })]),
+    });
     assert.deepEqual(await groupings(), ['Stack', 'Kind']);
   });
 

@@ -12,8 +12,6 @@ export const notebookFormat: SnapshotFormat = {
       return {
         format: 'notebook',
         identity: {},
-        servers: [],
-        stats: [],
         totalSize: 0,
         counts: { Note: notes.length },
         facts: {},

@@ -86,7 +86,7 @@ export function plan(changes: Partial<RestorePlan> = {}): RestorePlan {
     age: 86_400,
     content: report,
     current: { index: 4000, counts: { KVS: 41 } },
-    comparison: [{ name: 'KVS', now: 41, after: 40 }],
+    comparison: [{ name: 'KVS', title: 'Keys', now: 41, after: 40 }],
     items: [{ severity: 'info', code: 'consul.health', title: 'The cluster is stable' }],
     possible: true,
     safetyBackup: true,

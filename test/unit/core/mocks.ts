@@ -39,8 +39,6 @@ export const lettersFormat: SnapshotFormat = {
       return {
         format: 'letters',
         identity: { id: text },
-        servers: [],
-        stats: [],
         totalSize: text.length,
         counts: { Letter: text.length },
         facts: {},

@@ -86,7 +86,7 @@ describe('Choosing objects of a backup', () => {
   });
 
   it('knows a stack, a name on any node, and the swarm itself', () => {
-    const volume = change('volume/n1/data', { group: 'web' });
+    const volume = change('volume/n1/data', { group: 'web', groupKind: 'stack' });
     assert.ok(selectorMatches({ kind: 'stack', name: 'web' }, volume));
     assert.ok(selectorMatches({ kind: 'volume', name: 'data' }, volume));
     assert.ok(!selectorMatches({ kind: 'volume', name: 'n2/data' }, volume));

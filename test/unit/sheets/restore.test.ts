@@ -120,10 +120,10 @@ describe('A restore plan', () => {
 
   it('says in words what changes, with the largest change first', () => {
     const comparison = [
-      { name: 'Node', now: 1, after: 1 },
-      { name: 'KVS', now: 9, after: 10 },
+      { name: 'Node', title: 'Nodes', now: 1, after: 1 },
+      { name: 'KVS', title: 'Keys', now: 9, after: 10 },
       { name: 'Txn', now: undefined, after: 2 },
-      { name: 'Session', now: 40, after: 0 },
+      { name: 'Session', title: 'Sessions', now: 40, after: 0 },
     ];
     const [table] = applicableEntries(replacedContentsSheet({ ...plan([]), comparison }).tables);
     assert.deepEqual(

@@ -12,16 +12,17 @@ import { restoreVerdict as verdict } from '../../../src/sheets/restore';
 import { change, itemisedPlan } from '../../support/pages/samplePlans';
 
 const CHANGES = [
-  change('network/web_net', { group: 'web', action: 'leave' }),
+  change('network/web_net', { group: 'web', groupKind: 'stack', action: 'leave' }),
   change('secret/key', { action: 'cannot', code: 'payloadMissing', reason: 'Never in a backup' }),
   change('service/web_api', {
     group: 'web',
+    groupKind: 'stack',
     action: 'cannot',
     code: 'imageMissing',
     acceptable: true,
     reason: 'The image nginx:1 is not on this engine',
   }),
-  change('service/app_db', { group: 'app' }),
+  change('service/app_db', { group: 'app', groupKind: 'stack' }),
   change('volume/n1/data', { action: 'conflict', differences: ['driver'] }),
 ];
 const ids = (view = DEFAULT_CHANGES_VIEW) =>

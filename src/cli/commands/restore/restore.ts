@@ -19,6 +19,7 @@ import {
 } from '../../../sheets/restore';
 import { askPlanQuestions } from '../../terminal/planQuestions';
 import {
+  givenAnswerFlags,
   toRestoreChoices,
   assertChoicesMatchPlan,
   withChoiceOptions,
@@ -232,7 +233,6 @@ const VAULT_ONLY_OPTIONS = {
   conflict: '--conflict',
   conflictOf: '--conflict-of',
   rename: '--rename',
-  initSwarm: '--init-swarm',
   secret: '--secret',
   secretEnv: '--secret-env',
   passphraseEnv: '--passphrase-env',
@@ -244,9 +244,10 @@ const VAULT_ONLY_OPTIONS = {
 function assertNoVaultOptions(system: string, options: Options): void {
   const names = Object.keys(VAULT_ONLY_OPTIONS) as (keyof typeof VAULT_ONLY_OPTIONS)[];
   const given = names.find((name) => options[name] !== undefined);
-  if (given === undefined) return;
+  const flag = given === undefined ? givenAnswerFlags(options)[0]?.flag : VAULT_ONLY_OPTIONS[given];
+  if (flag === undefined) return;
   throw cliErrors.usage({
-    message: `${system} restores its backups itself: ${VAULT_ONLY_OPTIONS[given]} has no effect on it.`,
+    message: `${system} restores its backups itself: ${flag} has no effect on it.`,
     next: 'Remove this option.',
   });
 }

@@ -13,7 +13,13 @@ import type {
 } from '../../plan';
 import { warning, blocker } from '../../planLines';
 import { isItemised, restoresFromVault } from '../../ports';
-import type { ItemisedPlan, RunContext, SnapshotReport, WholeRestorePlan } from '../../ports';
+import type {
+  ItemisedPlan,
+  RunContext,
+  SnapshotReport,
+  SystemDefinition,
+  WholeRestorePlan,
+} from '../../ports';
 import type { ClusterParts } from '../clusterParts';
 import { planOnPlatform } from './hostedRestore';
 import { openPlain } from '../storedSource';
@@ -22,8 +28,6 @@ import { isDamageCode, verifySource } from '../verify/verifySource';
 import type { VerifyResult } from '../verify/verifySource';
 import { isUnwritable } from '../optionalWrite';
 
-/** Adapters end a line's code with this if the tokens in use may stop working. */
-export const TOKENS_RETURN_SUFFIX = 'tokensReturn';
 /** The vault can't store a safety backup now: it is full, read-only or unreachable. */
 export const NO_SAFETY_BACKUP_CODE = 'core.noSafetyBackup';
 
@@ -124,7 +128,6 @@ async function readAndCompare(
   const vaultWarning = wantsSafety ? await unwritableVaultWarning(parts) : undefined;
   if (vaultWarning !== undefined) items.push(vaultWarning);
   const noSafetyBackup = systemPlan.noSafetyBackup ?? vaultWarning?.detail;
-  const tokens = items.find((i) => i.code.endsWith(`.${TOKENS_RETURN_SUFFIX}`));
   const time = content.identity.time ?? manifest?.created;
   const now = context.clock.now().getTime();
   return {
@@ -136,7 +139,8 @@ async function readAndCompare(
     }),
     content,
     current,
-    comparison: systemPlan.changes === undefined ? compareCounts(content, current) : [],
+    comparison:
+      systemPlan.changes === undefined ? compareCounts(content, current, parts.definition) : [],
     items,
     ...defined({
       changes: systemPlan.changes,
@@ -144,7 +148,7 @@ async function readAndCompare(
       choices: options.choices ?? (systemPlan.changes && {}),
     }),
     ...defined({ safetyScope: systemPlan.safety, looks: systemPlan.looks, noSafetyBackup }),
-    ...(tokens !== undefined && { asksForSecret: { field: 'token', reason: tokens.title } }),
+    ...defined({ asksForSecret: systemPlan.asksForSecret }),
     fingerprint,
   };
 }
@@ -296,9 +300,18 @@ export function planFingerprint(
     .digest('hex');
 }
 
-function compareCounts(content: SnapshotReport, current: Inventory): RestoreComparison[] {
+function compareCounts(
+  content: SnapshotReport,
+  current: Inventory,
+  { countTitles }: SystemDefinition,
+): RestoreComparison[] {
   const names = new Set([...Object.keys(current.counts), ...Object.keys(content.counts)]);
   return [...names]
     .filter((name) => current.counts[name] !== undefined)
-    .map((name) => ({ name, now: current.counts[name], after: content.counts[name] ?? 0 }));
+    .map((name) => ({
+      name,
+      ...defined({ title: countTitles?.[name] }),
+      now: current.counts[name],
+      after: content.counts[name] ?? 0,
+    }));
 }

@@ -183,8 +183,8 @@ export async function withRestoreRecorded<T>(
 }
 
 /**
- * Backs up the cluster's current state. If no mode is given and the cluster refuses the first, the next mode is used: a
- * degraded cluster refuses a consistent backup, and a restore is often its fix.
+ * Backs up the cluster's current state. If no mode is given and the cluster refuses the default one, that mode's
+ * `safetyFallback` is used: a degraded cluster may refuse a backup, and a restore is often its fix.
  */
 export async function backUpWithFallback(
   parts: ClusterParts,
@@ -192,8 +192,8 @@ export async function backUpWithFallback(
   context: RunContext,
 ): Promise<MadeBackup> {
   // A backup on the platform may be lost in the restore.
-  const modes = parts.definition.capabilities.modes.filter(({ hosted }) => hosted !== true);
-  const [first, second] = choices.mode === undefined ? modes.map(({ id }) => id) : [choices.mode];
+  const defaultMode = parts.definition.capabilities.modes.find(({ hosted }) => hosted !== true);
+  const fallback = choices.mode === undefined ? defaultMode?.safetyFallback : undefined;
   // Expired keys must not block a restore. The plan has warned about them.
   const { encryption: configured } = parts;
   const encryption =
@@ -206,12 +206,12 @@ export async function backUpWithFallback(
       { ...context, progress },
     );
   try {
-    return await inMode(first);
+    return await inMode(choices.mode ?? defaultMode?.id);
   } catch (error) {
     const info = toErrorInfo(error);
-    if (info.category !== 'refused' || second === undefined) throw error;
-    context.log.warn(`${info.message} The safety backup is made in mode "${second}" instead.`);
-    return inMode(second);
+    if (info.category !== 'refused' || fallback === undefined) throw error;
+    context.log.warn(`${info.message} The safety backup is made in mode "${fallback}" instead.`);
+    return inMode(fallback);
   }
 }
 

@@ -23,7 +23,7 @@ export class KeyValueDigests {
   private isComplete = false;
 
   /** Returns undefined if the snapshot is too large or has no keys. */
-  static of({ stats, totalSize }: SnapshotReport): KeyValueDigests | undefined {
+  static of({ stats = [], totalSize }: SnapshotReport): KeyValueDigests | undefined {
     const bytes = stats.find(({ name }) => name === 'KVS')?.sum ?? 0;
     return bytes > 0 && bytes <= MAX_KV_BYTES && totalSize <= MAX_SNAPSHOT_BYTES
       ? new KeyValueDigests()

@@ -1,4 +1,4 @@
-import type { RestorePlanItem } from '../../../core/plan';
+import type { RestorePlan, RestorePlanItem } from '../../../core/plan';
 import { blocker, info, warning } from '../../../core/planLines';
 import type { RunContext, SnapshotReport } from '../../../core/ports';
 import { counted, truncatedListText } from '../../../text/figures';
@@ -85,7 +85,7 @@ function healthItems(status: ConsulStatus): RestorePlanItem[] {
 }
 
 function recordTypeItems(content: SnapshotReport, status: ConsulStatus): RestorePlanItem[] {
-  const names = content.stats.map(({ name }) => name);
+  const names = content.stats?.map(({ name }) => name) ?? [];
   const { version } = status;
   if (version === undefined) {
     const title = "The cluster's version is not known";
@@ -136,15 +136,16 @@ function* datacenterItems(
 }
 
 function serverItems(content: SnapshotReport, status: ConsulStatus): RestorePlanItem[] {
-  const backupCount = content.servers.length;
+  const { servers = [] } = content;
+  const backupCount = servers.length;
   const now = status.servers.length;
   const { serverIds } = status;
   if (
     backupCount > 0 &&
     serverIds.length > 0 &&
-    !content.servers.some(({ id }) => serverIds.includes(id))
+    !servers.some(({ id }) => serverIds.includes(id))
   ) {
-    const addresses = content.servers.map(({ address }) => address);
+    const addresses = servers.map(({ address }) => address);
     return [
       warning(
         'consul.otherServers',
@@ -188,13 +189,21 @@ function tokenItems(content: SnapshotReport, token: TokenAccess): RestorePlanIte
   }
   return [
     warning(
-      'consul.tokensReturn',
+      TOKENS_RETURN_CODE,
       tokenCount === 0
         ? 'The backup has no ACL tokens. The token in use may stop working'
         : 'The ACL tokens are replaced by those in the backup. The token in use may stop working',
       `${detail}To check the restore, you need a token that is in the backup.`,
     ),
   ];
+}
+
+const TOKENS_RETURN_CODE = 'consul.tokensReturn';
+
+/** Asks for a token to check the restore with, if the plan says that the one in use may stop working. */
+export function tokenForCheck(items: readonly RestorePlanItem[]): RestorePlan['asksForSecret'] {
+  const line = items.find(({ code }) => code === TOKENS_RETURN_CODE);
+  return line && { field: 'token', reason: line.title };
 }
 
 function meshCaItems(content: SnapshotReport, ca: MeshCa | undefined): RestorePlanItem[] {

@@ -58,6 +58,7 @@ export const consulFormatInfo: FormatInfo = {
   id: 'consul',
   ending: '.snap',
   packing: 'gzip',
+  fallbackFor: ['gzip', 'any'],
   // The name state.bin is too generic to open with this editor by default.
   editors: ['clusterBackup.snapshot', 'clusterBackup.raftState'],
   identify(head, name) {

@@ -139,7 +139,7 @@ export function toInspectJson(inspection: Inspection): string {
         ['Version', String(version)],
       ]),
     ],
-    ['Stats', jsonTable(report.stats.map((row) => ({ ...row, bytes: row.name })))],
+    ['Stats', jsonTable(recordRows(report))],
     ['StatsKV', keys === undefined || keys.rows.length === 0 ? 'null' : jsonTable(keys.rows)],
     ['TotalSize', String(report.totalSize)],
     ['TotalSizeKV', String(keys?.totalSum ?? 0)],
@@ -155,10 +155,7 @@ export function toInspectPretty(inspection: Inspection): string {
   const { report, keys } = inspection;
   let text = ` ID\t${escapeControlCharacters(bytesOf(id))}\n Size\t${size}\n Index\t${index}\n Term\t${term}\n Version\t${version}`;
   text += `\n\n Type\tCount\tSize\n`;
-  text += prettyTable(
-    report.stats.map((row) => ({ ...row, bytes: row.name })),
-    report.totalSize,
-  );
+  text += prettyTable(recordRows(report), report.totalSize);
   if (keys !== undefined && keys.rows.length > 0) {
     text += `\n\n Key Name\tCount\tSize\n${prettyTable(keys.rows, keys.totalSum)}`;
   }
@@ -206,4 +203,8 @@ function escapeControlCharacters(bytes: string): string {
   return Buffer.from(bytes, 'latin1')
     .toString('utf8')
     .replace(/\p{Cc}/gu, (c) => `\\x${c.charCodeAt(0).toString(16).padStart(2, '0')}`);
+}
+
+function recordRows({ stats = [] }: SnapshotReport) {
+  return stats.map((row) => ({ ...row, bytes: row.name }));
 }

@@ -35,7 +35,7 @@ export const INCOMPLETE_PREFIX = 'snapshot.incomplete:';
 
 /** Collects the facts for the report while an archive is read. */
 class ReportFacts {
-  private readonly servers: SnapshotReport['servers'] = [];
+  private readonly servers: NonNullable<SnapshotReport['servers']> = [];
   /** Why a restore will reject a content, by folder. */
   private readonly reasons = new Map<string, string>();
   /** The number of entries with times that no engine can set, by folder. */

@@ -1,7 +1,6 @@
 import { posix } from 'node:path';
 import { Readable } from 'node:stream';
 import { pack } from 'tar-stream';
-import { defined } from '../../../core/util/defined';
 import type { PlannedChange } from '../../../core/plan';
 import type { RunContext } from '../../../core/ports';
 import { isChosen, isActiveChange } from '../../../core/restoreChoices';
@@ -31,7 +30,12 @@ export async function compareMountedFiles(
   const found = new Map<string, 'same' | 'differs' | 'missing'>();
   for (const definition of input.source.definitions) {
     const { id, kind, name, node = '', stack, value } = definition;
-    const change = { id, kind, name, ...defined({ group: stack }) };
+    const change = {
+      id,
+      kind,
+      name,
+      ...(stack !== undefined && { group: stack, groupKind: 'stack' }),
+    };
     if (!isMountedFile(definition) || !isChosen(input.choices, change)) continue;
     if (skippedInRehearsal(definition, input.choices) !== undefined || !isPlainPath(`/${name}`))
       continue;

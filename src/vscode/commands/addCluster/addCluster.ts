@@ -86,7 +86,7 @@ async function testConnectionWithRetry(
       });
       if (answer === ADD_ANYWAY)
         return category === 'refused' ? 'no backup is possible yet' : 'not reachable yet';
-      if (answer === CHANGE && isCredentialError(code)) return CHANGE_CREDENTIALS;
+      if (answer === CHANGE && isCredentialError(code, cluster.system)) return CHANGE_CREDENTIALS;
       if (answer !== TRY_AGAIN) return answer;
     }
   }
@@ -118,8 +118,8 @@ function createProbe({ client }: Services): Probe {
   return async (draft, signal) => {
     const cluster = await resolveDraft(draft, () => Promise.resolve(undefined));
     const status = await client.call('status', { cluster }, { signal });
-    const { version, datacenter, health } = status;
-    const facts = [version, datacenter, health].filter((fact) => fact !== undefined);
+    const { version, site, health } = status;
+    const facts = [version, site?.name, health].filter((fact) => fact !== undefined);
     const offersAnonymous = draft.system.setup?.some(
       (question) => question.kind === 'choice' && question.options.some((one) => one.anonymous),
     );
@@ -130,7 +130,7 @@ function createProbe({ client }: Services): Probe {
         () => true,
         unlessCancelled(() => false),
       ));
-    return { text: `connected: ${facts.join(', ')}`, name: datacenter, allowsAnonymous };
+    return { text: `connected: ${facts.join(', ')}`, name: site?.name, allowsAnonymous };
   };
 }
 
@@ -217,7 +217,7 @@ function describeStatus(status: ClusterStatus): string {
     status.title,
     status.version === undefined ? undefined : `version ${status.version}`,
     status.leader === undefined ? leaderless : `leader ${status.leader}`,
-    status.datacenter === undefined ? undefined : `datacenter ${status.datacenter}`,
+    status.site && `${status.site.kind} ${status.site.name}`,
     status.health,
   ];
   return facts.filter((f) => f !== undefined).join(', ');

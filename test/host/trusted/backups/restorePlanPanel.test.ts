@@ -32,7 +32,9 @@ const SECRET = change('secret/web_key', {
 const ASKED = { title: 'Content of web_key' };
 
 function itemised(cluster: string): RestorePlan {
-  return itemisedPlan([change('service/web_api', { group: 'web' }), SECRET], { cluster });
+  return itemisedPlan([change('service/web_api', { group: 'web', groupKind: 'stack' }), SECRET], {
+    cluster,
+  });
 }
 
 function tabs(cluster: string): vscode.Tab[] {

@@ -61,7 +61,12 @@ const plan = z.strictObject({
     .optional(),
   differingPaths: z.record(z.enum(['added', 'removed', 'changed']), z.array(z.string())).optional(),
   comparison: z.array(
-    z.strictObject({ name: z.string(), now: z.number().optional(), after: z.number() }),
+    z.strictObject({
+      name: z.string(),
+      title: z.string().optional(),
+      now: z.number().optional(),
+      after: z.number(),
+    }),
   ),
   items: z.array(
     z.strictObject({
@@ -212,6 +217,7 @@ export const outputSchemas = {
           .strictObject({
             version: z.string().optional(),
             datacenter: z.string().optional(),
+            site: z.strictObject({ kind: z.string(), name: z.string() }).optional(),
             leader: z.string().optional(),
             health: z.enum(['healthy', 'degraded', 'noLeader']),
             reason: z.string().optional(),

@@ -1,4 +1,3 @@
-import { defined } from '../../../../core/util/defined';
 import { isActiveChange, isChosen } from '../../../../core/restoreChoices';
 import type { PlannedChange } from '../../../../core/plan';
 import {
@@ -182,7 +181,7 @@ class Planner implements Planning {
       id,
       kind,
       name,
-      ...defined({ group: stack }),
+      ...(stack !== undefined && { group: stack, groupKind: 'stack' }),
       ...(!hasFixedName(definition) && { renamable: true }),
     };
     const decide = isMountedFile(definition) ? decideMountedFile : DECIDE_BY_KIND[kind];

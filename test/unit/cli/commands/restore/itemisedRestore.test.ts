@@ -14,9 +14,10 @@ const change = (id: string, changes: Partial<PlannedChange> = {}): PlannedChange
 };
 
 const CHANGES: PlannedChange[] = [
-  change('network/web_default', { group: 'web', action: 'leave' }),
+  change('network/web_default', { group: 'web', groupKind: 'stack', action: 'leave' }),
   change('secret/web_key', {
     group: 'web',
+    groupKind: 'stack',
     action: 'cannot',
     code: 'payloadMissing',
     reason: 'A backup never holds the content of a secret',
@@ -25,11 +26,12 @@ const CHANGES: PlannedChange[] = [
   change('volume/node1/data', { bytes: 1_500_000, action: 'update', destructive: true }),
   change('service/web_api', {
     group: 'web',
+    groupKind: 'stack',
     action: 'conflict',
     reason: 'It is there and differs. '.repeat(5),
     differences: ['image: nginx:1 instead of nginx:2'],
   }),
-  change('service/web_db', { group: 'web', target: 'web_db2' }),
+  change('service/web_db', { group: 'web', groupKind: 'stack', target: 'web_db2' }),
   change('config/other', { chosen: false }),
 ];
 

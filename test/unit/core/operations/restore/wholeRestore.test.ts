@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { setImmediate as turn, setTimeout as pause } from 'node:timers/promises';
+import { coreErrors } from '../../../../../src/core/errors';
 import type { ClusterParts } from '../../../../../src/core/operations/clusterParts';
 import { planRestore } from '../../../../../src/core/operations/restore/planRestore';
 import { restore } from '../../../../../src/core/operations/restore/restore';
@@ -11,10 +12,13 @@ import type { RestoreOptions } from '../../../../../src/core/operations/restore/
 import type { StoredSource } from '../../../../../src/core/operations/storedSource';
 import type { PlanLine, RestorePlan } from '../../../../../src/core/plan';
 import type {
+  SystemDefinition,
   WholeAdapter,
   WholeRestorePlan,
   WholeRestoreRequest,
 } from '../../../../../src/core/ports';
+import { consul } from '../../../../../src/systems/consul/definition';
+import { swarm } from '../../../../../src/systems/swarm/definition';
 import { createEncryptor } from '../../../../../src/openpgp/encryptor';
 import { openFolderVault } from '../../../../../src/vault/folderVault';
 import { coreContext, assertFails, lettersFormat, lettersSystem } from '../../mocks';
@@ -105,6 +109,45 @@ describe('a restore as a whole', () => {
     assert.deepEqual(more, []);
     assert.equal(safety?.id, result.safetyBackup);
     assert.equal(safety?.origin.kind, 'safety');
+  });
+
+  describe('whose safety backup is refused in the default mode', () => {
+    /** Gives the cluster the modes of this type, and returns the modes in which backups are requested. */
+    function refuseDefaultMode({ capabilities: { modes } }: SystemDefinition): string[] {
+      const requested: string[] = [];
+      const { backup } = cluster;
+      parts.definition = lettersSystem({ modes });
+      cluster.backup = (request, run) => {
+        requested.push(request.mode);
+        return request.mode === modes[0]?.id
+          ? Promise.reject(coreErrors.notRestorable({ message: 'Refused.' }))
+          : backup(request, run);
+      };
+      return requested;
+    }
+
+    it('fails on a swarm, instead of pausing containers in another mode', async () => {
+      const requested = refuseDefaultMode(swarm);
+      await assert.rejects(run(await plan()), /Refused\./);
+      assert.deepEqual(requested, ['live']);
+      assert.ok(!cluster.calls.includes('restore'));
+    });
+
+    it('continues on Consul with a stale safety backup', async () => {
+      const requested = refuseDefaultMode(consul);
+      await run(await plan());
+      assert.deepEqual(requested, ['consistent', 'stale']);
+      assert.equal((await kept())[0]?.mode, 'stale');
+    });
+  });
+
+  it('takes the titles of counts and the secret for the check from the cluster type', async () => {
+    const asksForSecret = { field: 'password', reason: 'The passwords are replaced' };
+    parts.definition = { ...lettersSystem(), countTitles: { Letter: 'Letters' } };
+    cluster.plan = { items: [], asksForSecret };
+    const made = await plan();
+    assert.deepEqual(made.comparison, [{ name: 'Letter', title: 'Letters', now: 7, after: 8 }]);
+    assert.deepEqual(made.asksForSecret, asksForSecret);
   });
 
   it('makes no safety backup where none is wanted', async () => {

@@ -36,13 +36,13 @@ describe('whatever a snapshot holds', () => {
         const state = stateBin(records, form);
         const { report, code, message } = await read(await snapOf(state));
         assert.equal(code, undefined, message);
-        const counted = report?.stats.reduce((sum, row) => sum + row.count, 0);
-        const bytes = report?.stats.reduce((sum, row) => sum + row.sum, 0);
+        const counted = report?.stats?.reduce((sum, row) => sum + row.count, 0);
+        const bytes = report?.stats?.reduce((sum, row) => sum + row.sum, 0);
         assert.equal(counted, records.length);
         assert.equal(bytes, records.length === 0 ? 0 : state.length);
         const keys = records.filter(({ type }) => type === 2);
         const keyBytes = keys.reduce((sum, one) => sum + encodeRecord(one, form).length, 0);
-        const row = report?.stats.find(({ name }) => name === 'KVS');
+        const row = report?.stats?.find(({ name }) => name === 'KVS');
         const header = records[0]?.type === 2 ? stateBin([]).length : 0;
         assert.equal(row?.sum ?? 0, keyBytes + header);
       }),

@@ -78,7 +78,7 @@ describe("a server's own Raft folder", () => {
     const checker = await opened();
     await checker.push(flipped);
     await assert.rejects(checker.finish(), { code: 'snapshot.badChecksum' });
-    assert.ok(checker.partial().stats.length > 3);
+    assert.ok((checker.partial().stats ?? []).length > 3);
   });
 
   it('of Nomad is named', async () => {

@@ -71,7 +71,7 @@ describe('Export of Marathon’s groups: check', () => {
       assert.equal(report.contentBytes, Buffer.byteLength(TEXT));
       assert.equal(
         report.totalSize,
-        report.stats.reduce((sum, row) => sum + row.sum, 0),
+        report.stats?.reduce((sum, row) => sum + row.sum, 0),
       );
       const { takenAt: _takenAt, ...facts } = ABOUT;
       assert.deepEqual(report.facts, facts);

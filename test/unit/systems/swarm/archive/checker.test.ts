@@ -309,6 +309,6 @@ describe('the check of a swarm archive', () => {
     const { report } = await checkSwarmArchive(archive.subarray(0, cut));
     assert.equal(report.counts['Service'], 1);
     assert.equal(report.identity.id, 'swarm1');
-    assert.equal(report.stats.find(({ name }) => name === 'Volume')?.count, 1);
+    assert.equal(report.stats?.find(({ name }) => name === 'Volume')?.count, 1);
   });
 });

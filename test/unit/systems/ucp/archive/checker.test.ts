@@ -40,7 +40,7 @@ describe('the check of a UCP or MKE backup', () => {
     assert.equal(report.contentBytes, archive.length);
     assert.deepEqual(report.counts, { Volume: 12, File: files.length, Certificate: 14 });
     assert.deepEqual(
-      report.stats.find(({ name }) => name === 'ucp-controller-server-certs'),
+      report.stats?.find(({ name }) => name === 'ucp-controller-server-certs'),
       {
         name: 'ucp-controller-server-certs',
         count: 3,

@@ -1,0 +1,7 @@
+import { swarmAnswerFlags } from './swarm/answerFlags';
+
+/**
+ * The flags that cluster types add to `restore`. A new type needs none, because `--answer` answers any question. They
+ * are not in the registry, so that the help loads no definition.
+ */
+export const answerFlags = [...swarmAnswerFlags];

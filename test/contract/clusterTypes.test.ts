@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict';
+import { readFileSync, readdirSync } from 'node:fs';
+import { join, sep } from 'node:path';
+import { systems } from '../../src/systems/registry';
+
+const source = join(__dirname, '../../../src');
+
+/** The IDs of cluster types and their formats, and words that belong to one of them. */
+const TYPE_WORDS = new Set([
+  ...systems.flatMap(({ id, format }) => [id, format?.id ?? id]),
+  ...['docker', 'mke', 'raft', 'stack', 'stacks', 'datacenter', 'kvs', 'acl'],
+]);
+
+/** The words that a file or folder of shared code may contain. */
+const EXCEPTIONS: Record<string, string[]> = {
+  // The agent can be deployed on a swarm, whichever clusters it backs up.
+  'cli/agent/units/': ['swarm', 'docker', 'stack'],
+  'cli/commands/policy/agent.ts': ['swarm', 'docker', 'stack'],
+  // Examples in the help.
+  'cli/program.ts': ['consul', 'swarm'],
+  'cli/commands/setup/init.ts': ['consul', 'swarm'],
+  'cli/commands/backup/create.ts': ['raft', 'stack'],
+  'cli/commands/contents/inspect.ts': ['consul'],
+  'cli/options/restoreChoices.ts': ['stack'],
+  // The title of the manifest's `index` and `term`, which any type that uses Raft can set.
+  'sheets/backup.ts': ['raft'],
+  // The stack of an `Error`.
+  'core/errors.ts': ['stack'],
+};
+
+/** Returns the words of a file's code and texts, with names split at capitals. Comments may give examples. */
+function wordsOf(file: string): Set<string> {
+  const code = readFileSync(join(source, file), 'utf8').replace(/^ *(\/\/|\/?\*).*$/gm, '');
+  const words = code.replaceAll('DC/OS', 'dcos').match(/[A-Z]?[a-z]+|[A-Z]+(?![a-z])/g) ?? [];
+  return new Set(words.map((word) => word.toLowerCase()));
+}
+
+describe('Shared code', () => {
+  const found = readdirSync(source, { recursive: true, encoding: 'utf8' })
+    .map((file) => file.replaceAll(sep, '/'))
+    .filter((file) => /\.tsx?$/.test(file) && !file.startsWith('systems/'))
+    .flatMap((file) =>
+      [...wordsOf(file)].filter((word) => TYPE_WORDS.has(word)).map((word) => ({ file, word })),
+    );
+  const allowed = Object.entries(EXCEPTIONS).flatMap(([path, words]) =>
+    words.map((word) => ({ path, word })),
+  );
+  const covers = (exception: (typeof allowed)[number], use: (typeof found)[number]) =>
+    use.file.startsWith(exception.path) && use.word === exception.word;
+
+  it('names no cluster type, and no term of one', () => {
+    const forbidden = found.filter((use) => !allowed.some((exception) => covers(exception, use)));
+    assert.deepEqual(forbidden, []);
+  });
+
+  it('needs each of its exceptions', () => {
+    const unused = allowed.filter((exception) => !found.some((use) => covers(exception, use)));
+    assert.deepEqual(unused, []);
+  });
+});
+
+describe('The cluster types', () => {
+  it('have one format that explains unrecognized files of each packing', () => {
+    const packings = systems.flatMap(({ format }) => format?.fallbackFor ?? []);
+    assert.deepEqual(packings.sort(), ['any', 'gzip', 'tar']);
+  });
+
+  it('name only their own modes for the vault as fallbacks of a safety backup', () => {
+    for (const { modes } of systems.map(({ capabilities }) => capabilities)) {
+      for (const fallback of modes.flatMap(({ safetyFallback }) => safetyFallback ?? [])) {
+        assert.ok(
+          modes.some(({ id, hosted }) => id === fallback && hosted !== true),
+          fallback,
+        );
+      }
+    }
+  });
+});
