@@ -29,7 +29,6 @@ export function autoDetectingFormat(assumed: SnapshotFormat): SnapshotFormat {
   return {
     ...assumed,
     byBytes: true,
-    borrows: false,
     checker: () => new DetectingChecker(assumed, (format) => format.checker()),
     reader: (tempFile, plain, files) =>
       Promise.resolve(

@@ -1,11 +1,11 @@
-import { readSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { Readable } from 'node:stream';
-import { acquireBuffer } from '../core/util/bufferPool';
 import { errnoOf, vaultError, vaultErrors } from './errors';
 import { openNoFollow } from './fs/files';
-import { runSync, isOnLocalDisk } from './fs/localDisk';
 import { FileLimitError, withFileTimeout } from './fs/smallFile';
+
+/** Larger than Node's 64 KB, because each read is a round trip to another thread, or to a share. */
+const CHUNK_BYTES = 256 * 1024;
 
 /**
  * Opens a backup's file to read it from its start.
@@ -14,9 +14,7 @@ import { FileLimitError, withFileTimeout } from './fs/smallFile';
  */
 export async function readBackupFile(path: string): Promise<Readable> {
   const handle = await openBackupFile(path);
-  let isLocal: boolean;
   try {
-    isLocal = await isOnLocalDisk(path);
     if (!(await handle.stat()).isFile()) {
       throw vaultErrors.outside({ message: `${path} is not a regular file.` });
     }
@@ -24,7 +22,7 @@ export async function readBackupFile(path: string): Promise<Readable> {
     await handle.close().catch(() => undefined);
     throw vaultError(error, 'Reading the backup', path, 'read');
   }
-  return Readable.from(enforceMinimumRate(path, readBlocks(handle, path, isLocal))).once(
+  return Readable.from(enforceMinimumRate(path, readChunks(handle, path))).once(
     'close',
     // If the stream is destroyed before its first read, the generator never starts and can't close the file.
     () => void handle.close().catch(() => undefined),
@@ -79,33 +77,10 @@ async function openBackupFile(path: string): Promise<FileHandle> {
   }
 }
 
-/** Reads the next block while the current one is processed. */
-async function* readBlocks(
-  handle: FileHandle,
-  path: string,
-  isLocal: boolean,
-): AsyncGenerator<Buffer> {
-  const read = async () => {
-    const block = acquireBuffer();
-    const bytes = isLocal
-      ? await runSync(() => readSync(handle.fd, block))
-      : (await handle.read(block)).bytesRead;
-    return block.subarray(0, bytes);
-  };
-  let next = read();
+async function* readChunks(handle: FileHandle, path: string): AsyncGenerator<Buffer> {
   try {
-    for (;;) {
-      const block = await next;
-      if (block.length === 0) return;
-      next = read();
-      // A failure is thrown when the block is awaited.
-      next.catch(() => undefined);
-      yield block;
-    }
+    yield* handle.createReadStream({ highWaterMark: CHUNK_BYTES }) as AsyncIterable<Buffer>;
   } catch (error) {
     throw vaultError(error, 'Reading the backup', path, 'read');
-  } finally {
-    await next.catch(() => undefined);
-    await handle.close();
   }
 }

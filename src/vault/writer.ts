@@ -1,7 +1,9 @@
 import { createHash } from 'node:crypto';
-import { writeSync } from 'node:fs';
+import { once } from 'node:events';
+import type { WriteStream } from 'node:fs';
 import { lstat, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { finished } from 'node:stream/promises';
 import { succeeds } from '../core/util/catchErrors';
 import { rename, rm } from './fs/retryingFs';
 import { manifestSchema } from '../core/manifest';
@@ -12,7 +14,6 @@ import { errnoOf, vaultError, vaultErrors } from './errors';
 import { makeFolder, openNewFile, syncFolder, type StepHook } from './fs/files';
 import { prepareManifest, type PreparedManifest } from './manifestFile';
 import { withManifestLock } from './locks/ownerFile';
-import { runSync, isOnLocalDisk } from './fs/localDisk';
 import {
   backupFileName,
   MANIFEST_SUFFIX,
@@ -21,12 +22,8 @@ import {
   type BackupName,
 } from './names';
 
-/** Small chunks are collected into blocks, so that each write to the disk or share is large enough to be efficient. */
-const BLOCK_BYTES = 1 << 18;
-/** One block is filled while the others are written, so that the disk and the source don't wait for each other. */
-const BLOCK_COUNT = 3;
-/** A sync starts after this many bytes. Otherwise the final sync would take one or two seconds for each GB. */
-const SYNC_INTERVAL_BYTES = 1 << 26;
+/** How far the source may be ahead of the disk, so that they don't wait for each other. */
+const MAX_QUEUED_BYTES = 1024 * 1024;
 
 /** The partial files that this process is writing. The crash cleanup skips them, even without a lock. */
 export const activePartials = new Set<string>();
@@ -37,16 +34,7 @@ type CommitManifest = Parameters<VaultWriter['commit']>[0];
 export class FolderWriter implements VaultWriter {
   private readonly hash = createHash('sha256');
   private bytes = 0;
-  private block: Buffer = Buffer.allocUnsafe(BLOCK_BYTES);
-  private filled = 0;
-  /**
-   * The pending writes, each at its own offset. Each resolves with its block for reuse. A failure is thrown by a later
-   * call.
-   */
-  private readonly writing: Promise<Buffer>[];
-  /** The bytes for which a sync was started, and the running sync. */
-  private synced = 0;
-  private syncing: Promise<void> | undefined;
+  private readonly stream: WriteStream;
   private state: 'open' | 'committed' | 'aborted' = 'open';
   private renamed = false;
 
@@ -56,14 +44,13 @@ export class FolderWriter implements VaultWriter {
     private readonly ending: string,
     private readonly partial: string,
     private readonly handle: FileHandle,
-    private readonly isLocal: boolean,
     private readonly step: StepHook,
     private readonly onCommitted: () => Promise<void>,
   ) {
-    // Synchronous writes need no second block.
-    this.writing = Array.from({ length: isLocal ? 0 : BLOCK_COUNT - 1 }, () =>
-      Promise.resolve(Buffer.allocUnsafe(BLOCK_BYTES)),
-    );
+    // The file stays open after the last write, for the sync.
+    this.stream = handle.createWriteStream({ highWaterMark: MAX_QUEUED_BYTES, autoClose: false });
+    // The next `write` or `commit` throws the error.
+    this.stream.on('error', () => undefined);
   }
 
   /** @param onCommitted called when the backup is complete; never fails */
@@ -81,12 +68,11 @@ export class FolderWriter implements VaultWriter {
       if (await exists(path)) {
         throw vaultErrors.exists({ message: `The backup ${path} already exists.` });
       }
-      const isLocal = await isOnLocalDisk(folder);
       await step('create:partial');
       const partial = path + PARTIAL_SUFFIX;
       const handle = await openNewFile(partial);
       activePartials.add(partial);
-      return new FolderWriter(file, path, name.ending, partial, handle, isLocal, step, onCommitted);
+      return new FolderWriter(file, path, name.ending, partial, handle, step, onCommitted);
     } catch (error) {
       throw vaultError(error, 'Starting the backup', path, 'write');
     }
@@ -96,13 +82,10 @@ export class FolderWriter implements VaultWriter {
     this.assertOpen();
     try {
       await this.step('write');
-      for (let from = 0; from < chunk.length;) {
-        const part = chunk.subarray(from, from + BLOCK_BYTES - this.filled);
-        this.block.set(part, this.filled);
-        this.filled += part.length;
-        from += part.length;
-        if (this.filled === BLOCK_BYTES) await this.flush();
-      }
+      if (this.stream.errored !== null) throw this.stream.errored;
+      this.hash.update(chunk);
+      this.bytes += chunk.length;
+      if (!this.stream.write(chunk)) await once(this.stream, 'drain');
     } catch (error) {
       throw vaultError(error, 'Writing the backup', this.path, 'write');
     }
@@ -111,11 +94,10 @@ export class FolderWriter implements VaultWriter {
   async commit(manifest: CommitManifest): Promise<Backup> {
     this.assertOpen();
     try {
-      await this.flush();
-      await this.waitForWrites();
+      await finished(this.stream.end());
       await this.step('commit:sync');
       await this.handle.sync();
-      await this.handle.close();
+      await this.close();
       this.file = markedFileName(this.file, this.ending, manifest);
       this.path = join(dirname(this.path), this.file);
       const { data, raw } = this.fullManifest(manifest);
@@ -136,8 +118,7 @@ export class FolderWriter implements VaultWriter {
   async abort(): Promise<void> {
     if (this.state !== 'open') return;
     this.state = 'aborted';
-    await this.waitForWrites().catch(() => undefined);
-    await this.handle.close().catch(() => undefined);
+    await this.close().catch(() => undefined);
     activePartials.delete(this.partial);
     await rm(this.partial, { force: true }).catch(() => undefined);
     if (!this.renamed) return;
@@ -193,42 +174,10 @@ export class FolderWriter implements VaultWriter {
     });
   }
 
-  /** Starts writing the block, and continues with another one. */
-  private async flush(): Promise<void> {
-    const { block, filled } = this;
-    const bytes = block.subarray(0, filled);
-    const written = this.writeAll(bytes, this.bytes).then(() => block);
-    written.catch(() => undefined);
-    this.writing.push(written);
-    this.hash.update(bytes);
-    this.bytes += filled;
-    this.filled = 0;
-    const free = await this.writing.shift();
-    if (free !== undefined) this.block = free;
-    if (this.isLocal && this.bytes - this.synced >= SYNC_INTERVAL_BYTES) await this.syncAhead();
-  }
-
-  /** Starts a sync in the background. The next call waits for it if the disk is slow. */
-  private async syncAhead(): Promise<void> {
-    // The previous sync is awaited, because the system reports a failure only once.
-    await this.syncing;
-    this.synced = this.bytes;
-    this.syncing = this.handle.datasync();
-    this.syncing.catch(() => undefined);
-  }
-
-  /** Waits for all pending writes and the running sync. */
-  private async waitForWrites(): Promise<void> {
-    await Promise.all([...this.writing, this.syncing]);
-  }
-
-  private async writeAll(block: Buffer, at: number): Promise<void> {
-    for (let from = 0; from < block.length;) {
-      const [left, position] = [block.length - from, at + from];
-      from += this.isLocal
-        ? await runSync(() => writeSync(this.handle.fd, block, from, left, position))
-        : (await this.handle.write(block, from, left, position)).bytesWritten;
-    }
+  private async close(): Promise<void> {
+    // A handle does not close while a stream uses it.
+    this.stream.destroy();
+    await this.handle.close();
   }
 
   private assertOpen(): void {

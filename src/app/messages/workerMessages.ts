@@ -32,8 +32,7 @@ export type CheckerRequest =
 
 /** From the checker thread. */
 export type CheckerReply =
-  /** `chunk` is returned if its memory can be reused. */
-  | { type: 'taken'; bytes: number; chunk?: Uint8Array }
+  | { type: 'taken'; bytes: number }
   /** `listing`: if one was requested, it or the reason why there is none. */
   | { type: 'report'; report: SnapshotReport; listing?: Listing | ErrorInfo | undefined }
   /** What could be read so far. */

@@ -14,7 +14,7 @@ const { format: id, byBytes, list } = workerData as CheckerData;
 const opened = formatById(id).then(async (named) => {
   const format = byBytes ? autoDetectingFormat(named) : named;
   const lister = list && (await format.lister?.(list));
-  return { checker: lister ?? format.checker(), lister, borrows: format.borrows === true };
+  return { checker: lister ?? format.checker(), lister };
 });
 // Messages are handled in order, even if a push has to wait.
 let queue: Promise<unknown> = opened;
@@ -22,15 +22,11 @@ let failed = false;
 
 async function handleRequest(message: CheckerRequest): Promise<void> {
   if (failed) return;
-  const { checker, lister, borrows } = await opened;
+  const { checker, lister } = await opened;
   try {
     if (message.type === 'push') {
-      const { chunk } = message;
-      const bytes = chunk.length;
-      await checker.push(chunk);
-      if (borrows)
-        port?.postMessage({ type: 'taken', bytes, chunk }, [chunk.buffer as ArrayBuffer]);
-      else send({ type: 'taken', bytes });
+      await checker.push(message.chunk);
+      send({ type: 'taken', bytes: message.chunk.length });
     } else if (message.type === 'partial') {
       send({ type: 'partial', partial: await checker.partial() });
     } else {

@@ -43,8 +43,6 @@ class ThreadedChecker implements Lister {
   #inFlightBytes = 0;
   #batch = new Uint8Array(BATCH_BYTES);
   #filled = 0;
-  /** Buffers that the thread has returned. */
-  readonly #spare: Uint8Array<ArrayBuffer>[] = [];
   #report: SnapshotReport | undefined;
   #partial: SnapshotReport | undefined;
   #failure: Error | undefined;
@@ -107,7 +105,7 @@ class ThreadedChecker implements Lister {
   #sendBatch(): void {
     if (this.#filled === 0) return;
     const chunk = this.#batch.subarray(0, this.#filled);
-    this.#batch = this.#spare.pop() ?? new Uint8Array(BATCH_BYTES);
+    this.#batch = new Uint8Array(BATCH_BYTES);
     this.#filled = 0;
     this.#inFlightBytes += chunk.length;
     this.#post({ type: 'push', chunk }, [chunk.buffer]);
@@ -129,9 +127,6 @@ class ThreadedChecker implements Lister {
   #receive(reply: CheckerReply): void {
     if (reply.type === 'taken') {
       this.#inFlightBytes -= reply.bytes;
-      if (reply.chunk !== undefined) {
-        this.#spare.push(new Uint8Array(reply.chunk.buffer as ArrayBuffer));
-      }
     } else if (reply.type === 'report') {
       this.#report = reply.report;
       this.#listing = reply.listing;

@@ -4,16 +4,11 @@ import { throwIfCancelled } from '../errors';
 import type { VaultWriter } from '../ports';
 import type { StoredSource } from './storedSource';
 
-/**
- * Writes a stream to a vault with back-pressure. A cancellation ends it between two chunks.
- *
- * @param onWritten called for each chunk that the vault has accepted
- */
+/** Writes a stream to a vault with back-pressure. A cancellation ends it between two chunks. */
 export async function pipeToWriter(
   stream: Readable,
   writer: VaultWriter,
   signal: AbortSignal,
-  onWritten?: (chunk: Uint8Array) => void,
 ): Promise<void> {
   const stop = () => stream.destroy();
   signal.addEventListener('abort', stop, { once: true });
@@ -21,7 +16,6 @@ export async function pipeToWriter(
     for await (const chunk of stream as AsyncIterable<Uint8Array>) {
       throwIfCancelled(signal);
       await writer.write(chunk);
-      onWritten?.(chunk);
     }
     throwIfCancelled(signal);
   } catch (error) {

@@ -12,8 +12,6 @@ import type { SnapshotChecker } from './snapshot';
 export interface SnapshotFormat {
   id: string;
   title: string;
-  /** The checker keeps no reference to a chunk once `push` has resolved, so the memory can be reused. */
-  borrows?: boolean;
   /** This format is only a default. The real one is detected from the bytes. */
   byBytes?: boolean;
   checker(): SnapshotChecker;

@@ -15,7 +15,7 @@ export const AS_STORED = 'asStored';
 export interface VaultWriter {
   /** The name of the file. `commit` may add the kind of backup to it. */
   readonly file: string;
-  /** Appends, and resolves when the bytes are accepted (back-pressure). */
+  /** Appends, and resolves when the bytes are accepted (back-pressure). Don't change the chunk afterwards. */
   write(chunk: Uint8Array): Promise<void>;
   /**
    * Syncs and renames the file, then writes the manifest: last, so that a crash leaves no half backup.

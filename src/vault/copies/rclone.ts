@@ -203,8 +203,6 @@ async function computeChecksum(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const hash = algorithm === undefined ? undefined : createHash(algorithm);
-  const buffer = Buffer.allocUnsafe(CHUNK_BYTES);
-  for await (const chunk of readVerifiedChunks(file, CHUNK_BYTES, { signal }, () => buffer))
-    hash?.update(chunk);
+  for await (const chunk of readVerifiedChunks(file, CHUNK_BYTES, { signal })) hash?.update(chunk);
   return hash?.digest('hex');
 }

@@ -101,7 +101,6 @@ export class S3Upload {
     const parts: CompletedPart[] = [];
     const partChecksums: Buffer[] = [];
     const inFlight = new Set<Promise<void>>();
-    const spare: Buffer[] = [];
     let done = 0;
     let failure: unknown;
     const send = async (PartNumber: number, Body: Buffer): Promise<void> => {
@@ -128,12 +127,10 @@ export class S3Upload {
       };
       parts.push({ PartNumber, ETag, ...checksumField });
       reportBytes((done += Body.length));
-      // Buffers are reused, because thousands of new ones would stay in memory long after they were sent.
-      if (Body.length === size) spare.push(Body);
     };
     try {
       let number = 0;
-      for await (const chunk of readVerifiedChunks(file, size, { signal }, () => spare.pop())) {
+      for await (const chunk of readVerifiedChunks(file, size, { signal })) {
         if (failure !== undefined) break;
         const sent: Promise<void> = send(++number, chunk)
           .catch((error: unknown) => void (failure ??= error))

@@ -9,14 +9,12 @@ import { copyErrors } from './errors';
 /**
  * Reads a file in chunks of equal size, except for the last. Each chunk has its own buffer.
  *
- * @param spare returns a reusable buffer of that size, if there is one
  * @throws `verify.storedHash` before the last chunk, if the file does not match its checksum
  */
 export async function* readVerifiedChunks(
   { path, bytes, sha256 }: LocalFile,
   size: number,
   { signal }: Pick<RunContext, 'signal'>,
-  spare: () => Buffer | undefined = () => undefined,
 ): AsyncGenerator<Buffer> {
   const hash = createHash('sha256');
   let file;
@@ -24,8 +22,7 @@ export async function* readVerifiedChunks(
     file = await openNoFollow(path);
     for (let from = 0; from < bytes || from === 0;) {
       throwIfCancelled(signal);
-      const length = Math.min(size, bytes - from);
-      const chunk = (spare() ?? Buffer.allocUnsafe(length)).subarray(0, length);
+      const chunk = Buffer.allocUnsafe(Math.min(size, bytes - from));
       let filled = 0;
       while (filled < chunk.length) {
         const { bytesRead } = await file.read(chunk, filled, chunk.length - filled, from + filled);

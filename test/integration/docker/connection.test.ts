@@ -41,12 +41,11 @@ describe('The connection with a Docker engine', function () {
     assert.ok(isClusterBackupError(error), String(error));
     return error.code;
   };
-  const archive = (docker: DockerEngine, end = signal, bulk = false) =>
+  const archive = (docker: DockerEngine, end = signal) =>
     docker.stream(`/containers/${container}/archive`, {
       query: { path: '/v' },
       purpose: 'read the volume',
       signal: end,
-      bulk,
     });
   const bytesOf = async (body: Readable): Promise<number> => {
     let bytes = 0;
@@ -118,21 +117,21 @@ describe('The connection with a Docker engine', function () {
       return sum.digest('hex');
     };
     const whole = await sumOf(await archive(docker));
-    assert.equal(await sumOf(await archive(docker, signal, true), 1.5 * idle * 1000), whole);
+    assert.equal(await sumOf(await archive(docker), 1.5 * idle * 1000), whole);
 
-    const missing = { query: { path: '/none' }, purpose: 'read', signal, bulk: true };
+    const missing = { query: { path: '/none' }, purpose: 'read', signal };
     await assert.rejects(
       docker.stream(`/containers/${container}/archive`, missing),
       (error: unknown) => error instanceof EngineStatusError && error.status === 404,
     );
 
     const reading = new AbortController();
-    const { body } = await archive(docker, reading.signal, true);
+    const { body } = await archive(docker, reading.signal);
     const rest = bytesOf(body);
     body.once('data', () => reading.abort());
     assert.equal(await codeOf(rest), 'core.cancelled');
 
-    const { body: stopped } = await archive(docker, signal, true);
+    const { body: stopped } = await archive(docker);
     engine.freeze(true);
     try {
       assert.equal(await codeOf(bytesOf(stopped)), 'docker.stalled');

@@ -128,7 +128,7 @@ export const readers: Reader[] = [
         'idle',
       );
       return async () => {
-        const { body } = await engine.stream('/containers/one/archive', { ...request, bulk: true });
+        const { body } = await engine.stream('/containers/one/archive', request);
         return drain((await extractSingleFile(body, 'The tar')).stream);
       };
     },

@@ -4,7 +4,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { defined } from '../../util/defined';
 import { coreErrors, throwIfCancelled } from '../../errors';
 import type { IndexUpdate } from '../../index/updateIndex';
-import { releaseBuffer } from '../../util/bufferPool';
 import { AS_STORED } from '../../ports';
 import type {
   BackupSource,
@@ -72,8 +71,7 @@ export async function writePlain(
     const plain = Readable.from(verifiedChunks());
     let keyIds: string[] = [];
     if (encryption.kind === 'none') {
-      const onWritten = parts.format.borrows === true ? releaseBuffer : undefined;
-      await pipeToWriter(plain, writer, context.signal, onWritten);
+      await pipeToWriter(plain, writer, context.signal);
     } else {
       // Deriving a key blocks the processor for a moment, so let the request to the cluster go out first.
       await Promise.race([pendingSource.catch(() => undefined), sleep(REQUEST_HEAD_START_MS)]);

@@ -9,7 +9,6 @@ import type {
   SnapshotFormat,
   SnapshotReport,
 } from '../../ports';
-import { releaseBuffer } from '../../util/bufferPool';
 import { VERSION } from '../../version';
 import { openPlain } from '../storedSource';
 import type { StoredSource } from '../storedSource';
@@ -59,7 +58,6 @@ export async function verifySource(
       for await (const chunk of plain.stream as AsyncIterable<Uint8Array>) {
         throwIfCancelled(context.signal);
         await checker.push(chunk);
-        if (parts.format.borrows === true) releaseBuffer(chunk);
       }
       report = await checker.finish();
       assertMatchesManifest(source, plain.storedSha256(), plain.storedBytes());

@@ -267,7 +267,6 @@ export class SwarmChecker implements SnapshotChecker {
 export const swarmFormat: SnapshotFormat = {
   id: 'swarm',
   title: 'Swarm backup',
-  borrows: true,
   checker: () => new SwarmChecker(),
   unchangedChecker: () => new SwarmChecker({}, 'believed'),
   inspector: async () => (await import('../sheet')).openInspector(),

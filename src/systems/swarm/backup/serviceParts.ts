@@ -227,7 +227,7 @@ async function writeImage(
   progress({ phase: `Reading image ${name}` });
   const tar = new JoinedTar(`The tar of image ${name}`);
   try {
-    const request = { query: { names: name }, purpose: `read image ${name}`, bulk: true, signal };
+    const request = { query: { names: name }, purpose: `read image ${name}`, signal };
     const { body } = await engine.stream('/images/get', request);
     for await (const chunk of body as AsyncIterable<Buffer>) {
       for (const part of tar.push(chunk)) await content.write(part);

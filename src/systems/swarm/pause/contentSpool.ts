@@ -1,5 +1,4 @@
 import { messageOf } from '../../../core/errors';
-import { POOL_BUFFER_BYTES, releaseBuffer } from '../../../core/util/bufferPool';
 import type { Log, EncryptedTempFile } from '../../../core/ports';
 import type { ContentWriter, SwarmArchiveWriter } from '../archive/archiveWriter';
 
@@ -20,10 +19,7 @@ interface SpooledContent {
  */
 export class ContentSpool {
   readonly #spooled: SpooledContent[] = [];
-  /** Collects small chunks, to avoid many small writes. */
-  readonly #gathered = Buffer.allocUnsafe(POOL_BUFFER_BYTES);
-  #filled = 0;
-  #stored = 0;
+  #size = 0;
   #isPaused: () => boolean = () => false;
   #isSpooling = true;
 
@@ -89,10 +85,8 @@ export class ContentSpool {
     this.#isSpooling = false;
     for (const [index, { writer, from, end }] of this.#spooled.entries()) {
       const to = this.#spooled[index + 1]?.from ?? this.#size;
-      for (let at = from; at < to;) {
-        const chunk = this.#read(at, to);
-        await writer().write(chunk);
-        at += chunk.length;
+      for (let at = from; at < to; at += CHUNK_BYTES) {
+        await writer().write(this.tempFile.read(at, Math.min(CHUNK_BYTES, to - at)));
       }
       await end?.();
     }
@@ -102,40 +96,14 @@ export class ContentSpool {
     this.tempFile.close();
   }
 
-  get #size(): number {
-    return this.#stored + this.#filled;
-  }
-
   /** @returns false if there is no space for the chunk */
   async #spool(chunk: Uint8Array): Promise<boolean> {
-    const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
     try {
-      if (bytes.length >= CHUNK_BYTES || this.#filled + bytes.length > POOL_BUFFER_BYTES) {
-        const gathered = this.#filled;
-        if (gathered > 0) await this.tempFile.append(this.#gathered.subarray(0, gathered));
-        this.#stored += gathered;
-        this.#filled = 0;
-      }
-      if (bytes.length >= CHUNK_BYTES) {
-        await this.tempFile.append(bytes);
-        this.#stored += bytes.length;
-      } else {
-        bytes.copy(this.#gathered, this.#filled);
-        this.#filled += bytes.length;
-      }
+      await this.tempFile.append(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength));
     } catch {
       return false;
     }
-    releaseBuffer(chunk);
+    this.#size += chunk.length;
     return true;
-  }
-
-  /** Reads the next contiguous range of bytes. */
-  #read(from: number, to: number): Buffer {
-    if (from >= this.#stored) {
-      return this.#gathered.subarray(from - this.#stored, to - this.#stored);
-    }
-    const end = (Math.floor(from / CHUNK_BYTES) + 1) * CHUNK_BYTES;
-    return this.tempFile.read(from, Math.min(to, this.#stored, end) - from);
   }
 }

@@ -123,7 +123,6 @@ function stoppedError() {
 export const ucpFormat: SnapshotFormat = {
   id: 'ucp',
   title: 'UCP or MKE backup',
-  borrows: true,
   checker: () => new UcpChecker(),
   inspector: async () => (await import('./sheet')).createUcpInspector(),
   reader: async (tempFile, plain, files) =>

@@ -97,7 +97,7 @@ export class HelperContainers {
   async read(container: string, signal: AbortSignal): Promise<Readable> {
     const path = `/containers/${container}/archive`;
     const query = { path: `${TARGET}/.` };
-    const request = { query, purpose: 'read what it holds', bulk: true, signal };
+    const request = { query, purpose: 'read what it holds', signal };
     return (await this.engine.stream(path, request)).body;
   }
 

@@ -5,7 +5,6 @@ import { hasCode, throwIfCancelled } from '../../../../core/errors';
 import { asError } from '../../../../core/util/catchErrors';
 import type { ConnectionErrorContext } from '../../http/httpErrors';
 import { StallDetector } from '../../http/stallDetector';
-import { BulkResponse } from './bulkResponse';
 import { EngineResponseBody, ResponseDeadline, type EngineResponse } from './response';
 import { AttachedStream, requestUpgrade } from './attach';
 import type { DockerEngine, EngineReply, EngineRequest } from './engine';
@@ -255,7 +254,7 @@ class EngineClient implements DockerEngine {
     };
     if (sending === undefined) deadline.begin();
     try {
-      const asked = { ...call, bulk: request.bulk === true, signal: deadline.signal };
+      const asked = { ...call, signal: deadline.signal };
       const json = sent !== undefined && 'json' in sent ? sent.json : undefined;
       const message = await (sending?.answer ?? this.#dispatch(modem, asked, json));
       deadline.answered();
@@ -269,14 +268,9 @@ class EngineClient implements DockerEngine {
 
   async #dispatch(
     modem: Modem,
-    { bulk, signal, ...call }: Call & { bulk: boolean; signal: AbortSignal },
+    { signal, ...call }: Call & { signal: AbortSignal },
     json: Buffer | undefined,
   ): Promise<EngineResponse> {
-    const { host } = this.target;
-    if (bulk && host.kind === 'socket') {
-      const answer = await BulkResponse.open(host.path, call.path, call.headers, signal);
-      if (answer !== undefined) return answer;
-    }
     if (json === undefined) return dial(modem, { ...call, abortSignal: signal });
     const headers = { 'Content-Type': 'application/json', ...call.headers };
     return dial(modem, { ...call, headers, file: json, abortSignal: signal });

@@ -10,8 +10,6 @@ export interface EngineRequest {
   /** For error messages: "list its services". */
   purpose: string;
   signal: AbortSignal;
-  /** The response is large and marks its own end, like a tar. */
-  bulk?: boolean;
   /** Seconds until the response starts. The default depends on the request; `Infinity` means no limit. */
   timeout?: number;
   /** Seconds without data during the response. The default is `timeouts.idle`; `Infinity` means no limit. */

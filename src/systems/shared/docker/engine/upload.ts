@@ -3,7 +3,6 @@ import type { IncomingMessage, RequestOptions } from 'node:http';
 import { Writable } from 'node:stream';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { POOL_BUFFER_BYTES, releaseBuffer } from '../../../../core/util/bufferPool';
 
 /** The idle timeout and the callbacks of an upload. */
 interface UploadHooks {
@@ -18,8 +17,7 @@ interface UploadHooks {
 }
 
 /**
- * Sends a request with a streamed body. It bypasses dockerode's modem, which does not report when a chunk is sent, so
- * its buffer could not be reused.
+ * Sends a request with a streamed body. It bypasses dockerode's modem, which does not report when a chunk is sent.
  *
  * @returns the response, which may start before the upload ends, and `end`, which must be called afterwards
  */
@@ -37,7 +35,7 @@ export function startUpload(
   /** When the write of the current chunk started. */
   let since = Infinity;
   const body = new Writable({
-    highWaterMark: POOL_BUFFER_BYTES,
+    highWaterMark: 256 * 1024,
     write(chunk: Buffer, _encoding, done) {
       since = Date.now();
       call.write(chunk, (error) => {
@@ -45,7 +43,6 @@ export function startUpload(
         if (error) return;
         since = Infinity;
         bytes += chunk.length;
-        releaseBuffer(chunk);
         done();
       });
     },

@@ -36,11 +36,9 @@ export function loadImage(
   });
   return {
     async write(chunk) {
-      // Copy the chunk, because the caller reuses its buffer.
-      const copy = Buffer.from(chunk);
       await Promise.all(
         loads.map(async ({ body }) => {
-          if (body.destroyed || body.write(copy)) return;
+          if (body.destroyed || body.write(chunk)) return;
           await untilWritable(body);
         }),
       );

@@ -85,7 +85,7 @@ export class VolumeFiles {
 
   /** Reads the type of the entry at a folder's path, without its contents. */
   private async statFolder(path: string): Promise<void> {
-    const reply = await this.open(path, { bulk: false });
+    const reply = await this.open(path);
     if (reply === undefined) return;
     reply.body.destroy();
     // Go's FileMode, in the JSON of a header (moby api/types/container, PathStat).
@@ -129,7 +129,7 @@ export class VolumeFiles {
     saved: ReadonlyMap<string, EntryState>,
     folder?: string,
   ): Promise<string[]> {
-    const reply = await this.open(folder === undefined ? root : `${folder}/.`, { bulk: true });
+    const reply = await this.open(folder === undefined ? root : `${folder}/.`);
     if (reply === undefined) return [];
     const { body } = reply;
     const seen = { entries: 0 };
@@ -189,15 +189,15 @@ export class VolumeFiles {
     return unresolvedLinks;
   }
 
-  /** Requests a path's tar. Returns undefined if the path does not exist. @param bulk faster, but without headers */
-  private async open(path: string, { bulk }: { bulk: boolean }): Promise<EngineReply | undefined> {
+  /** Requests a path's tar. Returns undefined if the path does not exist. */
+  private async open(path: string): Promise<EngineReply | undefined> {
     const full = `/${HELPER_MOUNT}/${path}`.replace(/\/+/g, '/').replace(/\/$/, '');
     // Escape byte by byte, because not every name is UTF-8.
     const escaped = full.replace(
       /[^\w./-]/g,
       (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`,
     );
-    const request = { purpose: 'look at files of a volume', bulk, signal: this.signal };
+    const request = { purpose: 'look at files of a volume', signal: this.signal };
     const url = `/containers/${this.container}/archive?path=${escaped}`;
     return unlessNotFound(this.engine.stream(url, request));
   }

@@ -2,7 +2,6 @@ import { randomUUID } from 'node:crypto';
 import { PassThrough } from 'node:stream';
 import { coreErrors } from '../../../../core/errors';
 import { asError } from '../../../../core/util/catchErrors';
-import { POOL_BUFFER_BYTES, releaseBuffer, acquireBuffer } from '../../../../core/util/bufferPool';
 import type { PlannedChange } from '../../../../core/plan';
 import { isFound } from '../../../shared/docker/engine/errors';
 import type { ContentSink } from '../../archive/walkArchive';
@@ -142,9 +141,10 @@ export class VolumeSink implements ContentSink {
   async write(chunk: Buffer): Promise<void> {
     if (this.failure !== undefined) return;
     try {
-      const part = joinParts(chunk, this.renamer.push(chunk));
-      if (part === undefined || this.body.destroyed) return;
-      if (!this.body.write(part)) await this.drained();
+      // Joined, because small files have hundreds of headers in a chunk, and each write is sent on its own.
+      const renamed = Buffer.concat(this.renamer.push(chunk));
+      if (this.body.destroyed) return;
+      if (!this.body.write(renamed)) await this.drained();
     } catch (error) {
       this.failure ??= error;
       this.body.destroy(asError(error));
@@ -204,21 +204,6 @@ export class VolumeSink implements ContentSink {
   private drained(): Promise<void> {
     return new Promise((resolve) => (this.resumeWriting = resolve));
   }
-}
-
-/**
- * Joins the parts into one buffer. Small files produce thousands of headers. Queued separately in the body, they would
- * outlive V8's young generation and fill the memory until the next full collection.
- */
-function joinParts(chunk: Buffer, parts: Buffer[]): Buffer | undefined {
-  if (parts.length < 2) return parts[0];
-  const bytes = parts.reduce((sum, { length }) => sum + length, 0);
-  const all =
-    bytes > POOL_BUFFER_BYTES ? Buffer.allocUnsafe(bytes) : acquireBuffer(bytes).subarray(0, bytes);
-  let at = 0;
-  for (const part of parts) at += part.copy(all, at);
-  releaseBuffer(chunk);
-  return all;
 }
 
 /** Returns the result message for a restored volume. */

@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer } from 'node:http';
-import type { IncomingMessage, RequestListener, Server } from 'node:http';
+import type { RequestListener, Server } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
-import { POOL_BUFFER_BYTES, acquireBuffer } from '../../../../../../src/core/util/bufferPool';
 import { startUpload } from '../../../../../../src/systems/shared/docker/engine/upload';
 
 const BLOCKS = 40;
+const BLOCK_BYTES = 256 * 1024;
 
 describe('an upload to an engine', () => {
   let folder: string;
@@ -35,12 +35,12 @@ describe('an upload to an engine', () => {
     const source = Readable.from(
       (function* () {
         for (let at = 0; at < BLOCKS; at += 1) {
-          const block = acquireBuffer().fill(at);
+          const block = Buffer.alloc(BLOCK_BYTES, at);
           memory.add(block.buffer);
           yield block;
         }
       })(),
-      { objectMode: false, highWaterMark: POOL_BUFFER_BYTES },
+      { objectMode: false, highWaterMark: BLOCK_BYTES },
     );
     return { memory, source };
   }
@@ -59,35 +59,6 @@ describe('an upload to an engine', () => {
     );
     return { answer, end, told };
   }
-
-  async function assertNumbered(request: IncomingMessage): Promise<void> {
-    let at = 0;
-    for await (const chunk of request as AsyncIterable<Buffer>) {
-      // Simulates a slow engine. Waiting blocks must not be overwritten.
-      if (at % (8 * POOL_BUFFER_BYTES) < chunk.length) await pause(5);
-      for (let from = 0; from < chunk.length; from += 1024) {
-        assert.equal(chunk[from], Math.floor((at + from) / POOL_BUFFER_BYTES), `at ${at + from}`);
-      }
-      at += chunk.length;
-    }
-    assert.equal(at, BLOCKS * POOL_BUFFER_BYTES);
-  }
-
-  it('has every byte as it was, though memory is used again once it was sent', async () => {
-    engine = (request, response) => {
-      assertNumbered(request).then(
-        () => response.end(),
-        (error: unknown) => response.writeHead(400, String(error)).end(),
-      );
-    };
-    const { memory, source } = numbered();
-    const { answer, end, told } = send(source);
-    const { statusCode, statusMessage } = await answer;
-    end();
-    assert.equal(statusCode, 200, statusMessage);
-    assert.deepEqual(told, ['sent']);
-    assert.ok(memory.size < BLOCKS / 2, `${memory.size} pieces of memory`);
-  });
 
   it('has the answer of an engine that says no before it has read all', async () => {
     engine = (_, response) => response.writeHead(404).end();
