@@ -73,7 +73,7 @@ export async function ensureInstalled() {
   await runHere(program, args, withDownloadCounter(env));
 }
 
-/** Rebuilds the outdated parts of dist/ and out/. */
+/** Builds dist/ and out/. */
 export async function build(...options) {
-  await runHere(process.execPath, ['esbuild.mjs', ...options]);
+  await runHere(process.execPath, ['scripts/build.mjs', ...options]);
 }

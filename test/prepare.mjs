@@ -6,4 +6,4 @@ import { ensureInstalled, root, runHere } from './install.mjs';
 
 // If npm has just installed the packages, node_modules/.package-lock.json may not list them yet.
 if (!existsSync(join(root, 'node_modules', 'esbuild'))) await ensureInstalled();
-await runHere(process.execPath, ['esbuild.mjs', '--production']);
+await runHere(process.execPath, ['scripts/build.mjs', '--production']);

@@ -106,7 +106,7 @@ const newest = { CLUSTER_BACKUP_TEST_ENGINE: 'newest' };
 const build = {
   name: 'build',
   title: 'Build and package',
-  commands: [node('esbuild.mjs'), npmRun('package')],
+  commands: [node('scripts/build.mjs'), npmRun('package')],
 };
 
 const journeys = {

@@ -1,5 +1,4 @@
 import { isatty } from 'node:tty';
-import { setFlagsFromString } from 'node:v8';
 import { toErrorInfo } from '../core/errors';
 import { EXIT } from './cliErrors';
 import { exitProcess, forceExit, HANDLED_SIGNALS } from './exit';
@@ -8,20 +7,7 @@ import { createServices } from './services';
 import type { HangUpHandler } from './services';
 import { flushStream, processTerminal } from './terminal/terminal';
 
-/** Quick commands have ended by then. */
-const LONG_RUN_MS = 150;
-
-// V8 counts streamed buffers against the small heap. By default it would run a full collection every 30 MB, which takes
-// a quarter of a backup's time. While a flag is changed, V8 accepts no cached code, not even for Node's own modules.
-setTimeout(() => {
-  setFlagsFromString('--heap-growing-percent=500');
-  process.prependListener('exit', () => setFlagsFromString('--heap-growing-percent=0'));
-}, LONG_RUN_MS).unref();
-
-const args = process.argv.slice(2);
-const terminal = processTerminal(
-  ['list', 'complete', '--help', '--version'].includes(args[0] ?? ''),
-);
+const terminal = processTerminal();
 const controller = new AbortController();
 const warn = async (text: string): Promise<void> => {
   terminal.stderr.write(text);
@@ -48,13 +34,13 @@ for (const signal of HANDLED_SIGNALS) {
   });
 }
 
-void runCli(args, terminal, createServices(terminal, hangUp), controller.signal)
+void runCli(process.argv.slice(2), terminal, createServices(terminal, hangUp), controller.signal)
   .catch((error: unknown) => {
     terminal.stderr.write(`Error: ${toErrorInfo(error).message}\n`);
     return EXIT.failed;
   })
   .then(async (code) => {
-    await terminal.flush();
+    await Promise.all([flushStream(terminal.stdout), flushStream(terminal.stderr)]);
     // A connection left open must not keep a cron job alive.
     await exitProcess(code, warn);
   });

@@ -1,39 +1,8 @@
 import { Command } from 'commander';
 import { VERSION } from '../core/version';
 import type { Cli, GlobalOptions, WithCli } from './cli';
-import { activitiesCommand } from './commands/setup/activities';
-import { agentCommand } from './commands/policy/agent';
-import { catCommand } from './commands/contents/cat';
-import { clustersCommand } from './commands/setup/clusters';
-import { compareCommand } from './commands/contents/compare';
-import { completionCommand } from './commands/setup/completion';
-import { contentsCommand } from './commands/contents/contents';
-import { copyCommand } from './commands/backup/copy';
-import { createCommand } from './commands/backup/create';
-import { deleteCommand } from './commands/backup/delete';
-import { diffCommand } from './commands/contents/diff';
-import { doctorCommand } from './commands/setup/doctor';
-import { exportCommand } from './commands/backup/export';
-import { findCommand } from './commands/contents/find';
-import { historyCommand } from './commands/contents/history';
-import { hostedCommand } from './commands/backup/hosted';
-import { initCommand } from './commands/setup/init';
-import { inspectCommand } from './commands/contents/inspect';
-import { labelCommand } from './commands/backup/label';
-import { listCommand } from './commands/backup/list';
-import { lsCommand } from './commands/contents/ls';
-import { passphraseCommand } from './commands/backup/passphrase';
-import { pinCommand, unpinCommand } from './commands/policy/pin';
-import { pruneCommand } from './commands/policy/prune';
-import { recoverCommand, resumeCommand } from './commands/restore/recover';
-import { rehearseCommand } from './commands/restore/rehearse';
-import { restoreCommand } from './commands/restore/restore';
-import { retentionCommand } from './commands/policy/retention';
-import { sheetCommand } from './commands/restore/sheet';
-import { showCommand } from './commands/backup/show';
-import { undoCommand } from './commands/restore/undo';
-import { verifyCommand } from './commands/backup/verify';
 import { withConfigWarnings } from './cli';
+import { COMMAND_GROUPS } from './commandGroups';
 import { addAtOptions, requiredArguments } from './options/atOption';
 
 export interface ProgramHooks {
@@ -44,61 +13,15 @@ export interface ProgramHooks {
   writeErr(text: string): void;
 }
 
-/** The commands by name, in the order of the help. Each is behind a function, so that its file loads only if it is needed. */
-export const COMMANDS = new Map(
-  Object.entries({
-    init: () => initCommand,
-    clusters: () => clustersCommand,
-    contents: () => contentsCommand,
-    create: () => createCommand,
-    hosted: () => hostedCommand,
-    retention: () => retentionCommand,
-    list: () => listCommand,
-    show: () => showCommand,
-    inspect: () => inspectCommand,
-    ls: () => lsCommand,
-    cat: () => catCommand,
-    find: () => findCommand,
-    diff: () => diffCommand,
-    history: () => historyCommand,
-    verify: () => verifyCommand,
-    compare: () => compareCommand,
-    restore: () => restoreCommand,
-    undo: () => undoCommand,
-    rehearse: () => rehearseCommand,
-    resume: () => resumeCommand,
-    recover: () => recoverCommand,
-    sheet: () => sheetCommand,
-    prune: () => pruneCommand,
-    delete: () => deleteCommand,
-    pin: () => pinCommand,
-    unpin: () => unpinCommand,
-    label: () => labelCommand,
-    export: () => exportCommand,
-    copy: () => copyCommand,
-    passphrase: () => passphraseCommand,
-    activities: () => activitiesCommand,
-    agent: () => agentCommand,
-    doctor: () => doctorCommand,
-    completion: () => completionCommand,
-  }),
-);
-
-/** Returns the commands that a command line needs. Defining all of them would be a tenth of a quick command's time. */
-function commandsFor([first = '', second, typed = '', ...more]: readonly string[]) {
-  if (first === '--version') return [];
-  const isCompleting = first === 'complete' && second === '--' && more.length > 0;
-  const only = COMMANDS.get(isCompleting ? typed : first);
-  if (only === undefined) return [...COMMANDS.values()].map((load) => load());
-  return new Set(isCompleting ? [only(), completionCommand] : [only()]);
-}
-
 /**
  * Creates the `cluster-backup` program. It throws `CommanderError` instead of exiting the process.
  *
- * @param argv the only command line that it has to parse; by default, it has all commands
+ * @param argv the only command line that it has to parse; without it, all commands are loaded
  */
-export function createProgram(hooks: ProgramHooks, argv: readonly string[] = []): Command {
+export async function createProgram(
+  hooks: ProgramHooks,
+  argv?: readonly string[],
+): Promise<Command> {
   const program = new Command('cluster-backup')
     .description('Back up clusters. Browse, verify and restore the backups.')
     .version(VERSION)
@@ -132,13 +55,34 @@ export function createProgram(hooks: ProgramHooks, argv: readonly string[] = [])
         : command.processedArgs;
       await action(cli, args as string[], command.opts<object>() as never);
     };
-  for (const add of commandsFor(argv)) add(program, withCli);
+  await addCommands(program, withCli, argv);
   addAtOptions(program);
   for (const command of program.commands) {
     const lines = EXAMPLES[command.name()]?.map((line) => `  cluster-backup ${line}`);
     if (lines !== undefined) command.addHelpText('after', `\nExamples:\n${lines.join('\n')}`);
   }
   return program;
+}
+
+/** Loads the commands that the command line names. The others get only what the help shows: a name and a summary. */
+async function addCommands(
+  program: Command,
+  withCli: WithCli,
+  argv?: readonly string[],
+): Promise<void> {
+  // The hidden command `complete` is added together with `completion`.
+  const words = argv?.map((word) => (word === 'complete' ? 'completion' : word));
+  for (const [task, commands] of Object.entries(COMMAND_GROUPS)) {
+    program.commandsGroup(`${task}:`);
+    for (const [name, { summary, load }] of Object.entries(commands)) {
+      if (words === undefined || words.includes(name)) (await load())(program, withCli);
+      else program.command(name);
+      program.commands.find((command) => command.name() === name)?.summary(summary);
+    }
+  }
+  program
+    .commandsGroup('Help:')
+    .helpCommand('help [command]', 'show the arguments and options of a command');
 }
 
 /** The examples that are shown below each command's help. */

@@ -29,8 +29,8 @@ export async function runCli(
       if (!outputOptions(argv).json) terminal.stderr.write(text);
     },
   };
-  const program = createProgram(hooks, argv);
   try {
+    const program = await createProgram(hooks, argv);
     await program.parseAsync(argv, { from: 'user' });
     return cli?.outcome.exit ?? EXIT.done;
   } catch (error) {

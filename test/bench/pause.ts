@@ -26,7 +26,6 @@ export async function bench(): Promise<BenchRow[]> {
     const container = (await engine.docker('ps', '--quiet', '--no-trunc')).trim();
     await engine.docker('exec', '--workdir', '/v', container, 'sh', '-c', WRITE_RANDOM_FILE);
     const at = new CliWorkspace(folder);
-    at.nodeArguments = [];
     await at.configure({
       prod: { system: 'swarm', host: engine.host, timeouts: { pause: PAUSE_TIMEOUT_SECONDS } },
     });

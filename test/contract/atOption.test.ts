@@ -10,9 +10,12 @@ const allBelow = (parent: Command): Command[] =>
   parent.commands.flatMap((command) => [command, ...allBelow(command)]);
 
 describe('--at and the commands', () => {
-  const commands = allBelow(
-    createProgram({ cli: () => assert.fail(), writeOut: () => 0, writeErr: () => 0 }),
-  );
+  let commands: Command[];
+
+  before(async () => {
+    const hooks = { cli: () => assert.fail(), writeOut: () => 0, writeErr: () => 0 };
+    commands = allBelow(await createProgram(hooks));
+  });
 
   it('is an option of every command that takes a backup', () => {
     for (const command of commands) {
@@ -34,6 +37,6 @@ describe('--at and the commands', () => {
         .filter(({ long, flags }) => long === '--at' && flags !== '--at <time>')
         .map(({ flags }) => `${command.name()} ${flags}`),
     );
-    assert.deepEqual(others, ['preview --at <date>', 'list --at <address>']);
+    assert.deepEqual(others, ['list --at <address>', 'preview --at <date>']);
   });
 });

@@ -62,7 +62,7 @@ class CommandAccepted extends Error {}
 
 /** Returns the command line's usage error for a command, without running it. */
 async function usageErrorOf(words: string[], isWhole: boolean): Promise<string | undefined> {
-  const program = createProgram({
+  const program = await createProgram({
     cli: () => {
       throw new CommandAccepted();
     },

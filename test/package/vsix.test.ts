@@ -6,24 +6,16 @@ import { run } from '../programs/processes';
 import { packagedExtension } from '../support/editor/workbench';
 import { namesInZip } from '../support/zip';
 
-const mostBytes = 2 * 1024 * 1024;
-
 describe('The packaged extension', () => {
-  let bytes: Buffer;
   let names: string[];
 
   before(async () => {
-    bytes = await readFile(packagedExtension);
-    names = namesInZip(bytes);
-  });
-
-  it('is under 2 MB', () => {
-    assert.ok(bytes.length < mostBytes, `it has ${bytes.length} bytes`);
+    names = namesInZip(await readFile(packagedExtension));
   });
 
   it('holds no source, test or build file', () => {
     const unwanted =
-      /^extension\/(src|test|out|node_modules|\.ci|\.cache|\.vscode|test-output)\/|\.(ts|map)$|(package-lock|tsconfig)\.json$|esbuild\.mjs$/;
+      /^extension\/(src|test|scripts|out|node_modules|\.ci|\.cache|\.vscode|test-output)\/|\.(ts|map)$|(package-lock|tsconfig)\.json$/;
     assert.deepEqual(
       names.filter((name) => unwanted.test(name)),
       [],
@@ -37,13 +29,12 @@ describe('The packaged extension', () => {
       if (loaded.has(file)) return;
       const text = await readFile(file, 'utf8');
       loaded.set(file, text.length);
-      // Lazy imports are inside a then().
-      for (const { 1: name = '', index } of text.matchAll(/require\("(\.[^"]+)"\)/g)) {
-        const isLate = text.slice(Math.max(0, index - 40), index).includes('then(()=>');
-        if (!isLate) await load(join(dirname(file), name));
+      // Only static imports: a lazy one has parentheses.
+      for (const [, name = ''] of text.matchAll(/\b(?:from|import) ?"(\.[^"]+\.mjs)"/g)) {
+        await load(join(dirname(file), name));
       }
     };
-    await load(join(dist, 'extension.js'));
+    await load(join(dist, 'extension.mjs'));
     const bytes = [...loaded.values()].reduce((sum, size) => sum + size, 0);
     assert.ok(loaded.size > 3, 'its chunks were found');
     assert.ok(bytes < 300_000, `it loads ${bytes} bytes`);

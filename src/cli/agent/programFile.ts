@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { realpath } from 'node:fs/promises';
-import { dirname, join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { agentErrors } from '../../core/agent/clusterProblem';
 import type { AgentCluster, AgentEvent, AgentParts, AgentState } from '../../core/agent/ports';
 import { failureOf } from '../../core/agent/runs';
@@ -13,15 +13,6 @@ const CHECK_INTERVAL_MS = 20_000;
 /** Returns the real path of the running script, resolving links such as a package's `bin`. */
 export function programFile(): Promise<string> {
   return realpath(resolve(process.argv[1] ?? ''));
-}
-
-/**
- * Loads all modules that the packaged program would load lazily, because an update of the extension deletes the
- * program's folder while the agent runs. An unbundled test build has no list of such modules.
- */
-export async function preloadLazyModules(program: string): Promise<void> {
-  const list = join(dirname(program), 'late.js');
-  if (existsSync(list)) await import(list);
 }
 
 /** Watches whether the program file still exists. Without the file the agent keeps running, but can't be restarted. */

@@ -10,7 +10,7 @@ import { utcTimeText } from '../../text/terminal';
 import { listenAddressText, isLoopback } from './listenAddress';
 import type { ListenAddress } from './listenAddress';
 import type { PreparedAgent } from './prepareAgent';
-import { preloadLazyModules, programFile, ProgramFileWatcher } from './programFile';
+import { programFile, ProgramFileWatcher } from './programFile';
 import { startMetricsServer } from './server';
 import { counted } from '../../text/figures';
 import type { ClusterConfig } from '../../core/config/parse';
@@ -37,7 +37,6 @@ export async function runAgent(
   const parts = prepared.parts('agent');
   const { log, clock } = parts;
   const script = await programFile();
-  await preloadLazyModules(script);
   const agent = createAgent(parts);
   const programWatcher = new ProgramFileWatcher(script, parts, () => parts.work.clusters());
   const readiness = new ReadinessMonitor(

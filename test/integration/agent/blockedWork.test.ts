@@ -30,7 +30,7 @@ describe('The agent that is kept from its work', function () {
     ]);
     program = join(folder.path, 'extension-1.0.0');
     await mkdir(program);
-    for (const part of ['cli.js', 'late.js', 'chunks']) {
+    for (const part of ['cli.js', 'workers', 'chunks']) {
       await cp(join(DIST, part), join(program, part), { recursive: true });
     }
     at = new CliWorkspace(join(folder.path, 'place'), { PASS: 'x y z' }, join(program, 'cli.js'));

@@ -238,7 +238,7 @@ describe('The command line as a process', function () {
 
   it('is packaged as dist/cli.js, which runs by itself', async () => {
     const script = join(repositoryRoot, 'dist', 'cli.js');
-    assert.ok(await exists(script), 'Build first: node esbuild.mjs');
+    assert.ok(await exists(script), 'Build first: npm run build');
     assert.match(await readFile(script, 'utf8'), /^#!\/usr\/bin\/env node\n/);
     assert.equal((await stat(script)).mode & 0o111, 0o111);
     const packaged = new CliWorkspace(at.folder, at.env, script);

@@ -3,8 +3,8 @@ import { EXAMPLES, createProgram } from '../../../src/cli/program';
 import { contents, prose, sentence } from './markdown';
 
 /** Every command of the command line with its arguments and options, as `--help` has them. */
-export function commandsPage(): string {
-  const program = createProgram({
+export async function commandsPage(): Promise<string> {
+  const program = await createProgram({
     cli: () => {
       throw new Error('Nothing is run.');
     },

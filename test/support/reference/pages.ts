@@ -9,7 +9,7 @@ import { metricsPage } from './metrics';
 /** The pages that are made from the code, by their paths from the checkout's top. */
 export async function referencePages(): Promise<Map<string, string>> {
   const pages = {
-    'docs/reference/commands.md': commandsPage(),
+    'docs/reference/commands.md': await commandsPage(),
     'docs/reference/configuration.md': configurationPage(),
     'docs/reference/errors.md': await errorsPage(),
     'docs/reference/metrics.md': await metricsPage(),

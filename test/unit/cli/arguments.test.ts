@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { Command } from 'commander';
-import { COMMANDS } from '../../../src/cli/program';
+import { COMMAND_GROUPS } from '../../../src/cli/commandGroups';
 import { configErrors } from '../../../src/core/config/configErrors';
 import { coreErrors } from '../../../src/core/errors';
 import { vaultErrors } from '../../../src/vault/errors';
@@ -12,12 +12,22 @@ import { paramsOfCall, backup, cluster, ID, run } from './mocks';
 const done = { backup: () => Promise.resolve({ backup: backup() }) };
 
 describe('Arguments of the command line', () => {
-  it('finds each command under its own name', () => {
-    for (const [name, load] of COMMANDS) {
+  it('finds each command under its own name', async () => {
+    const commands = Object.values(COMMAND_GROUPS).flatMap((group) => Object.entries(group));
+    for (const [name, { load }] of commands) {
       const program = new Command();
-      load()(program, () => () => Promise.resolve());
+      (await load())(program, () => () => Promise.resolve());
       assert.equal(program.commands[0]?.name(), name);
     }
+  });
+
+  it('groups the commands by task in its help', async () => {
+    const { out } = await run(['--help']);
+    assert.match(out, /^Back up:\n {2}create +back up a cluster\n {2}agent /m);
+    assert.match(out, /^Restore:\n {2}restore /m);
+    assert.doesNotMatch(out, /^Commands:/m);
+    assert.equal((await run(['help'])).out, out);
+    assert.match((await run(['help', 'create'])).out, /--label/);
   });
 
   it('hands create what was asked for', async () => {

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import type { Writable } from 'node:stream';
 import type { Command } from 'commander';
 import { throwIfCancelled } from '../../../core/errors';
 import { assertMatchesManifest } from '../../../core/operations/verify/verifySource';
@@ -10,7 +11,6 @@ import type { FoundBackup } from '../../lookup/vaultBackups';
 import { backupDocument } from '../../terminal/backupOutput';
 import { counted } from '../../../text/figures';
 import type { Cli, WithCli } from '../../cli';
-import type { OutputStream } from '../../terminal/terminal';
 import { cliErrors, EXIT } from '../../cliErrors';
 import { openContents } from '../../lookup/openContents';
 import { sourceDocument, withDecryptionOptions } from '../../lookup/source';
@@ -83,7 +83,7 @@ async function exportToStdout(cli: Cli, { vault, backup }: FoundBackup): Promise
 }
 
 /** Node does not report a full disk behind standard output unless the write has a callback. */
-function writeChunk(out: OutputStream, chunk: Uint8Array): Promise<void> {
+function writeChunk(out: Writable, chunk: Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => {
     out.write(chunk, (error) => {
       if (error) reject(vaultError(error, 'Writing the backup', 'standard output', 'write'));

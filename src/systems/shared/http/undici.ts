@@ -1,3 +1,3 @@
 // Loaded lazily with import(). The bundler exposes only `default` of a lazily loaded CommonJS package, so this file
-// provides the named exports. esbuild.shared.mjs packages only these two.
+// provides the named exports.
 export { buildConnector, Pool } from 'undici';

@@ -1,30 +1,13 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess, StdioOptions } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync } from 'node:fs';
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { removeOnExit } from '../../../programs/cleanup';
 import { repositoryRoot } from '../../../programs/folders';
 import { plainEnvironment } from '../../../programs/processes';
 
-/** The bundled command line, as installed. It starts twice as fast as the unbundled one. */
+/** The bundled command line, as installed. */
 export const CLI = join(repositoryRoot, 'dist', 'cli.js');
-
-/** A script for `node --require` that halves the CPU time of a run. */
-export const WARM_START = join(__dirname, 'warmStart.js');
-
-let codeCache: string | undefined;
-
-/** Returns the folder in which `WARM_START` keeps compiled code until this process exits. */
-function codeCacheFolder(): string {
-  if (codeCache === undefined) {
-    codeCache = mkdtempSync(join(tmpdir(), 'cluster-backup-code-'));
-    removeOnExit({ folder: codeCache });
-  }
-  return codeCache;
-}
 
 export interface CliResult {
   code: number | null;
@@ -41,8 +24,6 @@ export interface RunningCli {
 export class CliWorkspace {
   readonly config: string;
   readonly vault: string;
-  /** Benchmarks and tests of the start itself set this to `[]`. */
-  nodeArguments = ['--require', WARM_START];
 
   constructor(
     readonly folder: string,
@@ -66,7 +47,7 @@ export class CliWorkspace {
     args: string[],
     options: { env?: Record<string, string>; stdio?: StdioOptions; cwd?: string } = {},
   ): RunningCli {
-    const child = spawn(process.execPath, [...this.nodeArguments, this.script, ...args], {
+    const child = spawn(process.execPath, [this.script, ...args], {
       cwd: options.cwd ?? this.folder,
       stdio: options.stdio ?? ['ignore', 'pipe', 'pipe'],
       env: this.environment(options.env),
@@ -91,7 +72,6 @@ export class CliWorkspace {
       ...plainEnvironment(),
       // Node.js would parse these certificates at each start, and tests reach only their own servers.
       NODE_EXTRA_CA_CERTS: undefined,
-      CLUSTER_BACKUP_TEST_CODE_CACHE: codeCacheFolder(),
       CLUSTER_BACKUP_HOME: join(this.folder, 'home'),
       CLUSTER_BACKUP_CONFIG: this.config,
       ...this.env,

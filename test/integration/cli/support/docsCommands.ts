@@ -5,14 +5,14 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { repositoryRoot } from '../../../programs/folders';
 import { outputSchemas } from './outputSchemas';
-import { CliWorkspace, WARM_START } from './cliWorkspace';
+import { CliWorkspace } from './cliWorkspace';
 
 /**
  * Adds `--yes`, as nobody can type the confirmation. With NETWORK_PID, the program runs in the network of that process.
  */
 const PROGRAM = `cluster-backup() {
   case "$*" in restore*|*--step*) set -- "$@" --yes;; esac
-  \${NETWORK_PID:+nsenter -t "$NETWORK_PID" --net} "$NODE" --require "$WARM_START" "$SCRIPT" "$@"
+  \${NETWORK_PID:+nsenter -t "$NETWORK_PID" --net} "$NODE" "$SCRIPT" "$@"
 }`;
 
 /** Returns the section of a page in docs/ from a heading to the next one. */
@@ -41,7 +41,7 @@ export async function runPrinted(
   }, commands.join('\n'));
   const { stdout, stderr } = await promisify(execFile)('bash', ['-ec', `${PROGRAM}\n${script}`], {
     cwd: at.folder,
-    env: at.environment({ NODE: process.execPath, WARM_START, SCRIPT: at.script }),
+    env: at.environment({ NODE: process.execPath, SCRIPT: at.script }),
   });
   return stdout + stderr;
 }

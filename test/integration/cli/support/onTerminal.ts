@@ -4,7 +4,6 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { ensureDebianPackage } from '../../../programs/debian';
 import { noLog } from '../../../programs/log';
-import { WARM_START } from './cliWorkspace';
 import type { CliWorkspace } from './cliWorkspace';
 
 /** What a person types after this text has appeared. */
@@ -23,7 +22,7 @@ export async function onTerminal(
 ): Promise<{ code: number; text: string }> {
   const bin = join(at.folder, 'bin');
   await mkdir(bin, { recursive: true });
-  const program = `#!/bin/sh\nexec "${process.execPath}" --require "${WARM_START}" "${at.script}" "$@"\n`;
+  const program = `#!/bin/sh\nexec "${process.execPath}" "${at.script}" "$@"\n`;
   await writeFile(join(bin, 'cluster-backup'), program, { mode: 0o755 });
   const PATH = `${bin}${delimiter}${process.env['PATH'] ?? ''}`;
   const script = await ensureDebianPackage('bsdutils', 'script', noLog);

@@ -1,0 +1,140 @@
+// Builds out/ (every file on its own, for tests) and dist/ (what is packaged). See "The build" in ARCHITECTURE.md.
+// Options: --production minifies, --watch builds again at each change, --only-tests skips dist/.
+import { context } from 'esbuild';
+import { statSync } from 'node:fs';
+import { chmod, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { createRequire } from 'node:module';
+import { basename, dirname, join } from 'node:path';
+import { globSync } from 'glob';
+
+const root = dirname(import.meta.dirname);
+const production = process.argv.includes('--production');
+const watch = process.argv.includes('--watch');
+const { version } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'));
+const define = { __VERSION__: JSON.stringify(version) };
+
+const find = (pattern) => globSync(pattern, { cwd: root, posix: true, ignore: '**/*.d.ts' });
+const named = (files, nameOf) => Object.fromEntries(files.map((file) => [nameOf(file), file]));
+
+async function build(options) {
+  const builder = await context({ absWorkingDir: root, logLevel: 'warning', ...options });
+  await builder.rebuild();
+  await (watch ? builder.watch() : builder.dispose());
+}
+
+const changedAt = (file) => statSync(join(root, file), { throwIfNoEntry: false })?.mtimeMs;
+
+/** Deletes the outputs whose source has changed or is gone, and builds those that are missing. */
+async function buildOut() {
+  const optionsAt = Math.max(changedAt('scripts/build.mjs'), changedAt('package.json'));
+  for (const output of find('out/**/*.js')) {
+    const sourceAt = changedAt(output.replace(/^out\/(.*)js$/, '$1ts')) ?? Infinity;
+    if (changedAt(output) <= Math.max(sourceAt, optionsAt)) await rm(join(root, output));
+  }
+  const isMissing = (source) => changedAt(`out/${source.replace(/ts$/, 'js')}`) === undefined;
+  await build({
+    entryPoints: find('{src,test}/**/*.ts').filter((source) => watch || isMissing(source)),
+    outdir: 'out',
+    outbase: '.',
+    format: 'cjs',
+    platform: 'node',
+    target: 'node20',
+    supported: { 'dynamic-import': false },
+    define,
+    sourcemap: 'inline',
+    sourcesContent: false,
+  });
+}
+
+/** What dockerode needs only to build images and for its own SSH, which checks no host key. */
+const LEFT_OUT = [
+  'ssh2',
+  'protobufjs',
+  '@grpc/grpc-js',
+  '@grpc/proto-loader',
+  'tar-fs',
+  '@balena/dockerignore',
+];
+
+const bundled = {
+  bundle: true,
+  minify: production,
+  sourcemap: !production,
+  sourcesContent: false,
+  legalComments: 'none',
+};
+
+const forNode = {
+  ...bundled,
+  platform: 'node',
+  target: 'node20',
+  // Prefer ES modules, because UMD builds hide their `require` calls from the bundler.
+  mainFields: ['module', 'main'],
+  alias: Object.fromEntries(LEFT_OUT.map((name) => [name, './scripts/leftOut.cjs'])),
+};
+
+/** The extension and the command line: ES modules in chunks, so that `await import()` loads code when it is needed. */
+const chunks = {
+  ...forNode,
+  entryPoints: { extension: 'src/extension.ts', 'chunks/commandLine': 'src/cli/main.ts' },
+  outdir: 'dist',
+  outExtension: { '.js': '.mjs' },
+  chunkNames: 'chunks/[name]-[hash]',
+  format: 'esm',
+  splitting: true,
+  external: ['vscode'],
+  // CommonJS packages expect these three names.
+  define: { ...define, __dirname: 'import.meta.dirname', __filename: 'import.meta.filename' },
+  banner: {
+    js: "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);",
+  },
+};
+
+/** The agent and the workers: one file each, so that they keep running when an update deletes their folder. */
+const workers = {
+  ...forNode,
+  entryPoints: {
+    agent: 'src/cli/main.ts',
+    ...named(find('src/**/*.worker.ts'), (file) => basename(file, '.ts')),
+  },
+  outdir: 'dist/workers',
+  format: 'cjs',
+  // openpgp passes this to `createRequire`, which also accepts a path.
+  define: { ...define, 'import.meta.url': '__filename' },
+};
+
+/** An old Node.js must get as far as the message that it is too old. */
+const launcher = {
+  entryPoints: ['src/cli/launcher.ts'],
+  outfile: 'dist/cli.js',
+  format: 'cjs',
+  platform: 'node',
+  target: 'node12.20',
+  banner: { js: '#!/usr/bin/env node' },
+};
+
+/** One script and one style sheet for each page, and the editor's icons. */
+const pages = {
+  ...bundled,
+  entryPoints: {
+    codicon: '@vscode/codicons/dist/codicon.css',
+    ...named(find('src/webview/*/main.tsx'), (file) => basename(dirname(file))),
+  },
+  outdir: 'dist/webview',
+  target: 'es2022',
+  loader: { '.ttf': 'file' },
+  assetNames: '[name]',
+};
+
+async function buildDist() {
+  await rm(join(root, 'dist'), { recursive: true, force: true });
+  await Promise.all([chunks, workers, launcher, pages].map(build));
+  await chmod(join(root, 'dist/cli.js'), 0o755);
+  // The schema of cluster-backup.jsonc is derived from the parser that reads it.
+  const { schemaText } = createRequire(import.meta.url)('../out/src/app/configSchema.js');
+  await mkdir(join(root, 'dist/schemas'));
+  await writeFile(join(root, 'dist/schemas/cluster-backup.schema.json'), schemaText());
+}
+
+await buildOut();
+if (!process.argv.includes('--only-tests')) await buildDist();
