@@ -1,6 +1,6 @@
 import js from '@eslint/js';
 import tseslint from 'typescript-eslint';
-import { noCycle } from './eslint.cycles.mjs';
+import { noCycle } from './scripts/eslintNoCycle.mjs';
 
 const impatient = [
   {
@@ -46,12 +46,9 @@ const callers = {
 export default tseslint.config(
   { ignores: ['.cache', 'dist', 'out', 'node_modules', 'test-output'] },
   js.configs.recommended,
-  ...tseslint.configs.strictTypeChecked.map((c) => ({
-    ...c,
-    files: ['src/**/*.{ts,tsx}', 'test/**/*.ts'],
-  })),
   {
-    files: ['src/**/*.{ts,tsx}', 'test/**/*.ts'],
+    files: ['src/**/*.{ts,tsx}'],
+    extends: [tseslint.configs.strictTypeChecked],
     languageOptions: {
       parserOptions: { projectService: true, tsconfigRootDir: import.meta.dirname },
     },
@@ -61,13 +58,33 @@ export default tseslint.config(
         { allowNumber: true, allowBoolean: true },
       ],
       '@typescript-eslint/no-confusing-void-expression': ['error', { ignoreArrowShorthand: true }],
+      'no-console': 'error',
+    },
+  },
+  // Rules that need types would take minutes for the tests.
+  {
+    files: ['test/**/*.ts'],
+    extends: [tseslint.configs.strict],
+    rules: {
+      '@typescript-eslint/no-unused-expressions': 'off',
+      'no-restricted-syntax': [
+        'error',
+        {
+          selector:
+            'ExpressionStatement > CallExpression:matches([callee.property.name=/^(rejects|doesNotReject)$/], [callee.name=/^(rejects|waitFor)$/])',
+          message: 'Without await, the test ends before this is checked.',
+        },
+      ],
+    },
+  },
+  {
+    files: ['src/**/*.{ts,tsx}', 'test/**/*.ts'],
+    rules: {
       '@typescript-eslint/consistent-type-imports': ['error', { disallowTypeAnnotations: false }],
       '@typescript-eslint/no-unused-vars': [
         'error',
         { argsIgnorePattern: '^_', varsIgnorePattern: '^_' },
       ],
-      '@typescript-eslint/no-non-null-assertion': 'error',
-      'no-console': 'error',
       eqeqeq: 'error',
     },
   },
@@ -140,16 +157,6 @@ export default tseslint.config(
           message: 'Text could become Markdown: use src/vscode/ui/tooltip.ts.',
         },
       ],
-    },
-  },
-  { files: ['test/**'], rules: { 'no-console': 'off' } },
-  {
-    files: ['test/**/*.ts'],
-    rules: {
-      '@typescript-eslint/no-unused-expressions': 'off',
-      // These rules take a fifth of the run, and only matter for shipped code.
-      '@typescript-eslint/no-unsafe-class-instance-assignment': 'off',
-      '@typescript-eslint/no-unsafe-enum-assignment': 'off',
     },
   },
   {

@@ -234,7 +234,6 @@ export class MockConsul implements HistoryCluster {
         ),
       }),
       find: (wanted) => objects.find(({ path }) => path === wanted),
-      // eslint-disable-next-line @typescript-eslint/require-await -- the port is asynchronous
       async *walk() {
         yield* objects;
         return undefined;

@@ -15,8 +15,6 @@ import { projectFolder } from '../../../../support/snapshots/fixtures';
 import { definition, definitionsOf, type EngineLists } from '../../../../support/swarm/definitions';
 
 /* eslint-disable @typescript-eslint/no-explicit-any -- specs are changed in all kinds of places */
-/* eslint-disable @typescript-eslint/no-unsafe-assignment, @typescript-eslint/no-unsafe-member-access */
-/* eslint-disable @typescript-eslint/no-unsafe-call, @typescript-eslint/no-unsafe-argument, @typescript-eslint/no-unsafe-return */
 
 /** A deployed stack, recorded from engine 20.10. */
 const SHOP = join(projectFolder, 'test/unit/systems/swarm/archive/fixtures/shop.json');

@@ -12,8 +12,6 @@ import {
 } from '../../../../../src/systems/swarm/archive/createRequest';
 
 /* eslint-disable @typescript-eslint/no-explicit-any -- bodies are looked into in all kinds of places */
-/* eslint-disable @typescript-eslint/no-unsafe-assignment, @typescript-eslint/no-unsafe-member-access */
-/* eslint-disable @typescript-eslint/no-unsafe-call, @typescript-eslint/no-unsafe-return */
 
 /** A deployed stack, recorded from engine 20.10. */
 const SHOP = join(projectFolder, 'test/unit/systems/swarm/archive/fixtures/shop.json');

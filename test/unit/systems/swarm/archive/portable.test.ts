@@ -34,8 +34,6 @@ function differs(id: string, change: (spec: Spec) => void): string[] {
 
 /* eslint-disable @typescript-eslint/no-explicit-any -- specs are changed in all kinds of places */
 type Spec = any;
-/* eslint-disable @typescript-eslint/no-unsafe-assignment, @typescript-eslint/no-unsafe-member-access */
-/* eslint-disable @typescript-eslint/no-unsafe-call, @typescript-eslint/no-unsafe-return */
 
 function shuffled(value: unknown, seed: () => number): unknown {
   if (Array.isArray(value)) return value.map((item) => shuffled(item, seed));
