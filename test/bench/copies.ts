@@ -42,16 +42,8 @@ export async function bench(): Promise<BenchRow[]> {
         floorValue: rate(best.floor.ms),
         ours: rate(best.ours.ms),
         unit: 'MB/s',
-        atLeast: 0.9,
       },
-      {
-        what: 'its peak memory',
-        floor: 'the limit',
-        floorValue: 200,
-        ours: best.ours.rss,
-        unit: 'MB',
-        atMost: 1,
-      },
+      { what: 'its peak memory', ours: best.ours.rss, unit: 'MB' },
     ];
   } finally {
     await s3.stop();

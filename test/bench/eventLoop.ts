@@ -46,10 +46,10 @@ export async function bench(): Promise<BenchRow[]> {
       atMost: 1,
     });
     return [
-      row('activation', figures.activation),
-      row('longest stall of the extension host: 1 GB inspect', figures.inspect),
-      row('longest stall of the extension host: 1 GB verify', figures.verify),
-      row('longest stall of the extension host: 1 GB backup', figures.backup),
+      row('Activation of the extension', figures.activation),
+      row('Longest stall of the editor while 1 GB is inspected', figures.inspect),
+      row('Longest stall of the editor while 1 GB is verified', figures.verify),
+      row('Longest stall of the editor while 1 GB is backed up', figures.backup),
     ];
   } finally {
     await rm(folder, { recursive: true, force: true });

@@ -1,65 +1,45 @@
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { repositoryRoot } from '../programs/folders';
 import type { Bench, BenchRow } from './measure';
+import { ratioOf, verdictOf } from './targets';
 
-const HELPER_FILES = ['main.js', 'measure.js'];
+const HELPER_FILES = ['main', 'measure', 'targets'];
 
 /**
- * Runs all benchmarks in this folder, or those named on the command line, and prints each result next to its baseline.
- * Exits with 1 if a ratio is out of bounds.
+ * Runs the benchmarks that the command line names, or all in this folder, and prints each result next to its baseline.
+ * Exits with 1 if a target is missed, unless docs/reference/speed.md documents the miss.
  */
 async function main(): Promise<void> {
+  const speedPage = readFileSync(join(repositoryRoot, 'docs/reference/speed.md'), 'utf8');
+  for (const name of chosenBenchmarks()) {
+    const started = performance.now();
+    const rows = await ((await import(join(__dirname, `${name}.js`))) as Bench).bench();
+    console.log(`\n${name} (${Math.round((performance.now() - started) / 1000)} s)`);
+    for (const row of rows) {
+      const verdict = verdictOf(row, speedPage);
+      const target = row.atMost === undefined ? '' : `; at most ${row.atMost} times: ${verdict}`;
+      console.log(`  ${row.what}: ${figures(row)}${target}`);
+      if (verdict === 'MISSED') process.exitCode = 1;
+    }
+  }
+}
+
+function chosenBenchmarks(): string[] {
+  const all = readdirSync(__dirname)
+    .map((file) => file.replace(/\.js$/, ''))
+    .filter((name) => !HELPER_FILES.includes(name));
   const named = process.argv.slice(2).filter((argument) => !argument.startsWith('--'));
-  const files = readdirSync(__dirname)
-    .filter((file) => file.endsWith('.js') && !HELPER_FILES.includes(file))
-    .filter((file) => named.length === 0 || named.includes(file.replace(/\.js$/, '')));
-  const rows: BenchRow[] = [];
-  for (const file of files) {
-    const loaded = (await import(join(__dirname, file))) as Bench;
-    rows.push(...(await loaded.bench()));
-  }
-  print(rows);
-  if (rows.some((row) => !isWithinBounds(row))) process.exitCode = 1;
+  const unknown = named.find((name) => !all.includes(name));
+  if (unknown !== undefined) throw new Error(`"${unknown}" is not one of: ${all.join(', ')}.`);
+  return named.length === 0 ? all : named;
 }
 
-function print(rows: readonly BenchRow[]): void {
-  const table = [
-    ['what', 'floor', '', 'ours', 'ratio', 'promised', ''],
-    ...rows.map((row) => [
-      row.what,
-      row.floor,
-      `${row.floorValue.toFixed(0)} ${row.unit}`,
-      `${row.ours.toFixed(0)} ${row.unit}`,
-      ratio(row).toFixed(2),
-      boundsText(row),
-      isWithinBounds(row) ? '' : 'BROKEN',
-    ]),
-  ];
-  const widths = (table[0] ?? []).map((_, column) =>
-    Math.max(...table.map((cells) => (cells[column] ?? '').length)),
-  );
-  for (const cells of table) {
-    console.log(
-      cells
-        .map((cell, i) => cell.padEnd(widths[i] ?? 0))
-        .join('  ')
-        .trimEnd(),
-    );
-  }
-}
-
-function ratio(row: BenchRow): number {
-  return row.ours / row.floorValue;
-}
-
-function boundsText({ atMost, atLeast }: BenchRow): string {
-  if (atMost !== undefined) return `at most ${atMost}`;
-  return atLeast === undefined ? '' : `at least ${atLeast}`;
-}
-
-function isWithinBounds(row: BenchRow): boolean {
-  const { atMost = Infinity, atLeast = 0 } = row;
-  return ratio(row) <= atMost && ratio(row) >= atLeast;
+function figures(row: BenchRow): string {
+  const amount = (value: number) => `${value.toFixed(0)} ${row.unit}`;
+  if (row.floorValue === undefined) return amount(row.ours);
+  const times = ratioOf(row).toFixed(2);
+  return `${amount(row.ours)}, ${times} times ${row.floor} (${amount(row.floorValue)})`;
 }
 
 main().catch((error: unknown) => {

@@ -1,20 +1,21 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { mkdir, readFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
+import { repositoryRoot } from '../programs/folders';
 
-/** One row of the table: our result, and a baseline (`floor`) measured in the same run. */
+/** One result, and usually a baseline (`floor`) measured in the same run. */
 export interface BenchRow {
+  /** For a target, the same text as in docs/reference/speed.md. */
   what: string;
   /** A short description of the baseline. */
-  floor: string;
-  floorValue: number;
+  floor?: string;
+  floorValue?: number;
   ours: number;
   unit: 'us' | 'ms' | 'MB' | 'MB/s';
-  /** The bounds for our result divided by the baseline, if there are any. */
+  /** The target for our result divided by the baseline. Most rows have none. */
   atMost?: number;
-  atLeast?: number;
 }
 
 /** A bench file exports this. */
@@ -125,11 +126,26 @@ export async function sideBySide<T extends Measured>(
   return { floor: best(all.map((run) => run.floor)), ours: best(all.map((run) => run.ours)) };
 }
 
+/**
+ * Returns the row for the target that memory does not grow with the size of a backup. It allows for the garbage that V8
+ * collects later in a longer run.
+ *
+ * @param tenth the same work with a tenth of the data
+ */
+export function memoryGrowth(what: string, tenth: Measured, whole: Measured): BenchRow {
+  return {
+    what: `Memory for ${what}`,
+    floor: 'a tenth of the data',
+    floorValue: tenth.rss,
+    ours: whole.rss,
+    unit: 'MB',
+    atMost: 2,
+  };
+}
+
 /** A folder for generated input that is kept between runs and not in version control. */
 export async function benchFolder(): Promise<string> {
-  let root = __dirname;
-  while (!existsSync(join(root, 'package.json'))) root = dirname(root);
-  const folder = join(root, '.cache', 'bench');
+  const folder = join(repositoryRoot, '.cache', 'bench');
   await mkdir(folder, { recursive: true });
   return folder;
 }

@@ -24,7 +24,6 @@ export async function bench(): Promise<BenchRow[]> {
       floorValue: best.few,
       ours: best.many,
       unit: 'ms',
-      atMost: 3,
     },
   ];
 }

@@ -3,7 +3,6 @@ import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { rm, writeFile } from 'node:fs/promises';
-import Module from 'node:module';
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import * as vscode from 'vscode';
@@ -17,30 +16,6 @@ import { activatedServices, configure, workspaceFolder } from '../../support/edi
 
 const { BENCH_FILE: file = '', BENCH_OUT: out = '' } = process.env;
 
-/** Times what the editor itself counts as activation: loading the script, and the call of `activate`. */
-function watchActivation(onActivated: (ms: number) => void): () => void {
-  const loader = Module as unknown as {
-    _load: (request: string, ...rest: unknown[]) => { activate: (c: unknown) => unknown };
-  };
-  const load = loader._load;
-  loader._load = (request, ...rest) => {
-    const start = mainThreadCpuMs();
-    const loaded = load(request, ...rest);
-    if (!request.endsWith(join('dist', 'extension.js'))) return loaded;
-    const loading = mainThreadCpuMs() - start;
-    return {
-      ...loaded,
-      activate: (context) => {
-        const called = mainThreadCpuMs();
-        const result = loaded.activate(context);
-        onActivated(loading + mainThreadCpuMs() - called);
-        return result;
-      },
-    };
-  };
-  return () => (loader._load = load);
-}
-
 describe('The extension host under 1 GB', function () {
   this.timeout(600_000);
   const figures: Record<string, number> = {};
@@ -49,9 +24,9 @@ describe('The extension host under 1 GB', function () {
   let endpoint: ChildProcess;
 
   before(async () => {
-    const stopWatching = watchActivation((ms) => (figures.activation = ms));
+    const started = mainThreadCpuMs();
     services = await activatedServices();
-    stopWatching();
+    figures.activation = mainThreadCpuMs() - started;
     consul = await startConsul();
     const script = join(__dirname, '../../support/machines/fileEndpoint.js');
     endpoint = spawn(process.execPath, [script, consul.address, file], {

@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import type { BenchRow } from '../bench/measure';
+import { verdictOf } from '../bench/targets';
+
+const SPEED_PAGE = `
+| What is measured | Target  | Measured        |
+| ---------------- | ------- | --------------- |
+| \`list\`           | 4 times | missed: 6 times |
+| \`list --json\`    | 4 times | 3 times         |
+`;
+
+function verdict(what: string, ours: number, target: Partial<BenchRow> = { atMost: 4 }) {
+  const row: BenchRow = { what, floor: 'bare Node', floorValue: 10, ours, unit: 'ms', ...target };
+  return verdictOf(row, SPEED_PAGE);
+}
+
+describe('The targets of the benchmark', () => {
+  it('accepts a result up to the target', () => {
+    assert.equal(verdict('list --json', 40), 'met');
+    assert.equal(verdict('list', 40), 'met');
+  });
+
+  it('accepts any result of a row without a target', () => {
+    assert.equal(verdict('show', 1000, {}), 'measured');
+  });
+
+  it('accepts a miss that speed.md documents for this row', () => {
+    assert.equal(verdict('list', 60), 'missed, as documented');
+  });
+
+  it('fails for any other miss, and for a result that is not a number', () => {
+    assert.equal(verdict('list --json', 41), 'MISSED');
+    assert.equal(verdict('lis', 41), 'MISSED');
+    assert.equal(verdict('show', NaN), 'MISSED');
+  });
+});
