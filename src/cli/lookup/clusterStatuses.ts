@@ -23,11 +23,8 @@ const IDLE_MS = 250;
  */
 const SLEEP_STEPS = 20;
 
-/**
- * The channels that report each HTTP response: undici's, used for most systems (its docs/api/DiagnosticsChannel.md),
- * and that of Node's own client, used for Docker (nodejs.org/api/diagnostics_channel.html, "Built-in Channels").
- */
-const RESPONSE_CHANNELS = ['undici:request:headers', 'http.client.response.finish'];
+/** Reports each HTTP response (nodejs.org/api/diagnostics_channel.html, "Built-in Channels"). */
+const RESPONSE_CHANNEL = 'http.client.response.finish';
 
 /** A cluster's status, or the error that prevented reading it. */
 export interface StatusResult {
@@ -76,13 +73,13 @@ async function raiseConcurrencyWhenIdle(
 ): Promise<void> {
   let responses = 0;
   const count = () => void (responses += 1);
-  for (const channel of RESPONSE_CHANNELS) subscribe(channel, count);
+  subscribe(RESPONSE_CHANNEL, count);
   while (!finished.aborted) {
     const before = responses;
     await sleepInSteps(IDLE_MS, finished);
     if (responses === before) limit.concurrency *= 2;
   }
-  for (const channel of RESPONSE_CHANNELS) unsubscribe(channel, count);
+  unsubscribe(RESPONSE_CHANNEL, count);
 }
 
 async function sleepInSteps(milliseconds: number, finished: AbortSignal): Promise<void> {

@@ -58,8 +58,6 @@ export async function listen(server: Server): Promise<number> {
 
 /** @returns the address */
 export async function mockServer(respond: RequestListener): Promise<string> {
-  // Loading the client is not part of the reading.
-  await import('../../../src/systems/shared/http/undici');
   return `http://127.0.0.1:${await listen(createServer(respond))}`;
 }
 

@@ -1,53 +1,19 @@
-import { Readable, Transform } from 'node:stream';
-import type { Dispatcher, Pool } from 'undici';
-import { defined } from '../../../core/util/defined';
+import type { IncomingHttpHeaders } from 'node:http';
+import { finished, Readable, Transform } from 'node:stream';
+import pLimit from 'p-limit';
+import type { LimitFunction } from 'p-limit';
 import { throwIfCancelled } from '../../../core/errors';
 import { redact } from '../../../core/util/redact';
-import type { HttpProxy } from '../../../network/proxy';
-import { ErrorRecordingConnector } from './connector';
-import {
-  connectionError,
-  httpErrors,
-  namingProxy,
-  proxyStatusError,
-  timeoutText,
-  stalledError,
-} from './httpErrors';
+import { ConnectionPool, forwardingProxy } from './connectionPool';
+import { exchange } from './exchange';
+import { connectionError, httpErrors, namingProxy, proxyStatusError, timeoutText, stalledError } from './httpErrors';
 import type { ConnectionErrorContext } from './httpErrors';
 import { parseRetryAfter, withRetries } from './retryPolicy';
-import { ProxyRoute } from './proxyRoute';
+import type { HttpSettings } from './settings';
 import { StallDetector } from './stallDetector';
 import { readResponseText } from './readResponseText';
 
-/** The TLS settings of one cluster. Process-wide settings are never changed. */
-export interface TlsSettings {
-  /** PEM; replaces the system's CAs when given. */
-  ca?: string[];
-  cert?: string;
-  key?: string;
-  servername?: string;
-  rejectUnauthorized: boolean;
-}
-
-export interface HttpSettings {
-  /** Scheme, host and port. */
-  origin: string;
-  /** A unix socket to connect to instead of the origin's host. */
-  socketPath?: string;
-  /** Prepended to every path. Has no trailing slash. */
-  pathPrefix: string;
-  /** Sent with every request. */
-  headers: Record<string, string>;
-  tls?: TlsSettings;
-  /** Default: a direct connection. */
-  proxy?: HttpProxy;
-  /** Milliseconds: to connect, until the response starts, and between two chunks of a body. */
-  timeouts: { connect: number; headers: number; idle: number };
-  /** The maximum number of parallel connections. Default: 6. */
-  connections?: number;
-  /** For messages, e.g. `Consul "prod" at https://10.0.0.1:8501`. */
-  where: string;
-}
+export type { HttpSettings, TlsSettings } from './settings';
 
 export interface HttpRequest {
   path: string;
@@ -118,12 +84,6 @@ export interface HttpUpload extends HttpRequest {
   onProgress?: (bytes: number, isComplete: boolean) => void;
 }
 
-interface Transport {
-  pool: Pool;
-  connector: ErrorRecordingConnector;
-  route: ProxyRoute | undefined;
-}
-
 /** Size limits for an error response, and for a response that is read as text. */
 const MAX_ERROR_BYTES = 64 * 1024;
 const MAX_TEXT_BYTES = 64 * 1024 * 1024;
@@ -133,9 +93,14 @@ const TRANSIENT_STATUSES = [429, 502, 503, 504];
 
 /** An HTTP client for one server. It follows no redirects, and retries only read-only requests. */
 export class HttpClient {
-  #transport: Promise<Transport> | undefined;
+  readonly #pool: ConnectionPool;
+  /** Node's own limit does not count connections that are still being opened. */
+  readonly #limit: LimitFunction;
 
-  constructor(private readonly settings: HttpSettings) {}
+  constructor(private readonly settings: HttpSettings) {
+    this.#pool = new ConnectionPool(settings);
+    this.#limit = pLimit(settings.connections ?? DEFAULT_CONNECTIONS);
+  }
 
   /**
    * Sends a GET with retries, and resolves when the response starts.
@@ -166,19 +131,7 @@ export class HttpClient {
     const { body, size } = Buffer.isBuffer(request.body)
       ? { body: Readable.from([request.body]), size: request.body.length }
       : { body: request.body, size: request.size };
-    let sent = 0;
-    const outgoing = new Transform({
-      highWaterMark: 256 * 1024,
-      transform(chunk: Buffer, _encoding, done) {
-        sent += chunk.length;
-        request.onProgress?.(sent, false);
-        done(null, chunk);
-      },
-      flush(done) {
-        request.onProgress?.(sent, true);
-        done();
-      },
-    });
+    const outgoing = countUpload(size, request.onProgress);
     let failure: { error: unknown } | undefined;
     body.on('error', (error) => {
       // A failed connection also destroys the body, which is not a failure of the body itself.
@@ -187,17 +140,16 @@ export class HttpClient {
     });
     outgoing.on('error', () => body.destroy());
     // Use a new connection, because the server may close a keep-alive one just as the body is sent.
-    const transport = await this.#open(1);
+    const pool = new ConnectionPool(this.settings);
+    // Nothing counts as sent before there is a connection.
+    outgoing.once('resume', () => body.pipe(outgoing));
     try {
-      body.pipe(outgoing);
-      const reply = await this.#send(transport, request, {
-        method: request.method ?? 'PUT',
-        headers: {
-          'content-type': request.contentType,
-          ...(size !== undefined && { 'content-length': String(size) }),
-        },
-        body: outgoing,
-      });
+      const headers = {
+        ...request.headers,
+        'content-type': request.contentType,
+        ...(size !== undefined && { 'content-length': String(size) }),
+      };
+      const reply = await this.#send(pool, request.method ?? 'PUT', { ...request, headers }, outgoing);
       const limit = reply.status < 300 ? MAX_TEXT_BYTES : MAX_ERROR_BYTES;
       const text = await this.#readText(reply.body, limit, request);
       this.#assertAcceptedStatus(request, reply, text);
@@ -208,20 +160,29 @@ export class HttpClient {
     } finally {
       body.destroy();
       outgoing.destroy();
-      await closeTransport(transport);
+      pool.destroy();
     }
   }
 
   /** Aborts running requests and closes the connections. */
-  async close(): Promise<void> {
-    const transport = this.#transport;
-    this.#transport = undefined;
-    if (transport !== undefined) await closeTransport(await transport);
+  close(): Promise<void> {
+    this.#pool.destroy();
+    return Promise.resolve();
+  }
+
+  /** Sends a GET when a connection is free. The connection is in use until the body is closed. */
+  #getInTurn(request: HttpRequest): Promise<HttpReply> {
+    return new Promise((resolve, reject) => {
+      this.#limit(async () => {
+        const reply = await this.#send(this.#pool, 'GET', request);
+        resolve(reply);
+        await new Promise((closed) => reply.body.once('close', closed));
+      }).catch(reject);
+    });
   }
 
   async #getOnce(request: HttpRequest): Promise<HttpReply> {
-    this.#transport ??= this.#open(this.settings.connections ?? DEFAULT_CONNECTIONS);
-    const reply = await this.#send(await this.#transport, request, { method: 'GET' });
+    const reply = await this.#getInTurn(request);
     const { status } = reply;
     if (status < 300 || request.accept?.includes(status)) return reply;
     this.#assertAcceptedStatus(
@@ -233,11 +194,10 @@ export class HttpClient {
   }
 
   async #send(
-    { pool, connector, route }: Transport,
+    pool: ConnectionPool,
+    method: string,
     request: HttpRequest,
-    options: Pick<Dispatcher.RequestOptions, 'method' | 'body'> & {
-      headers?: Record<string, string>;
-    },
+    body?: Readable,
   ): Promise<HttpReply> {
     throwIfCancelled(request.signal);
     const { settings } = this;
@@ -253,31 +213,23 @@ export class HttpClient {
     };
     const path = settings.pathPrefix + request.path + queryText(request.query ?? {});
     try {
-      const reply = await pool.request({
-        ...options,
-        path: (route?.pathPrefix ?? '') + path,
-        headers: { ...settings.headers, ...request.headers, ...options.headers, ...route?.headers },
-        headersTimeout: timeouts.headers,
-        // `guardBody` has its own limit, which keep-alive whitespace does not extend.
-        bodyTimeout: 0,
-        signal: request.signal,
-      });
+      const outgoing = pool.request(method, path, { ...settings.headers, ...request.headers });
+      const response = await exchange(outgoing, body, errorContext);
       return {
-        status: reply.statusCode,
-        headers: flattenHeaders(reply.headers),
-        body: guardBody(reply.body, errorContext, connector, request),
+        status: response.statusCode ?? 0,
+        headers: flattenHeaders(response.headers),
+        body: guardBody(response, errorContext, request),
       };
     } catch (error) {
-      throw connectionError(connector.causeOf(error), errorContext);
+      throw connectionError(error, errorContext);
     }
   }
 
   #assertAcceptedStatus(request: HttpRequest, reply: Omit<HttpReply, 'body'>, text: string): void {
     const { status, headers } = reply;
     if (status < 300 || request.accept?.includes(status)) return;
-    const { origin, where } = this.settings;
-    // In a tunnel, only the server can respond.
-    const proxy = origin.startsWith('http:') ? this.settings.proxy : undefined;
+    const { where } = this.settings;
+    const proxy = forwardingProxy(this.settings);
     if (status < 400) {
       const message = `${where} redirects (status ${status}) to ${redirectTargetText(headers['location'])}.`;
       throw namingProxy(httpErrors.redirected({ message }), proxy);
@@ -298,21 +250,6 @@ export class HttpClient {
     return code === 'http.reset' || code === 'http.cut' ? {} : undefined;
   };
 
-  async #open(connections: number): Promise<Transport> {
-    const undici = await import('./undici');
-    const { origin, socketPath, tls, proxy, timeouts } = this.settings;
-    const direct = undici.buildConnector({
-      timeout: timeouts.connect,
-      ...defined({ socketPath }),
-      ...tls,
-    });
-    const route = proxy && new ProxyRoute(undici, proxy, new URL(origin), this.settings);
-    const connector = new ErrorRecordingConnector(route?.connector(direct) ?? direct);
-    const { connect } = connector;
-    const pool = new undici.Pool(origin, { connections, allowH2: false, pipelining: 1, connect });
-    return { pool, connector, route };
-  }
-
   #readText(body: Readable, size: number, request: HttpRequest): Promise<string> {
     const { where, timeouts } = this.settings;
     const time = request.headersTimeout ?? timeouts.headers;
@@ -328,18 +265,29 @@ export class HttpClient {
   }
 }
 
-async function closeTransport({ pool, route }: Transport): Promise<void> {
-  await Promise.all([pool.destroy(), route?.close()]);
+/** Reports the progress of an upload, and fails before the end of a body that does not have the declared size. */
+function countUpload(size: number | undefined, onProgress: HttpUpload['onProgress']): Transform {
+  let sent = 0;
+  const wrongSize = () => new Error(`the body does not have the declared ${size ?? 0} bytes`);
+  return new Transform({
+    highWaterMark: 256 * 1024,
+    transform(chunk: Buffer, _encoding, done) {
+      sent += chunk.length;
+      onProgress?.(sent, false);
+      done(sent > (size ?? Infinity) ? wrongSize() : null, chunk);
+    },
+    flush(done) {
+      const isComplete = sent === (size ?? sent);
+      onProgress?.(sent, isComplete);
+      done(isComplete ? null : wrongSize());
+    },
+  });
 }
 
-/**
- * Wraps a body so that it fails with `http.*` errors, also if it stalls or is too large. undici itself handles aborted
- * connections and cancellation.
- */
+/** Wraps a body so that it fails with `http.*` errors, also if it stalls or is too large. */
 function guardBody(
   body: Readable,
   errorContext: ConnectionErrorContext,
-  connector: ErrorRecordingConnector,
   { isLive = false, maxBytes = Infinity }: HttpRequest,
 ): Readable {
   const { idle } = errorContext.timeouts;
@@ -363,9 +311,9 @@ function guardBody(
     if (out.writableNeedDrain) pace.restart();
     else if (pace.hasStalled()) out.destroy(stalledError(errorContext, received));
   }, pace.checkIntervalMs);
-  body.once('end', () => clearInterval(timer));
-  body.on('error', (error) => {
-    out.destroy(connectionError(connector.causeOf(error), { ...errorContext, received }));
+  finished(body, (error) => {
+    clearInterval(timer);
+    if (error) out.destroy(connectionError(error, { ...errorContext, received }));
   });
   body.pipe(out);
   return out;
@@ -378,10 +326,10 @@ function tooLargeError(where: string, size: number) {
 }
 
 function flattenHeaders(
-  headers: Record<string, string | string[] | undefined>,
+  headers: IncomingHttpHeaders,
 ): Record<string, string> {
   const pairs = Object.entries(headers).map(([name, value]) => [
-    name.toLowerCase(),
+    name,
     Array.isArray(value) ? value.join(', ') : (value ?? ''),
   ]);
   return Object.fromEntries(pairs) as Record<string, string>;

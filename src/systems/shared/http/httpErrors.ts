@@ -120,13 +120,13 @@ const UNREACHABLE_REASONS: Record<string, string> = {
   EPERM: 'this user is not allowed to open the socket',
   ENOTSOCK: 'this is not a socket',
 };
-const RESET_CODES = new Set(['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET', 'ECONNABORTED']);
+const RESET_CODES = new Set(['ECONNRESET', 'EPIPE', 'ECONNABORTED']);
 /** Alerts with which a TLS server rejects the client certificate (RFC 8446, section 6.2). */
 const CLIENT_ALERT =
   /CERTIFICATE_REQUIRED|BAD_CERTIFICATE|HANDSHAKE_FAILURE|ALERT_UNKNOWN_CA|ACCESS_DENIED|CERTIFICATE_UNKNOWN|CERTIFICATE_EXPIRED/;
 
 /**
- * Converts an error of undici, Node or OpenSSL into an `http.*` error. A `ClusterBackupError` is returned unchanged.
+ * Converts an error of Node or OpenSSL into an `http.*` error. A `ClusterBackupError` is returned unchanged.
  */
 export function connectionError(
   error: unknown,
@@ -170,7 +170,19 @@ export function proxyStatusError(
   );
 }
 
-function classifyError(error: unknown, context: ConnectionErrorContext): ClusterBackupError {
+/** Converts a failure to connect to a proxy. Whatever failed, the server has received nothing. */
+export function proxyUnreachableError(
+  cause: unknown,
+  { where, timeouts }: Pick<ConnectionErrorContext, 'where' | 'timeouts'>,
+  { url, advice }: HttpProxy,
+): ClusterBackupError {
+  if (isClusterBackupError(cause)) return cause;
+  const reason = classifyError(cause, { where: `The proxy ${url.origin}`, timeouts }).message;
+  const message = `${where} could not be reached. ${reason}`;
+  return httpErrors.unreachable({ message, next: advice, cause });
+}
+
+function classifyError(error: unknown, context: Omit<ConnectionErrorContext, 'signal'>): ClusterBackupError {
   const { where, timeouts } = context;
   const code = codeOf(error);
   const withCause = { cause: error };
@@ -203,13 +215,9 @@ function classifyError(error: unknown, context: ConnectionErrorContext): Cluster
       ...withCause,
     });
   }
-  if (code === 'UND_ERR_CONNECT_TIMEOUT' || code === 'ETIMEDOUT') {
+  if (code === 'ETIMEDOUT') {
     const message = `${where} did not accept a connection within ${timeoutText(timeouts.connect)}.`;
     return httpErrors.unreachable({ message, ...withCause });
-  }
-  if (code === 'UND_ERR_HEADERS_TIMEOUT') {
-    const message = `${where} accepted the request, but did not respond within ${timeoutText(timeouts.headers)}.`;
-    return httpErrors.timeout({ message, ...withCause });
   }
   if (context.received !== undefined) {
     const message = `${where} ended its response early, after ${context.received} bytes (${code}).`;
@@ -227,6 +235,12 @@ function classifyError(error: unknown, context: ConnectionErrorContext): Cluster
     message: `The connection with ${where} failed: ${errorText(error)}.`,
     ...withCause,
   });
+}
+
+/** Creates the error for a response that does not start in time. */
+export function noResponseError({ where, timeouts, proxy }: ConnectionErrorContext): ClusterBackupError {
+  const message = `${where} accepted the request, but did not respond within ${timeoutText(timeouts.headers)}.`;
+  return namingProxy(httpErrors.timeout({ message }), proxy);
 }
 
 /** Creates the error for a body that delivers too little data. */

@@ -201,6 +201,28 @@ describe('the HTTP client', () => {
     assert.equal(length, 4 << 20);
   });
 
+  it('gives a slow reader the whole body of a server that closes each connection', async () => {
+    // With one of these sizes, the connection ends just when the buffers are full.
+    for (let size = 256 * 1024; size <= 1024 * 1024; size += 32 * 1024) {
+      answer = (_, response) => {
+        response.writeHead(200, { connection: 'close', 'content-length': size });
+        response.end(Buffer.alloc(size));
+      };
+      const { body } = await client.get({ path: '/', signal: forever, headersTimeout: 10_000 });
+      await delay(20);
+      assert.equal(Buffer.concat((await body.toArray()) as Buffer[]).length, size);
+    }
+  });
+
+  it('uses up to six connections, and uses them again', async () => {
+    let connections = 0;
+    server.on('connection', () => connections++);
+    answer = (_, response) => response.end('done');
+    const request = { path: '/', signal: forever, headersTimeout: 10_000 };
+    await Promise.all(Array.from({ length: 30 }, () => client.getText(request)));
+    assert.equal(connections, 6);
+  });
+
   for (const framed of [true, false]) {
     it(`fails the body that ends early, ${framed ? 'with' : 'without'} a length`, async () => {
       answer = (request, response) => {
@@ -274,6 +296,29 @@ describe('the HTTP client', () => {
         request.resume().on('end', () => response.end());
       };
       await assert.rejects(put(Readable.from(['abc']), 10));
+    });
+
+    it('gives up on a server that stops reading', async () => {
+      answer = () => undefined;
+      const chunk = Buffer.alloc(1 << 20);
+      await fails(put(Readable.from(Array.from({ length: 100 }, () => chunk))), 'http.timeout');
+    });
+
+    it('waits for a slow body as long as it takes', async () => {
+      answer = (request, response) => request.resume().on('end', () => response.end('ok'));
+      async function* slow() {
+        yield await delay(1000, Buffer.from('abc'));
+      }
+      assert.equal((await put(Readable.from(slow()))).text, 'ok');
+    });
+
+    it('reports no progress if there is no connection', async () => {
+      await new Promise((resolve) => server.close(resolve));
+      const reported: number[] = [];
+      const upload = { path: '/', body: Buffer.from('abc'), contentType: 'text/plain' };
+      const onProgress = (bytes: number) => reported.push(bytes);
+      await fails(client.put({ ...upload, onProgress, signal: forever }), 'http.unreachable');
+      assert.deepEqual(reported, []);
     });
 
     it('waits for the answer longer than small questions may take', async () => {
