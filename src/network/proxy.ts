@@ -1,8 +1,8 @@
 import { BlockList, isIP } from 'node:net';
-import type { ClusterBackupError, ErrorOccurrence } from '../core/errors';
+import type { ErrorFactory } from '../core/errors';
 import { isLoopback } from './loopback';
 
-type Environment = Readonly<Record<string, string | undefined>>;
+export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** The points in which tools disagree about HTTPS_PROXY, HTTP_PROXY and NO_PROXY. */
 export interface ProxyRules {
@@ -48,7 +48,7 @@ export function proxyFor(
   address: URL,
   env: Environment,
   rules: ProxyRules,
-  badProxy: (occurrence: ErrorOccurrence) => ClusterBackupError,
+  badProxy: ErrorFactory,
 ): HttpProxy | undefined {
   const named = readVariable(env, address.protocol.replace(':', '_proxy'), rules);
   const host = withoutBrackets(address.hostname);

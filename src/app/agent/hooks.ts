@@ -91,7 +91,8 @@ export function createHooks(options: HooksOptions): AgentHooks {
   ): Promise<void> {
     const timeout = hookTimeoutMs(hook.timeout);
     if ('webhook' in hook) {
-      await callWebhook(await webhookUrlOf(hook, field, cluster), event, timeout, signal);
+      const address = await webhookUrlOf(hook, field, cluster);
+      await callWebhook(address, event, { timeoutMs: timeout, env }, signal);
       return;
     }
     const secretVariables = configuration.secretVariables();

@@ -1,11 +1,15 @@
-import { Readable } from 'node:stream';
 import { defined } from '../../core/util/defined';
 import type { AgentEvent } from '../../core/agent/ports';
 import { agentErrors } from '../../core/agent/clusterProblem';
-import { isClusterBackupError, throwIfCancelled } from '../../core/errors';
+import { hasCode, messageOf, throwIfCancelled } from '../../core/errors';
 import { VERSION } from '../../core/version';
 import { messageText } from '../../text/escape';
+import { CURL_PROXY_RULES } from '../../network/proxy';
+import { basicAuthHeader } from '../../systems/shared/http/basicAuth';
 import { HttpClient, HttpStatusError } from '../../systems/shared/http/client';
+import { namingProxy } from '../../systems/shared/http/httpErrors';
+import { httpSettings } from '../../systems/shared/http/settings';
+import type { Environment, HttpSettings } from '../../systems/shared/http/settings';
 
 /** Returns the body of a webhook request. It is a documented interface (docs/server.md). */
 export function webhookBody(event: AgentEvent): string {
@@ -36,45 +40,46 @@ const TLS_ADVICE =
  * the origin of the address, because the rest may be a secret.
  *
  * @param timeoutMs for the whole request
- * @throws `agent.webhookFailed`, `agent.hookTimeout`, `core.cancelled`
+ * @param env names the proxy
+ * @throws `agent.webhookFailed`, `agent.hookTimeout`, `http.badProxy`, `core.cancelled`
  */
 export async function callWebhook(
   address: string,
   event: AgentEvent,
-  timeoutMs: number,
+  { timeoutMs, env }: { timeoutMs: number; env: Environment },
   signal: AbortSignal,
 ): Promise<void> {
   const url = parseWebhookUrl(address);
-  const subject = `The webhook at ${url.origin}`;
+  const settings = webhookSettings(url, timeoutMs / 1000, env);
+  const client = new HttpClient(settings);
   const timeoutSignal = AbortSignal.timeout(timeoutMs);
-  const client = new HttpClient({
-    origin: url.origin,
-    pathPrefix: '',
-    headers: { 'user-agent': `cluster-backup/${VERSION}`, ...basicAuthHeader(url) },
-    timeouts: { connect: timeoutMs, headers: timeoutMs, idle: timeoutMs },
-    connections: 1,
-    where: subject,
-  });
   try {
-    const body = Buffer.from(webhookBody(event));
     await client.put({
       method: 'POST',
       path: url.pathname + url.search,
-      body: Readable.from([body]),
-      size: body.length,
+      body: Buffer.from(webhookBody(event)),
       contentType: 'application/json',
       signal: AbortSignal.any([signal, timeoutSignal]),
     });
   } catch (error) {
     throwIfCancelled(signal);
-    if (timeoutSignal.aborted) {
-      const message = `${subject} did not respond within ${timeoutMs / 1000} seconds.`;
-      throw agentErrors.hookTimeout({ message });
-    }
-    throw webhookError(subject, error);
+    if (!timeoutSignal.aborted) throw webhookError(settings, error);
+    const message = `${settings.where} did not respond within ${timeoutMs / 1000} seconds.`;
+    throw namingProxy(agentErrors.hookTimeout({ message }), settings.proxy);
   } finally {
     await client.close();
   }
+}
+
+function webhookSettings(url: URL, seconds: number, env: Environment): HttpSettings {
+  const endpoint = {
+    address: url.origin,
+    where: `The webhook at ${url.origin}`,
+    headers: { 'user-agent': `cluster-backup/${VERSION}`, ...basicAuthHeader('authorization', url) },
+    timeouts: { connect: seconds, headers: seconds, idle: seconds },
+    proxyRules: CURL_PROXY_RULES,
+  };
+  return httpSettings(endpoint, env);
 }
 
 function parseWebhookUrl(address: string): URL {
@@ -87,36 +92,16 @@ function parseWebhookUrl(address: string): URL {
   });
 }
 
-function basicAuthHeader({ username, password }: URL): Record<string, string> {
-  if (username === '' && password === '') return {};
-  const pair = `${decodeLeniently(username)}:${decodeLeniently(password)}`;
-  return { authorization: `Basic ${Buffer.from(pair).toString('base64')}` };
-}
-
-/** Returns the text unchanged if it has a `%` that starts no escape. */
-function decodeLeniently(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
-}
-
-function webhookError(subject: string, error: unknown) {
-  if (error instanceof HttpStatusError) {
-    // The response body is left out, because it may repeat the request.
-    return agentErrors.webhookFailed({
-      message: `${subject} responded with status ${error.status}.`,
-    });
-  }
-  const known = isClusterBackupError(error) ? error : undefined;
-  const isTlsError = known?.code.startsWith('http.tls') === true;
-  return agentErrors.webhookFailed({
-    message:
-      known?.message ??
-      `Could not connect to ${subject.charAt(0).toLowerCase()}${subject.slice(1)}.`,
-    ...(isTlsError && { next: TLS_ADVICE }),
-  });
+function webhookError({ where, proxy }: HttpSettings, error: unknown) {
+  // The response body is left out, because it may repeat the request.
+  const message =
+    error instanceof HttpStatusError
+      ? `${where} responded with status ${error.status}${error.proxyHint}.`
+      : messageOf(error);
+  // The next steps of `http.*` errors name fields of a cluster, which a webhook does not have.
+  const advice = [hasCode(error, /^http\.tls/) ? TLS_ADVICE : undefined, proxy?.advice];
+  const next = advice.filter((step) => step !== undefined).join(' ');
+  return agentErrors.webhookFailed({ message, ...(next !== '' && { next }) });
 }
 
 interface Queue {

@@ -1,5 +1,6 @@
 import { isIPv6 } from 'node:net';
 import { InvalidArgumentError } from 'commander';
+import { isLoopback } from '../../network/loopback';
 
 /** The address on which the agent serves metrics and health. */
 export interface ListenAddress {
@@ -25,12 +26,6 @@ export function parseListenAddress(text: string): ListenAddress {
 /** `127.0.0.1:9745`, `[::1]:9745`. */
 export function listenAddressText({ host, port }: ListenAddress): string {
   return `${isIPv6(host) ? `[${host}]` : host}:${port}`;
-}
-
-/** Whether only this machine can reach the host. */
-export function isLoopback(host: string): boolean {
-  const name = host.toLowerCase();
-  return name === 'localhost' || name === '::1' || /^127(\.\d{1,3}){3}$/.test(name);
 }
 
 /**

@@ -123,7 +123,7 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
   #openClient(secrets: Readonly<Record<string, string>>): Promise<ConsulClient> {
     const opened = (async () => {
       const target = withSecrets(resolveTarget(this.cluster, this.env), secrets);
-      return new ConsulClient(target, await loadHttpSettings(target));
+      return new ConsulClient(target, await loadHttpSettings(target, this.env));
     })();
     this.#clients.push(opened);
     return opened;

@@ -95,7 +95,7 @@ function requestSnapshot(
     purpose: 'make a snapshot',
     needs: 'acl = "write"',
     query: { stale: stale ? '' : undefined },
-    headersTimeout: client.target.timeouts.prepare,
+    headersTimeout: client.target.timeouts.prepare * 1000,
     signal: context.signal,
   });
 }

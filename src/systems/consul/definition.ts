@@ -1,20 +1,16 @@
 import * as z from 'zod';
 import { secretReferenceSchema } from '../../core/config/secrets';
 import type { SetupQuestion, SystemDefinition, ManualRestore, ManualStep } from '../../core/ports';
-import {
-  addressProblem,
-  addressText,
-  isLocalAddress,
-  parseAddress,
-  DEFAULT_ADDRESS,
-} from './api/address';
+import { nonEmptyText, seconds, timeoutsField, TLS_PATH_FIELDS, tlsFields, unencryptedWarnings, UNVERIFIED_TLS_WARNING } from '../shared/http/fields';
+import type { TlsVariables } from '../shared/http/fields';
+import { addressQuestion, tlsQuestion, tokenChoices } from '../shared/http/questions';
+import { addressProblem, addressText, DEFAULT_ADDRESS, endpointOf, parseAddress } from './api/address';
 import { consulFormatInfo } from './snapshot/format';
 import { shellWord } from '../../text/escape';
 
 /** The questions of *Add Cluster* for Consul. */
 const consulSetup: readonly SetupQuestion[] = [
-  {
-    kind: 'text',
+  addressQuestion({
     field: 'address',
     title: 'Address',
     prompt:
@@ -23,82 +19,31 @@ const consulSetup: readonly SetupQuestion[] = [
     value: 'http://127.0.0.1:8500',
     problem: addressProblem,
     reaches: true,
-  },
-  {
-    kind: 'choice',
-    title: 'TLS',
-    prompt: 'Who signed the server’s certificate?',
-    when: (entry) => String(entry.address).startsWith('https:'),
-    options: [
-      { label: 'A CA that this system trusts', detail: 'No further settings' },
-      {
-        label: 'Your own CA',
-        detail: 'Select the file with the CA certificate (PEM)',
-        ask: [
-          { kind: 'file', field: 'caFile', title: 'CA file', prompt: 'Select the CA certificate' },
-        ],
-      },
-      {
-        label: 'Your own CA, and the server requires a client certificate',
-        detail: 'Select the CA certificate, the client certificate and its key (PEM)',
-        ask: [
-          { kind: 'file', field: 'caFile', title: 'CA file', prompt: 'Select the CA certificate' },
-          {
-            kind: 'file',
-            field: 'clientCert',
-            title: 'Client certificate',
-            prompt: 'Select the client certificate',
-          },
-          {
-            kind: 'file',
-            field: 'clientKey',
-            title: 'Client key',
-            prompt: 'Select the client key',
-          },
-        ],
-      },
-      {
-        label: 'Do not verify',
-        detail: 'For tests only: anyone in between can read the token and the backups',
-        set: { insecureSkipVerify: true },
-      },
-    ],
-  },
+  }),
+  tlsQuestion(),
   {
     kind: 'choice',
     title: 'ACL token',
     prompt: 'Backing up needs a token with acl = "write" where ACLs are enabled.',
     options: [
       { label: 'No token', detail: 'Only for a cluster without ACLs', anonymous: true },
-      {
-        label: 'Enter a token',
-        detail: 'Stored in the secret storage of the editor, for this address only',
-        ask: [
-          {
-            kind: 'secret',
-            field: 'token',
-            title: 'ACL token',
-            prompt:
-              'The token is stored as a secret; the configuration file contains only its name.',
-          },
-        ],
-      },
-      {
-        label: 'From the environment variable CONSUL_HTTP_TOKEN',
-        set: { token: { env: 'CONSUL_HTTP_TOKEN' } },
-      },
+      ...tokenChoices('ACL token', 'CONSUL_HTTP_TOKEN'),
     ],
   },
 ];
 
-const seconds = z.number().positive().max(86_400);
-const path = z.string().min(1);
+export const TLS_VARIABLES: TlsVariables = {
+  caFile: 'CONSUL_CACERT',
+  caPath: 'CONSUL_CAPATH',
+  clientCert: 'CONSUL_CLIENT_CERT',
+  clientKey: 'CONSUL_CLIENT_KEY',
+  tlsServerName: 'CONSUL_TLS_SERVER_NAME',
+  insecureSkipVerify: 'CONSUL_HTTP_SSL_VERIFY',
+};
 
 /** The Consul-specific fields of a cluster in cluster-backup.jsonc. */
 export const consulConnectionSchema = z.object({
-  address: z
-    .string()
-    .min(1)
+  address: nonEmptyText
     .superRefine((text, check) => {
       const problem = addressProblem(text);
       if (problem !== undefined) check.addIssue(problem);
@@ -109,9 +54,7 @@ export const consulConnectionSchema = z.object({
         'A path after the host is put in front of every request path. ' +
         'Default: the environment variable CONSUL_HTTP_ADDR, else 127.0.0.1:8500.',
     ),
-  datacenter: z
-    .string()
-    .min(1)
+  datacenter: nonEmptyText
     .optional()
     .describe('Datacenter to back up. Default: the one of the agent.'),
   token: secretReferenceSchema
@@ -120,7 +63,7 @@ export const consulConnectionSchema = z.object({
       'ACL token with acl = "write", as a reference. Default: the environment variable CONSUL_HTTP_TOKEN, ' +
         'if the environment variables are for this address.',
     ),
-  tokenFile: path
+  tokenFile: nonEmptyText
     .optional()
     .describe(
       'File with the ACL token. It takes precedence over `token`, unless it is empty. Default: CONSUL_HTTP_TOKEN_FILE.',
@@ -130,63 +73,17 @@ export const consulConnectionSchema = z.object({
     .describe(
       '`user:password` for HTTP basic authentication at a proxy, as a reference. Default: CONSUL_HTTP_AUTH.',
     ),
-  caFile: path
-    .optional()
-    .describe(
-      "File with the CA certificates (PEM) that sign the server's. Default: CONSUL_CACERT, else the system's.",
-    ),
-  caPath: path
-    .optional()
-    .describe(
-      'Folder with CA certificates (PEM). `caFile` takes precedence over it. Default: CONSUL_CAPATH.',
-    ),
-  clientCert: path
-    .optional()
-    .describe(
-      'File with the client certificate (PEM), needed if the servers set `verify_incoming`. Default: CONSUL_CLIENT_CERT.',
-    ),
-  clientKey: path
-    .optional()
-    .describe('File with the key of `clientCert` (PEM). Default: CONSUL_CLIENT_KEY.'),
-  tlsServerName: z
-    .string()
-    .min(1)
-    .optional()
-    .describe(
-      "Name to expect in the server's certificate, e.g. `server.dc1.consul`. Default: CONSUL_TLS_SERVER_NAME.",
-    ),
-  insecureSkipVerify: z
-    .boolean()
-    .optional()
-    .describe(
-      'Accept any certificate. For tests only: anyone in between can read the token and the backups. Default: CONSUL_HTTP_SSL_VERIFY.',
-    ),
+  ...tlsFields(TLS_VARIABLES),
   staleLimit: seconds
     .default(300)
     .describe(
       'For mode "stale": how long ago the server may have last heard from the leader, in seconds. ' +
         'The default allows backups while an election fails, but not from a server that was cut off long ago.',
     ),
-  timeouts: z
-    .strictObject({
-      connect: seconds.default(10).describe('Time to connect, including TLS, in seconds.'),
-      headers: seconds
-        .default(30)
-        .describe('Time for the response to a small request, in seconds.'),
-      prepare: seconds
-        .default(600)
-        .describe('Time for the cluster to make its snapshot and start sending it, in seconds.'),
-      idle: seconds
-        .default(60)
-        .describe(
-          'Longest pause during a transfer, in seconds. The transfer as a whole has no limit.',
-        ),
-      apply: seconds
-        .default(3600)
-        .describe('Time for the cluster to apply a restored snapshot, in seconds.'),
-    })
-    .prefault({})
-    .describe('Time limits.'),
+  timeouts: timeoutsField({
+    prepare: seconds.default(600).describe('Time for the cluster to make its snapshot and start sending it, in seconds.'),
+    apply: seconds.default(3600).describe('Time for the cluster to apply a restored snapshot, in seconds.'),
+  }),
 });
 
 export type ConsulConnection = z.infer<typeof consulConnectionSchema>;
@@ -200,7 +97,7 @@ export const consul: SystemDefinition = {
   },
   secretFields: ['token', 'httpAuth'],
   secretVariables: ['CONSUL_HTTP_TOKEN', 'CONSUL_HTTP_AUTH'],
-  pathFields: ['tokenFile', 'caFile', 'caPath', 'clientCert', 'clientKey'],
+  pathFields: ['tokenFile', ...TLS_PATH_FIELDS],
   capabilities: {
     inside: { live: 'consistent', restores: true },
     undo: { kinds: ['key', 'config', 'intention'] },
@@ -250,14 +147,13 @@ export const consul: SystemDefinition = {
     return insecureSkipVerify ? `${where} (certificate not verified)` : where;
   },
   warnings(connection) {
-    const { address, token, tokenFile, httpAuth, insecureSkipVerify } =
-      consulConnectionSchema.parse(connection);
-    const warnings: string[] = [];
-    if (insecureSkipVerify) warnings.push(UNVERIFIED_TLS_WARNING);
-    const sendsSecret = token !== undefined || tokenFile !== undefined || httpAuth !== undefined;
-    if (address !== undefined && sendsSecret && isUnencryptedRemote(address))
-      warnings.push(UNENCRYPTED_WARNING);
-    return warnings;
+    const entry = consulConnectionSchema.parse(connection);
+    const address = parseAddress(entry.address ?? DEFAULT_ADDRESS);
+    return connectionWarnings({
+      address: endpointOf(address, address.tls ?? false).address,
+      isUnverified: entry.insecureSkipVerify === true,
+      sendsSecret: (entry.token ?? entry.tokenFile ?? entry.httpAuth) !== undefined,
+    });
   },
   manualRestoreSteps: (restore) =>
     manualRestoreSteps(consulConnectionSchema.parse(restore.connection), restore),
@@ -265,19 +161,17 @@ export const consul: SystemDefinition = {
   load: async () => (await import('./adapter')).createConsulAdapter,
 };
 
-export const UNVERIFIED_TLS_WARNING =
-  "The server's certificate is not verified: anyone in between can read the token and the backups.";
-export const UNENCRYPTED_WARNING =
-  'The token and the backups are sent unencrypted: use https:// or an address on this machine.';
+/** Returns the warnings about a connection, as configured or as completed by the environment. */
+export function connectionWarnings({ address, isUnverified, sendsSecret }: { address: string; isUnverified: boolean; sendsSecret: boolean }): string[] {
+  return [
+    ...(isUnverified ? [UNVERIFIED_TLS_WARNING] : []),
+    ...(sendsSecret ? unencryptedWarnings('The token and the backups are', address) : []),
+  ];
+}
 
 function normalizeAddress(address: string): string {
   const parsed = parseAddress(address);
   return addressText(parsed, parsed.tls ?? false);
-}
-
-function isUnencryptedRemote(address: string): boolean {
-  const parsed = parseAddress(address);
-  return parsed.tls !== true && !isLocalAddress(parsed);
 }
 
 /** Returns the steps to restore a snapshot with the Consul CLI. */

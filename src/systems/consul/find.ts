@@ -1,14 +1,17 @@
-import { get } from 'node:http';
-import { get as getOverTls } from 'node:https';
+import { text as readText } from 'node:stream/consumers';
 import { tryParse } from '../../core/util/catchErrors';
 import type { FoundCluster } from '../../core/ports';
-import { addressText, DEFAULT_ADDRESS, originOf, parseAddress } from './api/address';
+import { GO_PROXY_RULES } from '../../network/proxy';
+import { HttpClient } from '../shared/http/client';
+import { httpSettings } from '../shared/http/settings';
+import type { Environment } from '../shared/http/settings';
+import { addressText, DEFAULT_ADDRESS, endpointOf, parseAddress } from './api/address';
 import type { ConsulAddress } from './api/address';
 
 /** Short, because a nearby agent responds immediately. */
-const PROBE_TIMEOUT_MS = 700;
+const PROBE_SECONDS = 0.7;
 /** A valid response contains only the address of the leader. */
-const MAX_RESPONSE_LENGTH = 200;
+const MAX_RESPONSE_BYTES = 200;
 
 /**
  * Finds the agent that the Consul CLI would use: at CONSUL_HTTP_ADDR, or else at the default address. Sends one
@@ -17,39 +20,38 @@ const MAX_RESPONSE_LENGTH = 200;
  * @param probe checks whether an agent responds at the address
  */
 export async function findConsul(
-  env: Readonly<Record<string, string | undefined>>,
-  probe: (address: ConsulAddress, tls: boolean) => Promise<boolean> = probeAgent,
+  env: Environment,
+  probe = probeAgent,
 ): Promise<FoundCluster[]> {
   const named = env['CONSUL_HTTP_ADDR'];
   const isNamed = named !== undefined && named !== '';
   const address = tryParse(() => parseAddress(isNamed ? named : DEFAULT_ADDRESS));
   if (address === undefined) return [];
   const tls = address.tls ?? /^(1|t|true)$/i.test(env['CONSUL_HTTP_SSL'] ?? '');
-  if (!(await probe(address, tls))) return [];
+  if (!(await probe(address, tls, env))) return [];
   const text = addressText(address, tls);
   const from = isNamed ? 'CONSUL_HTTP_ADDR' : 'running on this machine';
   return [{ label: `Consul at ${text}`, from, fields: { address: text } }];
 }
 
-function probeAgent(address: ConsulAddress, tls: boolean): Promise<boolean> {
-  const url = `${originOf(address, tls)}${address.prefix}/v1/status/leader`;
-  const socket = address.kind === 'unix' ? { socketPath: address.socket } : {};
-  return new Promise((resolve) => {
-    const options = { ...socket, signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) };
-    const request = tls
-      ? // The CA is chosen later in the setup, and this request contains no secret.
-        getOverTls(url, { ...options, rejectUnauthorized: false })
-      : get(url, options);
-    request.on('error', () => resolve(false));
-    request.on('response', (response) => {
-      let body = '';
-      response.setEncoding('utf8');
-      response.on('data', (text: string) => {
-        body += text;
-        if (body.length > MAX_RESPONSE_LENGTH) request.destroy();
-      });
-      response.on('end', () => resolve(response.statusCode === 200 && /^"[^"]*"\s*$/.test(body)));
-      response.on('close', () => resolve(false));
-    });
-  });
+async function probeAgent(address: ConsulAddress, tls: boolean, env: Environment): Promise<boolean> {
+  const endpoint = {
+    ...endpointOf(address, tls),
+    where: 'Consul',
+    // The CA is chosen later in the setup, and this request contains no secret.
+    tls: { rejectUnauthorized: false },
+    timeouts: { connect: PROBE_SECONDS, headers: PROBE_SECONDS, idle: PROBE_SECONDS },
+    proxyRules: GO_PROXY_RULES,
+  };
+  let http: HttpClient | undefined;
+  try {
+    http = new HttpClient(httpSettings(endpoint, env));
+    const signal = AbortSignal.timeout(PROBE_SECONDS * 1000);
+    const reply = await http.get({ path: '/v1/status/leader', maxBytes: MAX_RESPONSE_BYTES, signal });
+    return /^"[^"]*"\s*$/.test(await readText(reply.body));
+  } catch {
+    return false;
+  } finally {
+    await http?.close();
+  }
 }

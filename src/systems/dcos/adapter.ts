@@ -1,4 +1,5 @@
 import type { ConnectedCluster, AdapterFolders, HostedAdapter } from '../../core/ports';
+import type { Environment } from '../shared/http/settings';
 import { DcosConnections } from './api/connections';
 import { exportGroups, readLiveObjectText } from './marathon/exportGroups';
 import { readMarathonContents } from './marathon/exportGroups';
@@ -9,10 +10,10 @@ import { readDcosStatus, countInventory, testDcosAccess } from './status';
 /** Creates the adapter for DC/OS Enterprise: its backup service and Marathon. */
 export function createDcosAdapter(
   cluster: ConnectedCluster,
-  _env: unknown,
+  env: Environment,
   { state }: AdapterFolders,
 ): HostedAdapter {
-  const dcos = new DcosConnections(cluster, state);
+  const dcos = new DcosConnections(cluster, env, state);
   return {
     status: (context) => readDcosStatus(dcos, context),
     testAccess: (mode, context) => testDcosAccess(dcos, mode, context),

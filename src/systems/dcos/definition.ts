@@ -1,35 +1,26 @@
 import * as z from 'zod';
 import { secretReferenceSchema } from '../../core/config/secrets';
 import type { FormatInfo, SetupQuestion, SystemDefinition } from '../../core/ports';
+import { caFileField, httpAddress, nonEmptyText, seconds, timeoutsField, unencryptedWarnings } from '../shared/http/fields';
+import { addressQuestion, loginQuestions, TLS_CHOICES, tlsQuestion } from '../shared/http/questions';
 import { MARATHON_ENDING, MARATHON_FORMAT } from './marathon/layout';
 
 /** The questions of *Add Cluster* for DC/OS: the address of a master, and the login. */
 const dcosSetup: readonly SetupQuestion[] = [
-  {
-    kind: 'text',
+  addressQuestion({
     field: 'address',
     title: 'Address',
     prompt: 'Address of a master, or of the cluster.',
     placeholder: 'https://dcos.example.com',
-    problem: (answer) =>
-      /^https?:\/\/[^/]/.test(answer) ? undefined : 'The address must start with https://.',
-  },
-  {
-    kind: 'choice',
-    title: 'TLS',
-    prompt: 'Who signed the masters’ certificate?',
-    when: (entry) => String(entry.address).startsWith('https:'),
-    options: [
-      {
-        label: 'The cluster’s own CA, or another private CA',
-        detail: 'Select its file: DC/OS has its own at /ca/dcos-ca.crt',
-        ask: [
-          { kind: 'file', field: 'caFile', title: 'CA file', prompt: 'Select the CA certificate' },
-        ],
-      },
-      { label: 'A CA that this system trusts', detail: 'No further settings' },
-    ],
-  },
+  }),
+  tlsQuestion([
+    {
+      ...TLS_CHOICES.ownCa,
+      label: 'The cluster’s own CA, or another private CA',
+      detail: 'Select its file: DC/OS has its own at /ca/dcos-ca.crt',
+    },
+    TLS_CHOICES.systemCa,
+  ]),
   {
     kind: 'choice',
     title: 'Login',
@@ -39,16 +30,7 @@ const dcosSetup: readonly SetupQuestion[] = [
       {
         label: 'User and password',
         detail: 'The password is stored in the secret storage, for this address only',
-        ask: [
-          { kind: 'text', field: 'user', title: 'User', prompt: 'Name of the user.' },
-          {
-            kind: 'secret',
-            field: 'password',
-            title: 'Password',
-            prompt:
-              'The password is stored as a secret; the configuration file contains only its name.',
-          },
-        ],
+        ask: loginQuestions('user', 'password', 'Name of the user.'),
       },
       {
         label: 'Service account',
@@ -98,28 +80,20 @@ const marathonFormatInfo: FormatInfo = {
   load: async () => (await import('./marathon/checker')).marathonFormat,
 };
 
-const seconds = z.number().positive().max(86_400);
-const text = z.string().min(1);
-
 /** The fields of a DC/OS cluster in cluster-backup.jsonc, besides the common ones. */
 export const dcosConnectionSchema = z.object({
-  address: z
-    .url({ protocol: /^https?$/ })
+  address: httpAddress
     .describe('Address of a master, or of the cluster: `https://dcos.example.com`.'),
-  caFile: text
-    .optional()
-    .describe(
-      'File with the CA certificates (PEM) that signed those of the masters. DC/OS has its own at `/ca/dcos-ca.crt`. Default: the system’s.',
-    ),
-  user: text.optional().describe('User to log in as, with `password`.'),
+  caFile: caFileField("DC/OS has its own at `/ca/dcos-ca.crt`. Default: the system's."),
+  user: nonEmptyText.optional().describe('User to log in as, with `password`.'),
   password: secretReferenceSchema.optional().describe('The password of `user`.'),
-  serviceAccount: text
+  serviceAccount: nonEmptyText
     .optional()
     .describe('ID of a service account to log in as, with `privateKey` or `privateKeyFile`.'),
   privateKey: secretReferenceSchema
     .optional()
     .describe('The private key of `serviceAccount` (PEM).'),
-  privateKeyFile: text
+  privateKeyFile: nonEmptyText
     .optional()
     .describe('File with the private key of `serviceAccount` (PEM), instead of `privateKey`.'),
   token: secretReferenceSchema
@@ -127,19 +101,13 @@ export const dcosConnectionSchema = z.object({
     .describe(
       'An authentication token instead of a login, e.g. the output of `dcos config show core.dcos_acs_token`. It can’t be renewed when it expires.',
     ),
-  timeouts: z
-    .strictObject({
-      connect: seconds.default(10).describe('Time to connect, including TLS, in seconds.'),
-      headers: seconds.default(30).describe('Time for the response to a request, in seconds.'),
-      idle: seconds.default(60).describe('Longest pause during a response, in seconds.'),
+  timeouts: timeoutsField({
       silence: seconds
         .default(900)
         .describe(
           'How long a backup or restore may go without a new status or any response, in seconds.',
         ),
-    })
-    .prefault({})
-    .describe('Time limits.'),
+}),
 });
 
 export type DcosConnection = z.infer<typeof dcosConnectionSchema>;
@@ -197,10 +165,8 @@ export const dcos: SystemDefinition = {
   setup: dcosSetup,
   labelProblem,
   secretBinding: (connection) => new URL(dcosConnectionSchema.parse(connection).address).origin,
-  warnings: (connection) => {
-    const { protocol, hostname } = new URL(dcosConnectionSchema.parse(connection).address);
-    return protocol === 'https:' || LOOPBACK_HOST.test(hostname) ? [] : [UNENCRYPTED_WARNING];
-  },
+  warnings: (connection) =>
+    unencryptedWarnings('The password and the token are', dcosConnectionSchema.parse(connection).address),
   // POST /restore takes an id and nothing else, and there is no download (mesosphere/dcos-docs-site,
   // pages/mesosphere/dcos/2.1/api/backup-restore.yaml).
   noRehearsalAdvice:
@@ -217,6 +183,3 @@ function labelProblem(label: string): string | undefined {
     ? undefined
     : 'DC/OS does not accept a label with "." or "-" in its first two characters.';
 }
-
-const LOOPBACK_HOST = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])$/;
-const UNENCRYPTED_WARNING = 'The password and the token are sent unencrypted: use https://.';

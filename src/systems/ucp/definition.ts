@@ -18,6 +18,8 @@ import {
   dockerConnectionWarnings,
 } from '../shared/docker/engine/connectionFields';
 import { swarmSetup } from '../shared/docker/setup';
+import { nonEmptyText, seconds } from '../shared/http/fields';
+import { loginQuestions } from '../shared/http/questions';
 import { TAR_BLOCK_BYTES, isTar } from '../shared/tar/tarHeaders';
 import { TarReader } from '../shared/tar/tarReader';
 import { UCP_ENDING, UCP_FOLDER, volumeOf } from './archive/layout';
@@ -97,16 +99,6 @@ const API_QUESTIONS: readonly SetupQuestion[] = [
   },
 ];
 
-const LOGIN_QUESTIONS: readonly SetupQuestion[] = [
-  { kind: 'text', field: 'apiUser', title: 'User', prompt: 'Name of an administrator.' },
-  {
-    kind: 'secret',
-    field: 'apiPassword',
-    title: 'Password',
-    prompt: 'The password is stored as a secret; the configuration file contains only its name.',
-  },
-];
-
 /** The questions of *Add Cluster* for UCP or MKE: a manager's engine, and the HTTP API. */
 const ucpSetup: readonly SetupQuestion[] = [
   ...swarmSetup,
@@ -120,7 +112,7 @@ const ucpSetup: readonly SetupQuestion[] = [
         label: 'Yes, with a user and a password',
         detail:
           'An administrator. The password is stored in the secret storage, for this address only',
-        ask: [...API_QUESTIONS, ...LOGIN_QUESTIONS],
+        ask: [...API_QUESTIONS, ...loginQuestions('apiUser', 'apiPassword', 'Name of an administrator.')],
       },
       {
         label: 'Yes, with the client bundle’s certificate',
@@ -131,9 +123,6 @@ const ucpSetup: readonly SetupQuestion[] = [
   },
 ];
 
-const seconds = z.number().positive().max(86_400);
-const text = z.string().min(1);
-
 /** The fields of a UCP or MKE cluster in cluster-backup.jsonc, besides the common ones. */
 export const ucpConnectionSchema = z.object({
   ...engineFields(),
@@ -141,7 +130,7 @@ export const ucpConnectionSchema = z.object({
     "The manager's",
     'Engines of the other managers, so that the backup can be made on one of them.',
   ),
-  image: text
+  image: nonEmptyText
     .optional()
     .describe(
       'Repository of the UCP image, if it is not `docker/ucp` or `mirantis/ucp`. The tag is the version.',
@@ -157,16 +146,16 @@ export const ucpConnectionSchema = z.object({
     .url({ protocol: /^https$/ })
     .optional()
     .describe('Address of the HTTP API of UCP 3.2 and later: `https://ucp.example.com`.'),
-  apiUser: text
+  apiUser: nonEmptyText
     .optional()
     .describe('Administrator to log in as. Default: the certificate of the client bundle.'),
   apiPassword: secretReferenceSchema.optional().describe('The password of `apiUser`.'),
-  apiCaFile: text
+  apiCaFile: nonEmptyText
     .optional()
     .describe(
       'File with the CA certificates (PEM) that signed that of the controller. Default: those of the client bundle, else the system’s.',
     ),
-  apiFolder: text
+  apiFolder: nonEmptyText
     .optional()
     .describe(
       'Folder on the managers for backups made over the HTTP API. `nobody:nogroup` must be able to write to it.',

@@ -31,10 +31,10 @@ import type { Project } from './api/apiSchemas';
 /** Creates the adapter for Upsun and Platform.sh: backups of a project's environments, over the REST API. */
 export const createUpsunAdapter = (
   cluster: ConnectedCluster,
-  _env: Readonly<Record<string, string | undefined>>,
+  env: Readonly<Record<string, string | undefined>>,
   _folders: AdapterFolders,
 ): HostedAdapter => {
-  const upsun = new UpsunConnections(cluster);
+  const upsun = new UpsunConnections(cluster, env);
   return {
     status: (context) => readUpsunStatus(upsun, context),
     testAccess: (_mode, context) => testUpsunAccess(upsun, context),

@@ -1,6 +1,8 @@
 import * as z from 'zod';
 import { secretReferenceSchema } from '../../core/config/secrets';
 import type { SetupQuestion, SystemDefinition } from '../../core/ports';
+import { caFileField, httpAddress, nonEmptyText, seconds, timeoutsField, unencryptedWarnings } from '../shared/http/fields';
+import { addressQuestion, tokenChoices } from '../shared/http/questions';
 
 /** The questions of *Add Cluster* for Upsun: a token, then the project and environments from lists. */
 const upsunSetup: readonly SetupQuestion[] = [
@@ -22,22 +24,18 @@ const upsunSetup: readonly SetupQuestion[] = [
         label: 'Another address',
         detail: 'A proxy or a test server',
         ask: [
-          {
-            kind: 'text',
+          addressQuestion({
             field: 'apiAddress',
             title: 'API',
             prompt: 'Address of the API.',
             value: 'https://api.upsun.com',
-            problem: addressProblem,
-          },
-          {
-            kind: 'text',
+}),
+          addressQuestion({
             field: 'authAddress',
             title: 'Tokens',
             prompt: 'Address at which the API token is exchanged for access tokens.',
             value: 'https://auth.upsun.com',
-            problem: addressProblem,
-          },
+}),
         ],
       },
     ],
@@ -46,29 +44,7 @@ const upsunSetup: readonly SetupQuestion[] = [
     kind: 'choice',
     title: 'API token',
     prompt: 'An API token of a user with the role admin.',
-    options: [
-      {
-        label: 'Enter a token',
-        detail: 'Stored in the secret storage of the editor, for this address only',
-        ask: [
-          {
-            kind: 'secret',
-            field: 'token',
-            title: 'API token',
-            prompt:
-              'The token is stored as a secret; the configuration file contains only its name.',
-          },
-        ],
-      },
-      {
-        label: 'From the environment variable UPSUN_CLI_TOKEN',
-        set: { token: { env: 'UPSUN_CLI_TOKEN' } },
-      },
-      {
-        label: 'From the environment variable PLATFORMSH_CLI_TOKEN',
-        set: { token: { env: 'PLATFORMSH_CLI_TOKEN' } },
-      },
-    ],
+    options: tokenChoices('API token', 'UPSUN_CLI_TOKEN', 'PLATFORMSH_CLI_TOKEN'),
   },
   {
     kind: 'list',
@@ -86,38 +62,26 @@ const upsunSetup: readonly SetupQuestion[] = [
   },
 ];
 
-function addressProblem(answer: string): string | undefined {
-  return /^https?:\/\/[^/]/.test(answer) ? undefined : 'The address must start with https://.';
-}
-
-const seconds = z.number().positive().max(86_400);
-const text = z.string().min(1);
-const address = z.url({ protocol: /^https?$/ });
-
 /** The fields of an Upsun project in cluster-backup.jsonc, besides the common ones. */
 export const upsunConnectionSchema = z.object({
   token: secretReferenceSchema.describe(
     'API token, as a reference, e.g. `{"env": "UPSUN_CLI_TOKEN"}`.',
   ),
-  organization: text.optional().describe('ID of the organisation that the project belongs to.'),
-  project: text.describe('ID of the project.'),
+  organization: nonEmptyText.optional().describe('ID of the organisation that the project belongs to.'),
+  project: nonEmptyText.describe('ID of the project.'),
   environments: z
-    .array(text)
+    .array(nonEmptyText)
     .min(1)
     .max(1000)
     .optional()
     .describe('IDs of the environments to show. Default: all environments of the project.'),
-  apiAddress: address
+  apiAddress: httpAddress
     .default('https://api.upsun.com')
     .describe('Address of the API. For Platform.sh: `https://api.platform.sh`.'),
-  authAddress: address
+  authAddress: httpAddress
     .default('https://auth.upsun.com')
     .describe('Address at which the API token is exchanged for access tokens.'),
-  caFile: text
-    .optional()
-    .describe(
-      'File with CA certificates (PEM) for the connection to the platform, e.g. that of a proxy. Default: the system’s.',
-    ),
+  caFile: caFileField("Needed if a proxy replaces the platform's certificate. Default: the system's."),
   parallel: z
     .number()
     .int()
@@ -125,17 +89,11 @@ export const upsunConnectionSchema = z.object({
     .max(32)
     .default(6)
     .describe('Number of environments whose backups are listed at the same time.'),
-  timeouts: z
-    .strictObject({
-      connect: seconds.default(10).describe('Time to connect, including TLS, in seconds.'),
-      headers: seconds.default(30).describe('Time for the response to a request, in seconds.'),
-      idle: seconds.default(60).describe('Longest pause during a response, in seconds.'),
+  timeouts: timeoutsField({
       silence: seconds
         .default(1800)
         .describe('How long an activity may go without progress or any response, in seconds.'),
-    })
-    .prefault({})
-    .describe('Time limits.'),
+}),
 });
 
 /** The definition of the cluster type Upsun and Platform.sh. A cluster is a project. */
@@ -195,14 +153,7 @@ export const upsun: SystemDefinition = {
   },
   warnings: (connection) => {
     const { authAddress, apiAddress } = upsunConnectionSchema.parse(connection);
-    const isUnencrypted = [authAddress, apiAddress].some((url) => {
-      const { protocol, hostname } = new URL(url);
-      return protocol !== 'https:' && !LOOPBACK_HOST.test(hostname);
-    });
-    return isUnencrypted ? [UNENCRYPTED_WARNING] : [];
+    return unencryptedWarnings('The API token is', authAddress, apiAddress);
   },
   load: async () => (await import('./adapter')).createUpsunAdapter,
 };
-
-const LOOPBACK_HOST = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])$/;
-const UNENCRYPTED_WARNING = 'The API token is sent unencrypted: use https://.';

@@ -4,13 +4,13 @@ import { defaultProvider } from '@aws-sdk/credential-provider-node';
 import { getHomeDir, loadSharedConfigFiles } from '@smithy/core/config';
 import { Agent as HttpsAgent } from 'node:https';
 import type { Agent } from 'node:http';
-import { BlockList, isIP } from 'node:net';
 import { createSecureContext, rootCertificates } from 'node:tls';
 import type { SecureContext } from 'node:tls';
 import { HttpProxyAgent } from 'http-proxy-agent';
 import { HttpsProxyAgent } from 'https-proxy-agent';
 import { defined } from '../../core/util/defined';
 import type { CopyAddress } from '../../core/copies/copyAddress';
+import { CURL_PROXY_RULES, proxyFor } from '../../network/proxy';
 import { FileLimitError, readSmallFile } from '../fs/smallFile';
 import { copyErrors } from './errors';
 import { messageOf } from '../../core/errors';
@@ -174,7 +174,7 @@ async function createConnection(
   }
   const address = new URL(endpoint);
   const isSecure = address.protocol === 'https:';
-  const proxy = proxyFor(address, env);
+  const proxy = proxyFor(address, env, CURL_PROXY_RULES, copyErrors.badAddress)?.url;
   const context =
     isSecure && caFile !== undefined ? await createTrustContext(caFile, env) : undefined;
   const keepAlive = true;
@@ -210,45 +210,4 @@ async function createTrustContext(caFile: string, env: NodeJS.ProcessEnv): Promi
       cause,
     });
   }
-}
-
-/**
- * Returns the proxy for an address: HTTPS_PROXY or HTTP_PROXY, unless NO_PROXY covers the host. Loopback addresses
- * never use a proxy.
- *
- * @throws `copies.badAddress` for another type of proxy, such as SOCKS
- */
-export function proxyFor(address: URL, env: NodeJS.ProcessEnv): URL | undefined {
-  const name = `${address.protocol.slice(0, -1)}_proxy`;
-  const configured = (env[name] || env[name.toUpperCase()] || '').trim();
-  const host = address.hostname.replace(/^\[|\]$/g, '');
-  if (configured === '' || /^(.+\.)?localhost$|^127\.|^::1$/.test(host)) return undefined;
-  const port = address.port || (address.protocol === 'https:' ? '443' : '80');
-  const direct = (env['no_proxy'] || env['NO_PROXY'] || '').toLowerCase().split(/[\s,]+/);
-  if (direct.some((entry) => matchesNoProxyEntry(entry, host, port))) return undefined;
-  const proxy = configured.includes('://') ? configured : `http://${configured}`;
-  if (/^https?:/i.test(proxy) && URL.canParse(proxy)) return new URL(proxy);
-  throw copyErrors.badAddress({
-    message: `The proxy in ${name.toUpperCase()} can't be used for copies.`,
-    next: 'Set the address of an HTTP proxy, e.g. http://proxy.example:3128, or add the host of the location to NO_PROXY.',
-  });
-}
-
-/**
- * @param entry an entry of NO_PROXY: `*`, a domain with its subdomains, an IP address or a subnet, optionally with a
- *   port
- */
-function matchesNoProxyEntry(entry: string, host: string, port: string): boolean {
-  if (entry === '*') return true;
-  const [, network = '', bits] = /^([\da-f.:]+)\/(\d{1,3})$/.exec(entry) ?? [];
-  const version = isIP(network);
-  if (version !== 0 && version === isIP(host)) {
-    const family = version === 6 ? 'ipv6' : 'ipv4';
-    const subnet = new BlockList();
-    subnet.addSubnet(network, Math.min(Number(bits), version === 6 ? 128 : 32), family);
-    return subnet.check(host, family);
-  }
-  const [, domain = entry, only = port] = /^([^:]+):(\d+)$/.exec(entry) ?? [];
-  const name = domain.replace(/^\*?\./, '');
-  return name !== '' && only === port && (host === name || host.endsWith(`.${name}`));
 }

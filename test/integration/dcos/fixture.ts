@@ -30,19 +30,20 @@ export class DcosFixture {
   private constructor(
     readonly server: DcosMock,
     readonly folder: string,
+    env: Record<string, string>,
   ) {
     this.vault = join(folder, 'vault');
     this.operations = createOperations({
       activities: join(folder, 'activities'),
       by: 'test',
-      env: {},
+      env,
       state: join(folder, 'state'),
     });
   }
 
-  static async make(options: DcosMockOptions = {}): Promise<DcosFixture> {
+  static async make(options: DcosMockOptions = {}, env = {}): Promise<DcosFixture> {
     const folder = await mkdtemp(join(tmpdir(), 'cb-dcos-'));
-    return new DcosFixture(await startDcosMock(options), folder);
+    return new DcosFixture(await startDcosMock(options), folder, env);
   }
 
   async remove(): Promise<void> {

@@ -58,7 +58,7 @@ describe('DC/OS: answers that nobody expects', function () {
     const body = `${'{"groups":['.repeat(20_000)}{}${']}'.repeat(20_000)}`;
     server.injectFault({ kind: 'answer', status: 200, body }, { line: /marathon\/v2\/groups/ });
     const cluster = await site.cluster();
-    const dcos = new DcosConnections(cluster.connected, site.folder);
+    const dcos = new DcosConnections(cluster.connected, {}, site.folder);
     try {
       assert.deepEqual(await countInventory(dcos, site.context()), { counts: {} });
     } finally {

@@ -20,7 +20,7 @@ import { openpgpErrors } from '../../../src/openpgp/errors';
 import { readKeys } from '../../../src/openpgp/keyFiles';
 import { loadHttpSettings, resolveTarget } from '../../../src/systems/consul/api/connection';
 import { systems } from '../../../src/systems/registry';
-import { loadTlsTrust } from '../../../src/systems/shared/http/caFile';
+import { readTls } from '../../../src/systems/shared/http/tlsFiles';
 import { readStoredRuns } from '../../../src/systems/shared/docker/cluster/journal';
 import {
   readCurrentContext,
@@ -105,7 +105,7 @@ const consulFile = (name: string, field: string, valid: string, truncated: RegEx
     const path = field === 'caPath' ? trial.folder : file;
     const connection = { address: 'https://127.0.0.1:1', [field]: path };
     const target = resolveTarget({ name: 'prod', system: 'consul', connection, secrets: {} }, {});
-    return async () => (await loadHttpSettings(target)).where;
+    return async () => (await loadHttpSettings(target, {})).where;
   },
 });
 
@@ -161,7 +161,7 @@ export const readers: Reader[] = [
     async prepare(trial) {
       const count = trial.fault === 'truncated' ? 1 : 150 * trial.scale;
       const file = await faultyFile(trial, 'ca.pem', CERTIFICATE.repeat(count));
-      return async () => String((await loadTlsTrust('The test', file)).ca?.length);
+      return async () => String((await readTls({ caFile: file }, 'The test')).ca?.length);
     },
   },
   consulFile('token file', 'tokenFile', 't'.repeat(36), /^read/),

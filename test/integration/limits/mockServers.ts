@@ -77,7 +77,7 @@ export async function mockUpsun(
     system: 'upsun',
     connection,
     secrets: { token: 'secret' },
-  });
+  }, {});
 }
 
 /** Docker's client for a mock on a socket in the trial's folder. */

@@ -37,7 +37,7 @@ async function consulAt(address: string, trial: Trial, short: 'headers' | 'idle'
     {},
   );
   return new ConsulClient(target, {
-    ...(await loadHttpSettings(target)),
+    ...(await loadHttpSettings(target, {})),
     timeouts: timeoutsOf(trial, short),
   });
 }
@@ -284,7 +284,7 @@ export const readers: Reader[] = [
         at: '2026-01-01T00:00:00Z',
         text: 'Done.',
       } as const;
-      return () => callWebhook(address, event, 60_000, signal).then(() => 'delivered');
+      return () => callWebhook(address, event, { timeoutMs: 60_000, env: {} }, signal).then(() => 'delivered');
     },
   },
 ];

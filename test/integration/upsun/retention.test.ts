@@ -68,7 +68,7 @@ describe('Upsun: how long backups are kept, against the mock', function () {
   const withShortTimeout = async <T>(
     use: (retention: UpsunRetention) => Promise<T>,
   ): Promise<T> => {
-    const connections = new UpsunConnections(cluster.connected);
+    const connections = new UpsunConnections(cluster.connected, {});
     try {
       return await use(new UpsunRetention(connections, { limit: 40, pause: 10 }));
     } finally {

@@ -12,10 +12,10 @@ import type { CopyAddress } from '../../../core/copies/copyAddress';
 import { secretVariable } from '../../../core/config/secrets';
 import { secretNeeds, webhookNeeds } from '../../../core/config/secretNeeds';
 import type { SystemDefinition } from '../../../core/ports';
+import { isLoopback } from '../../../network/loopback';
 import { listText } from '../../../text/figures';
 import type { Cli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
-import { isLoopback } from '../listenAddress';
 
 /** A secret that the agent's service must be given. */
 export interface RequiredSecret {
@@ -167,7 +167,7 @@ function nestedStrings(value: unknown): string[] {
 const isSocket = (value: string) => /^(unix|npipe):/.test(value) || /^\/.*\.sock$/.test(value);
 
 function isLoopbackUrl(value: string): boolean {
-  return URL.canParse(value) && isLoopback(new URL(value).hostname.replace(/^\[|\]$/g, ''));
+  return URL.canParse(value) && isLoopback(new URL(value).hostname);
 }
 
 /** The configuration as another user's agent reads it: `~` and the default folders are that user's. */

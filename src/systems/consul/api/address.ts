@@ -66,23 +66,17 @@ export function addressProblem(text: string): string | undefined {
   }
 }
 
-/** Returns scheme, host and port. A socket gets a placeholder host. */
-export function originOf(address: ConsulAddress, tls: boolean): string {
-  if (address.kind === 'unix') return 'http://localhost';
-  return new URL(`${tls ? 'https' : 'http'}://${address.host}`).origin;
-}
-
 /** Formats the address for messages and for binding a secret to it. */
 export function addressText(address: ConsulAddress, tls: boolean): string {
   if (address.kind === 'unix') return `unix://${address.socket}`;
-  return originOf(address, tls) + address.prefix;
+  return new URL(`${tls ? 'https' : 'http'}://${address.host}`).origin + address.prefix;
 }
 
-/** Whether the address is on this machine. */
-export function isLocalAddress(address: ConsulAddress): boolean {
-  if (address.kind === 'unix') return true;
-  const name = new URL(`http://${address.host}`).hostname;
-  return name === 'localhost' || name === '[::1]' || /^127(\.\d+){3}$/.test(name);
+/** Returns the address as the HTTP client takes it. A socket gets a placeholder host. */
+export function endpointOf(address: ConsulAddress, tls: boolean): { address: string; socketPath?: string } {
+  return address.kind === 'unix'
+    ? { address: 'http://localhost', socketPath: address.socket }
+    : { address: addressText(address, tls) };
 }
 
 // `URL` drops the default port of its scheme, but the scheme may still change here.

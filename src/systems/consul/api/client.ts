@@ -1,8 +1,7 @@
-import { Readable } from 'node:stream';
+import type { Readable } from 'node:stream';
 import type * as z from 'zod';
 import { defined } from '../../../core/util/defined';
 import { isClusterBackupError, type ClusterBackupError } from '../../../core/errors';
-import { redact } from '../../../core/util/redact';
 import {
   HttpClient,
   HttpStatusError,
@@ -185,8 +184,7 @@ export class ConsulClient {
     options: ConsulRequestOptions,
   ): Promise<{ status: number; text: string }> {
     const sent = {
-      body: Readable.from([body]),
-      size: body.length,
+      body,
       contentType: 'application/json',
       ...defined({ method: options.method }),
     };
@@ -207,7 +205,7 @@ export class ConsulClient {
       ...upload,
       path: '/v1/snapshot',
       query: { dc: this.target.datacenter },
-      headersTimeout: this.target.timeouts.apply,
+      headersTimeout: this.target.timeouts.apply * 1000,
       contentType: 'application/octet-stream',
     });
   }
@@ -273,9 +271,7 @@ export class ConsulClient {
 
   /** Returns the server's message as one short line, without secrets or HTML. */
   serverMessageOf(failure: HttpStatusError): string {
-    const text = /^\s*</.test(failure.text) ? 'a page of HTML' : failure.text;
-    const line = text.replace(/\s+/g, ' ').trim().slice(0, 300);
-    return redact(line === '' ? 'no text' : line, this.#secrets);
+    return failure.serverMessage(this.#secrets);
   }
 
   #request(path: string, options: ConsulRequestOptions): HttpRequest {

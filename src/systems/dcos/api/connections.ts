@@ -3,8 +3,10 @@ import { readSecret } from '../../../core/config/secrets';
 import type { KeyObject } from 'node:crypto';
 import type { ConnectedCluster } from '../../../core/ports';
 import { readSmallFile, unreadableReasonText } from '../../../vault/fs/smallFile';
-import { loadTlsTrust } from '../../shared/http/caFile';
-import { jsonSettings } from '../../shared/http/jsonApi';
+import { GO_PROXY_RULES } from '../../../network/proxy';
+import { httpSettings } from '../../shared/http/settings';
+import type { Environment } from '../../shared/http/settings';
+import { readTls } from '../../shared/http/tlsFiles';
 import { DcosApi } from './dcosApi';
 import { dcosConnectionSchema } from '../definition';
 import type { DcosConnection } from '../definition';
@@ -19,14 +21,15 @@ export class DcosConnections {
   /** @param state absolute folder of this user's state */
   constructor(
     readonly cluster: ConnectedCluster,
+    private readonly env: Environment,
     readonly state: string,
   ) {
     this.connection = dcosConnectionSchema.parse(cluster.connection);
   }
 
-  /** @throws `dcos.badConnection`, `http.badCaFile` */
+  /** @throws `dcos.badConnection`, `http.badCaFile`, `http.badProxy` */
   api(): Promise<DcosApi> {
-    this.#api ??= resolveDcosTarget(this.cluster, this.connection).then(
+    this.#api ??= resolveDcosTarget(this.cluster, this.connection, this.env).then(
       (target) => new DcosApi(target),
     );
     return this.#api;
@@ -41,17 +44,19 @@ export class DcosConnections {
 /**
  * Resolves the address and login of a cluster. Its certificate is always verified.
  *
- * @throws `dcos.badConnection`, `http.badCaFile`
+ * @throws `dcos.badConnection`, `http.badCaFile`, `http.badProxy`
  */
 export async function resolveDcosTarget(
   cluster: ConnectedCluster,
   connection: DcosConnection,
+  env: Environment,
 ): Promise<DcosTarget> {
   const { address, caFile, timeouts } = connection;
   const url = new URL(address);
   const where = `DC/OS "${cluster.name}" at ${url.origin}`;
   const login = await resolveLogin(cluster, connection);
-  const http = jsonSettings(address, where, await loadTlsTrust(where, caFile), timeouts);
+  const tls = await readTls({ caFile }, where);
+  const http = httpSettings({ address, where, tls, timeouts, proxyRules: GO_PROXY_RULES }, env);
   return { http, login, silence: timeouts.silence * 1000 };
 }
 

@@ -20,7 +20,7 @@ const OPEN_EDITION_CODES = /^dcos\.(badLogin|denied|noService|notDcos|tokenExpir
 
 /** Errors that mean that nothing was started. */
 const REFUSAL_CODES =
-  /^dcos\.(refused|busy|denied|badLogin|tokenExpired|openEdition|noService|limited|unknownBackup|badConnection)$|^http\.(unreachable|tls\w*|redirected|badCaFile)$/;
+  /^dcos\.(refused|busy|denied|badLogin|tokenExpired|openEdition|noService|limited|unknownBackup|badConnection)$|^http\.(unreachable|tls\w*|redirected|badCaFile|badProxy|proxyRefused)$/;
 
 /** The version and edition of DC/OS. Reading them needs no login. */
 export interface DcosRelease {

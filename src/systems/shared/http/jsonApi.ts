@@ -1,14 +1,10 @@
 import { setMaxListeners } from 'node:events';
-import { Readable } from 'node:stream';
 import type * as z from 'zod';
-import type { ClusterBackupError, ErrorOccurrence } from '../../../core/errors';
-import { redact } from '../../../core/util/redact';
-import { HttpClient, HttpStatusError } from './client';
-import type { HttpReply, HttpSettings, TlsSettings } from './client';
+import type { ErrorFactory } from '../../../core/errors';
+import { HttpClient, HttpStatusError, isHtml } from './client';
+import type { HttpReply, HttpSettings } from './client';
 import { parseRetryAfter, withRetries } from './retryPolicy';
 import type { TokenCache } from './tokenCache';
-
-type ErrorFactory = (occurrence: ErrorOccurrence) => ClusterBackupError;
 
 /** The errors that a system uses for the responses of its API. */
 export interface ApiErrors {
@@ -30,7 +26,7 @@ interface JsonApiTarget {
   http: HttpSettings;
   errors: ApiErrors;
   /** Extracts the API's message from an error response, or returns undefined. */
-  parseErrorMessage(text: string): string | undefined;
+  parseErrorMessage: (text: string) => string | undefined;
   /** The user, for messages: `"admin"`. */
   who: string;
   /** Authenticates each request. Omitted if the API needs no login. */
@@ -73,7 +69,8 @@ export class JsonApi {
 
   constructor(private readonly target: JsonApiTarget) {
     this.where = target.http.where;
-    this.#http = new HttpClient(target.http);
+    const headers = { accept: 'application/json', ...target.http.headers };
+    this.#http = new HttpClient({ ...target.http, headers });
     this.#secrets = [...target.secrets];
   }
 
@@ -104,7 +101,7 @@ export class JsonApi {
   async send<T extends z.ZodType>(command: ApiCommand, schema: T): Promise<z.infer<T> | undefined> {
     const { method, path, body, signal, retryStatuses = [], secrets = [] } = command;
     this.#secrets.push(...secrets.filter((secret) => !this.#secrets.includes(secret)));
-    const bytes = body === undefined ? undefined : Buffer.from(JSON.stringify(body));
+    const bytes = Buffer.from(body === undefined ? '' : JSON.stringify(body));
     const once = (headers: Readonly<Record<string, string>>) =>
       withRetries(
         async () => {
@@ -112,9 +109,7 @@ export class JsonApi {
             method,
             path,
             headers,
-            // Send a length even for an empty body, because some proxies drop requests without one.
-            body: Readable.from(bytes === undefined ? [] : [bytes]),
-            size: bytes?.length ?? 0,
+            body: bytes,
             contentType: 'application/json',
             signal,
           });
@@ -179,9 +174,9 @@ export class JsonApi {
   /** Converts an error status into one of the system's errors. Other errors are returned unchanged. */
   #toApiError(error: unknown, { purpose }: ApiRequest): unknown {
     if (!(error instanceof HttpStatusError)) return error;
-    const { errors, who } = this.target;
+    const { errors, who, parseErrorMessage } = this.target;
     const { status } = error;
-    const serverMessage = `status ${status}: ${this.#serverMessageOf(error)}`;
+    const serverMessage = `status ${status}: ${error.serverMessage(this.#secrets, parseErrorMessage)}`;
     const as = (make: ErrorFactory, message: string) => make({ message, cause: error });
     if (status === 401 || status === 403) {
       const reason = status === 401 ? 'is not logged in' : 'does not have permission';
@@ -208,28 +203,6 @@ export class JsonApi {
       return as(errors.refused, `${this.where} refused to ${purpose} (${serverMessage}).`);
     return as(errors.failed, `${this.where} failed to ${purpose} (${serverMessage}).`);
   }
-
-  /** Returns the server's message as one line, without secrets or HTML. */
-  #serverMessageOf({ text }: HttpStatusError): string {
-    const serverMessage = isHtml(text)
-      ? 'a page of HTML'
-      : (this.target.parseErrorMessage(text) ?? text);
-    const line = serverMessage.replace(/\s+/g, ' ').trim();
-    return redact(line === '' ? 'no text' : line, this.#secrets).slice(0, 300);
-  }
-}
-
-/** Builds the HTTP settings for a JSON API. @param timeouts in seconds */
-export function jsonSettings(
-  address: string,
-  where: string,
-  tls: TlsSettings,
-  { connect, headers, idle }: HttpSettings['timeouts'],
-): HttpSettings {
-  const { origin, pathname } = new URL(address);
-  const pathPrefix = pathname.replace(/\/+$/, '');
-  const timeouts = { connect: connect * 1000, headers: headers * 1000, idle: idle * 1000 };
-  return { origin, pathPrefix, headers: { accept: 'application/json' }, tls, timeouts, where };
 }
 
 /** Posts a login on a separate connection. @throws the target's `ApiErrors`, `http.*` */
@@ -267,10 +240,6 @@ export function parseJson<T extends z.ZodType>(text: string, schema: T): z.infer
 /** For `catch`: returns undefined for status 404, and rethrows all other errors. */
 export function ifNotFound(error: unknown): undefined {
   if (!hasHttpStatus(error, 404)) throw error;
-}
-
-function isHtml(text: string): boolean {
-  return /^\s*</.test(text);
 }
 
 /** Whether an error, or its cause, is a response with this status. */

@@ -1,4 +1,9 @@
-import type { HttpProxy } from '../../../network/proxy';
+import { defined } from '../../../core/util/defined';
+import { proxyFor } from '../../../network/proxy';
+import type { Environment, HttpProxy, ProxyRules } from '../../../network/proxy';
+import { httpErrors } from './httpErrors';
+
+export type { Environment };
 
 /** The TLS settings of one cluster. Process-wide settings are never changed. */
 export interface TlsSettings {
@@ -30,3 +35,38 @@ export interface HttpSettings {
   where: string;
 }
 
+/** A server as a cluster type or a webhook describes it. */
+interface HttpEndpoint {
+  /** http:// or https://. Its path is put before every request path. */
+  address: string;
+  /** A unix socket to connect to instead. It is never reached through a proxy. */
+  socketPath?: string | undefined;
+  where: string;
+  headers?: Record<string, string>;
+  tls?: TlsSettings | undefined;
+  /** In seconds, as in the configuration. */
+  timeouts: HttpSettings['timeouts'];
+  /** How the vendor's own tool reads the proxy variables. */
+  proxyRules: ProxyRules;
+}
+
+/**
+ * Returns the settings for a server, with the proxy that the operation's environment names for it.
+ *
+ * @throws `http.badProxy`
+ */
+export function httpSettings(endpoint: HttpEndpoint, env: Environment): HttpSettings {
+  const { socketPath, where, headers = {}, tls, proxyRules } = endpoint;
+  const { connect, headers: response, idle } = endpoint.timeouts;
+  const url = new URL(endpoint.address);
+  const proxy =
+    socketPath === undefined ? proxyFor(url, env, proxyRules, httpErrors.badProxy) : undefined;
+  return {
+    origin: url.origin,
+    pathPrefix: url.pathname.replace(/\/+$/, ''),
+    headers,
+    timeouts: { connect: connect * 1000, headers: response * 1000, idle: idle * 1000 },
+    where,
+    ...defined({ socketPath, tls, proxy }),
+  };
+}

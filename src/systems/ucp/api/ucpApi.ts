@@ -1,7 +1,9 @@
 import { errorTable } from '../../../core/errors';
+import { GO_PROXY_RULES } from '../../../network/proxy';
 import { readBundleHost, readTls, findTlsFiles } from '../../shared/docker/engine/dockerFiles';
-import type { HttpSettings } from '../../shared/http/client';
-import { JsonApi, jsonSettings, ifNotFound, postLogin } from '../../shared/http/jsonApi';
+import { JsonApi, ifNotFound, postLogin } from '../../shared/http/jsonApi';
+import { httpSettings } from '../../shared/http/settings';
+import type { HttpSettings } from '../../shared/http/settings';
 import { TokenCache } from '../../shared/http/tokenCache';
 import {
   apiBackupSchema,
@@ -100,11 +102,12 @@ interface ApiTarget {
  * Resolves the connection to the HTTP API. The address is `apiAddress`, or that of the client bundle. The credentials
  * are a login, or the bundle's certificate. The server's certificate is always verified.
  *
- * @throws `ucp.apiConnection`, `docker.badBundle`, `docker.badConnection`
+ * @throws `ucp.apiConnection`, `docker.badBundle`, `docker.badConnection`, `http.badProxy`
  */
 export async function resolveApiTarget({
   cluster,
   connection,
+  env,
 }: UcpConnections): Promise<ApiTarget> {
   const { apiAddress, apiUser, apiCaFile, clientBundle, timeouts } = connection;
   const bundle = clientBundle === undefined ? {} : await findTlsFiles(clientBundle);
@@ -133,8 +136,9 @@ export async function resolveApiTarget({
     ca: apiCaFile ?? bundle.ca,
     ...(apiUser === undefined && { cert: bundle.cert, key: bundle.key }),
   };
+  const tls = await readTls(where, files, undefined, false);
   return {
-    http: jsonSettings(address, where, await readTls(where, files, undefined, false), timeouts),
+    http: httpSettings({ address, where, tls, timeouts, proxyRules: GO_PROXY_RULES }, env),
     login: apiUser === undefined ? undefined : { user: apiUser, password: password ?? '' },
   };
 }

@@ -1,7 +1,8 @@
 import type { ConnectedCluster } from '../../../core/ports';
-import { loadTlsTrust } from '../../shared/http/caFile';
-import type { HttpSettings } from '../../shared/http/client';
-import { jsonSettings } from '../../shared/http/jsonApi';
+import { CURL_PROXY_RULES } from '../../../network/proxy';
+import { httpSettings } from '../../shared/http/settings';
+import type { Environment, HttpSettings } from '../../shared/http/settings';
+import { readTls } from '../../shared/http/tlsFiles';
 import { UpsunApi } from './upsunApi';
 import { upsunConnectionSchema } from '../definition';
 import { upsunErrors } from '../errors';
@@ -14,11 +15,11 @@ export class UpsunConnections {
   readonly connection;
   #api: Promise<UpsunApi> | undefined;
 
-  constructor(readonly cluster: ConnectedCluster) {
+  constructor(readonly cluster: ConnectedCluster, private readonly env: Environment) {
     this.connection = partialSchema.parse(cluster.connection);
   }
 
-  /** @throws `upsun.badConnection`, `http.badCaFile` */
+  /** @throws `upsun.badConnection`, `http.badCaFile`, `http.badProxy` */
   api(): Promise<UpsunApi> {
     return (this.#api ??= this.#open());
   }
@@ -39,10 +40,10 @@ export class UpsunConnections {
         message: `Cluster "${name}" has no API token: \`token\` is missing in the configuration, or its secret is empty.`,
       });
     }
-    const where = `Upsun "${name}" at ${apiAddress}`;
-    const tls = await loadTlsTrust(where, caFile);
+    const where = (address: string) => `Upsun "${name}" at ${address}`;
+    const tls = await readTls({ caFile }, where(apiAddress));
     const settings = (address: string): HttpSettings => ({
-      ...jsonSettings(address, `Upsun "${name}" at ${address}`, tls, timeouts),
+      ...httpSettings({ address, where: where(address), tls, timeouts, proxyRules: CURL_PROXY_RULES }, this.env),
       connections: parallel,
     });
     const [api, auth] = [settings(apiAddress), settings(authAddress)];

@@ -1,6 +1,5 @@
-import { Readable } from 'node:stream';
 import * as z from 'zod';
-import { redact } from '../../../core/util/redact';
+import { basicAuth } from '../../shared/http/basicAuth';
 import { HttpClient, HttpStatusError } from '../../shared/http/client';
 import type { HttpSettings } from '../../shared/http/client';
 import { retryOnStatuses, parseJson } from '../../shared/http/jsonApi';
@@ -13,15 +12,15 @@ import { tokenSchema } from './apiSchemas';
 /** A token is valid for 900 seconds. It is not used in its last minute. */
 const RENEW_MARGIN_MS = 60_000;
 /** The vendor's own clients authenticate with this name and no password. */
-const CLIENT_AUTHORIZATION = `Basic ${Buffer.from('platform-api-user:').toString('base64')}`;
+const CLIENT_AUTHORIZATION = basicAuth('platform-api-user:');
 /** Requesting an access token twice is harmless. */
 const RETRY_STATUSES = [429, 502, 503, 504];
 
 /** Provides access tokens for an API token. All users of that token and address share one access token. */
 export function upsunTokenKeeper(settings: HttpSettings, apiToken: string): TokenCache {
-  const { origin, pathPrefix } = settings;
+  const { origin, pathPrefix, proxy } = settings;
   return sharedTokenCache(
-    ['upsun', origin, pathPrefix, apiToken],
+    ['upsun', origin, pathPrefix, proxy?.url.href ?? '', apiToken],
     () => new TokenCache(() => exchangeApiToken(settings, apiToken), RENEW_MARGIN_MS),
   );
 }
@@ -44,8 +43,7 @@ async function exchangeApiToken(settings: HttpSettings, apiToken: string): Promi
       method: 'POST',
       path: '/oauth2/token',
       headers: { authorization: CLIENT_AUTHORIZATION, accept: 'application/json' },
-      body: Readable.from([form]),
-      size: form.length,
+      body: form,
       contentType: 'application/x-www-form-urlencoded',
       signal,
     });
@@ -80,7 +78,7 @@ function parseTokenResponse(answer: string, requestedAt: number, where: string):
 function toTokenError(error: unknown, where: string, apiToken: string): unknown {
   if (!(error instanceof HttpStatusError)) return error;
   const { status } = error;
-  const words = redact(upsunErrorText(error.text) ?? 'no text', [apiToken]).slice(0, 200);
+  const words = error.serverMessage([apiToken], (text) => upsunErrorText(text) ?? '');
   const statusText = `status ${status}: ${words}`;
   if (status === 429) {
     const after = error.headers['retry-after'];

@@ -14,6 +14,7 @@ import type { Hook, PolicyConfig } from '../../../../src/core/config/policy';
 import { isClusterBackupError, toErrorInfo } from '../../../../src/core/errors';
 import { VERSION } from '../../../../src/core/version';
 import { event, memoryLog } from './fixtures';
+import { startProxy } from '../../../support/httpProxy';
 
 const never = new AbortController().signal;
 
@@ -48,7 +49,7 @@ describe('hooks and notices', function () {
 
   describe('a webhook', () => {
     const call = (path: string, options: { timeout?: number; signal?: AbortSignal } = {}) =>
-      callWebhook(`${origin}${path}`, event(), options.timeout ?? 20_000, options.signal ?? never);
+      callWebhook(`${origin}${path}`, event(), { timeoutMs: options.timeout ?? 20_000, env: {} }, options.signal ?? never);
     const failing = async (promise: Promise<void>) => {
       const error = toErrorInfo(
         await promise.then(
@@ -71,7 +72,7 @@ describe('hooks and notices', function () {
       };
       const error = { code: 'http.unreachable', message: 'Gone.', next: 'Look.' };
       const told = event({ schedule: '1d', backupId: 'B', error });
-      await callWebhook(`${origin}/T0?x=1&y`, told, 20_000, never);
+      await callWebhook(`${origin}/T0?x=1&y`, told, { timeoutMs: 20_000, env: {} }, never);
       assert.equal(type, 'application/json');
       assert.equal(path, '/T0?x=1&y');
       const { kind, ...rest } = told;
@@ -85,7 +86,7 @@ describe('hooks and notices', function () {
         response.end();
       };
       const address = origin.replace('://', '://me:p%40ss@');
-      await callWebhook(address, event(), 20_000, never);
+      await callWebhook(address, event(), { timeoutMs: 20_000, env: {} }, never);
       assert.equal(given, `Basic ${Buffer.from('me:p@ss').toString('base64')}`);
     });
 
@@ -122,11 +123,30 @@ describe('hooks and notices', function () {
       assert.equal((await waiting).code, 'core.cancelled');
     });
 
+    it('is called through the proxy of the environment, which its errors name', async () => {
+      const proxy = await startProxy();
+      const address = `${origin.replace('127.0.0.1', 'hook.test')}/T0`;
+      const options = { timeoutMs: 20_000, env: { http_proxy: `me:geheim@${proxy.host}` } };
+      try {
+        await callWebhook(address, event(), options, never);
+        assert.deepEqual([proxy.requests, bodies.length], [[`POST ${address}`], 1]);
+        for (const status of [407, 502]) {
+          proxy.refusal = status;
+          const error = await failing(callWebhook(address, event(), options, never));
+          assert.equal(error.code, 'agent.webhookFailed');
+          assert.ok(error.message.includes(`proxy http://${proxy.host}`), error.message);
+          assert.match(error.next, /add hook\.test to NO_PROXY/);
+        }
+      } finally {
+        await proxy.close();
+      }
+    });
+
     it('has failed where nobody listens, and where its address is none', async () => {
-      const error = await failing(callWebhook('http://127.0.0.1:1/T0', event(), 5_000, never));
+      const error = await failing(callWebhook('http://127.0.0.1:1/T0', event(), { timeoutMs: 5_000, env: {} }, never));
       assert.match(error.message, /^Could not connect to the webhook at http:\/\/127\.0\.0\.1:1: /);
       for (const wrong of ['geheim', 'file:///T0', 'ftp://geheim/T0']) {
-        const refused = await failing(callWebhook(wrong, event(), 5_000, never));
+        const refused = await failing(callWebhook(wrong, event(), { timeoutMs: 5_000, env: {} }, never));
         assert.equal(refused.code, 'agent.webhookFailed', wrong);
       }
     });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { proxyFor, readAwsSettings } from '../../../../src/vault/copies/awsSettings';
+import { readAwsSettings } from '../../../../src/vault/copies/awsSettings';
 import { expectError } from '../../../support/expectError';
 
 const CONFIG = `
@@ -122,20 +122,23 @@ describe('AWS settings', () => {
     assert.deepEqual(await keyOf({ profile: 'minio' }), ['M', 'S']);
   });
 
-  it('follow the proxy of the environment, and its exceptions', () => {
-    const used = (address: string, env: Record<string, string>) =>
-      proxyFor(new URL(address), { HTTPS_PROXY: 'p.test:3128', HTTP_PROXY: '', ...env })?.host;
-    assert.equal(used('https://s3.test', {}), 'p.test:3128');
-    assert.equal(used('http://s3.test', {}), undefined);
-    assert.equal(used('https://s3.test', { https_proxy: 'http://q.test' }), 'q.test');
+  it('follow the proxy of the environment, and its exceptions', async () => {
+    const used = async (endpoint: string, env: Record<string, string>) => {
+      Object.assign(process.env, { https_proxy: '', HTTPS_PROXY: 'p.test:3128', NO_PROXY: '' }, env);
+      return (await readAwsSettings({ endpoint })).proxy;
+    };
+    assert.equal(await used('https://s3.test', {}), 'p.test:3128');
+    assert.equal(await used('http://s3.test', {}), undefined);
+    assert.equal(await used('https://s3.test', { https_proxy: 'http://q.test' }), 'q.test');
     for (const address of ['https://127.0.0.1:9000', 'https://localhost', 'https://[::1]:9000'])
-      assert.equal(used(address, {}), undefined, address);
-    for (const NO_PROXY of ['*', 'a,s3.test', '.test', '*.test', 'test', 's3.test:443'])
-      assert.equal(used('https://s3.test', { NO_PROXY }), undefined, NO_PROXY);
+      assert.equal(await used(address, {}), undefined, address);
+    for (const NO_PROXY of ['*', 'a,s3.test', '.test', '.s3.test', '*.test', 'test', 's3.test:443'])
+      assert.equal(await used('https://s3.test', { NO_PROXY }), undefined, NO_PROXY);
     for (const NO_PROXY of ['3.test', 's3.test:9000', 'other.test', '10.0.0.0/8'])
-      assert.equal(used('https://s3.test', { NO_PROXY }), 'p.test:3128', NO_PROXY);
-    assert.equal(used('https://10.1.2.3', { NO_PROXY: '10.0.0.0/8' }), undefined);
-    assert.equal(used('https://11.1.2.3', { NO_PROXY: '10.0.0.0/8' }), 'p.test:3128');
-    assert.throws(() => used('https://s3.test', { HTTPS_PROXY: 'socks5://p.test' }), /HTTPS_PROXY/);
+      assert.equal(await used('https://s3.test', { NO_PROXY }), 'p.test:3128', NO_PROXY);
+    assert.equal(await used('https://10.1.2.3', { NO_PROXY: '10.0.0.0/8' }), undefined);
+    assert.equal(await used('https://11.1.2.3', { NO_PROXY: '10.0.0.0/8' }), 'p.test:3128');
+    const socks = used('https://s3.test', { HTTPS_PROXY: 'socks5://p.test' });
+    assert.match((await expectError(socks, 'copies.badAddress')).message, /HTTPS_PROXY/);
   });
 });

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
+import { isLoopback } from '../../../../../src/network/loopback';
 import {
   addressText,
-  isLocalAddress,
+  endpointOf,
   parseAddress,
 } from '../../../../../src/systems/consul/api/address';
 import { isClusterBackupError } from '../../../../../src/core/errors';
@@ -25,7 +26,7 @@ describe('the address of a Consul agent', () => {
       const address = parseAddress(text);
       assert.equal(address.tls, tls);
       assert.equal(addressText(address, tls ?? false), normalised);
-      assert.equal(isLocalAddress(address), local);
+      assert.equal(isLoopback(new URL(endpointOf(address, false).address).hostname), local);
     });
   }
 

@@ -41,7 +41,7 @@ const rows: [string, Record<string, unknown>, Record<string, string>, Environmen
       caPath: '/ca',
       clientCert: '/c.pem',
       clientKey: '/k.pem',
-      serverName: 'server.dc1.consul',
+      tlsServerName: 'server.dc1.consul',
       insecureSkipVerify: true,
     },
   ],
@@ -76,7 +76,7 @@ const rows: [string, Record<string, unknown>, Record<string, string>, Environmen
       caPath: undefined,
       clientCert: '/own.pem',
       clientKey: '/own-key.pem',
-      serverName: 'own.name',
+      tlsServerName: 'own.name',
       insecureSkipVerify: false,
     },
   ],
@@ -109,7 +109,7 @@ const rows: [string, Record<string, unknown>, Record<string, string>, Environmen
       insecureSkipVerify: false,
       caFile: undefined,
       clientCert: undefined,
-      serverName: undefined,
+      tlsServerName: undefined,
     },
   ],
   [
@@ -217,16 +217,16 @@ describe('the files of a connection', () => {
     const file = join(folder, 'token');
     await writeFile(file, ' from-the-file \n');
     const target = resolveTarget(consulCluster({ tokenFile: file }, { token: 'given' }), {});
-    assert.equal((await loadHttpSettings(target)).headers['x-consul-token'], 'from-the-file');
+    assert.equal((await loadHttpSettings(target, {})).headers['x-consul-token'], 'from-the-file');
     await writeFile(file, '\n');
-    assert.equal((await loadHttpSettings(target)).headers['x-consul-token'], 'given');
+    assert.equal((await loadHttpSettings(target, {})).headers['x-consul-token'], 'given');
   });
 
   it('says which file can not be read', async () => {
     const file = join(folder, 'none.pem');
     const target = resolveTarget(consulCluster({ address: there, caFile: file }), {});
     await assert.rejects(
-      loadHttpSettings(target),
+      loadHttpSettings(target, {}),
       (error) =>
         isClusterBackupError(error) &&
         error.code === 'consul.badConnection' &&
@@ -237,18 +237,18 @@ describe('the files of a connection', () => {
 
   it('takes all certificates of a folder, and refuses one without any', async () => {
     const target = resolveTarget(consulCluster({ address: there, caPath: folder }), {});
-    await assert.rejects(loadHttpSettings(target), /no certificate/);
+    await assert.rejects(loadHttpSettings(target, {}), /no certificate/);
     for (const name of ['a.pem', 'b.crt']) {
       const pem = `-----BEGIN CERTIFICATE-----\n${name}\n-----END CERTIFICATE-----\n`;
       await writeFile(join(folder, name), pem);
     }
     await writeFile(join(folder, 'README'), 'nothing');
-    assert.equal((await loadHttpSettings(target)).tls?.ca?.length, 2);
+    assert.equal((await loadHttpSettings(target, {})).tls?.ca?.length, 2);
   });
 
   it('sends user and password as HTTP basic authentication', async () => {
     const target = resolveTarget(consulCluster({}, { httpAuth: 'user:pass:word' }), {});
-    const { authorization = '' } = (await loadHttpSettings(target)).headers;
+    const { authorization = '' } = (await loadHttpSettings(target, {})).headers;
     const pair = Buffer.from(authorization.replace('Basic ', ''), 'base64').toString();
     assert.equal(pair, 'user:pass:word');
   });

@@ -25,6 +25,7 @@ describe('DC/OS: how one logs in', () => {
     resolveDcosTarget(
       { name: 'prod', system: 'dcos', connection: undefined, secrets },
       dcosConnectionSchema.parse({ address, ...entry }),
+      {},
     );
   const bad = async (
     entry: Record<string, unknown>,

@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
-import { loadTlsTrust } from '../../../../../src/systems/shared/http/caFile';
+import { readTls } from '../../../../../src/systems/shared/http/tlsFiles';
 import { assertFails } from '../../../core/mocks';
 
 describe('the CA file of a connection', () => {
@@ -18,17 +18,17 @@ describe('the CA file of a connection', () => {
   const from = async (text: string | Uint8Array) => {
     const file = join(folder, 'ca.crt');
     await writeFile(file, text);
-    return loadTlsTrust('Thing "a"', file);
+    return readTls({ caFile: file }, 'Thing "a"');
   };
   const [pem = ''] = rootCertificates;
 
   it('is trusted in place of the system’s; the server is verified in any case', async () => {
     assert.deepEqual(await from(pem), { rejectUnauthorized: true, ca: [pem] });
-    assert.deepEqual(await loadTlsTrust('Thing "a"', undefined), { rejectUnauthorized: true });
+    assert.deepEqual(await readTls({}, 'Thing "a"'), { rejectUnauthorized: true });
   });
 
   it('is refused where it is not there, holds no certificate, or a damaged one', async () => {
-    const missing = loadTlsTrust('Thing "a"', join(folder, 'none.crt'));
+    const missing = readTls({ caFile: join(folder, 'none.crt') }, 'Thing "a"');
     await assertFails(missing, 'http.badCaFile', /none\.crt, needed for Thing "a", can't be read/);
     await assertFails(from(''), 'http.badCaFile', /is empty/);
     await assertFails(from('-----BEGIN PRIVATE KEY-----'), 'http.badCaFile', /no certificate/);
