@@ -21,7 +21,7 @@ const editor = {
   message: 'Only src/vscode and src/extension.ts know the editor.',
 };
 const network = {
-  regex: '^(node:)?(net|http|https|http2|tls|dgram)$|^undici$|^dockerode$',
+  regex: '^(node:)?(net|http|https|http2|tls|dgram)$|^dockerode$',
   message: 'The core reaches no network; an adapter does.',
 };
 const outward = {
@@ -29,7 +29,7 @@ const outward = {
   message: 'The core imports nobody: say what is needed as a port.',
 };
 const heavy = {
-  regex: '^(openpgp|dockerode|undici|prom-client)$',
+  regex: '^(openpgp|dockerode|prom-client)$',
   allowTypeImports: true,
   message: 'Heavy: import() it where it is used.',
 };
@@ -106,11 +106,7 @@ export default tseslint.config(
   { files: ['src/text/**/*.ts'], rules: restrict([nothing]) },
   // Exceptions: the file that wraps file calls with retries, and the lazily loaded files that re-export heavy packages.
   {
-    files: [
-      'src/vault/fs/retryingFs.ts',
-      'src/systems/shared/http/undici.ts',
-      'src/systems/shared/docker/engine/dockerode.ts',
-    ],
+    files: ['src/vault/fs/retryingFs.ts', 'src/systems/shared/docker/engine/dockerode.ts'],
     rules: { '@typescript-eslint/no-restricted-imports': 'off' },
   },
   {

@@ -57,7 +57,9 @@ export interface ErrorOccurrence {
 
 export type ErrorFactory = (occurrence: ErrorOccurrence) => ClusterBackupError;
 
-export type ErrorTable<K extends string> = Readonly<Record<K, ErrorFactory>> & { readonly codes: readonly string[] };
+export type ErrorTable<K extends string> = Readonly<Record<K, ErrorFactory>> & {
+  readonly codes: readonly string[];
+};
 
 /**
  * Declares the errors of one area, each with a stable code and a next step. `npm run docs` copies the comment above

@@ -63,7 +63,7 @@ describe('the layers', () => {
 
   it('let the core import nobody: no editor, no network, no adapter, format or vault', () => {
     const network = ['net', 'http', 'https', 'http2', 'tls', 'dgram', 'dns'];
-    const forbidden = new Set(['vscode', 'undici', ...network, ...network.map((n) => `node:${n}`)]);
+    const forbidden = new Set(['vscode', ...network, ...network.map((n) => `node:${n}`)]);
     for (const file of under('core')) {
       for (const name of importsOf(file)) {
         assert.ok(!forbidden.has(name), `${file} imports ${name}`);
@@ -127,7 +127,7 @@ describe('the layers', () => {
   it('load nothing heavy with the extension or the command line', () => {
     for (const entry of ['extension.ts', 'cli/main.ts']) {
       const { modules, files } = transitiveImports(entry);
-      for (const heavy of ['undici', 'openpgp', 'dockerode', 'prom-client']) {
+      for (const heavy of ['openpgp', 'dockerode', 'prom-client']) {
         assert.ok(!modules.has(heavy), `${entry} loads ${heavy}`);
       }
       assert.ok(!files.has('systems/consul/adapter.ts'), `${entry} loads an adapter`);

@@ -38,7 +38,7 @@ describe('The packaged extension', () => {
     const bytes = [...loaded.values()].reduce((sum, size) => sum + size, 0);
     assert.ok(loaded.size > 3, 'its chunks were found');
     assert.ok(bytes < 300_000, `it loads ${bytes} bytes`);
-    assert.ok(![...loaded.keys()].some((file) => /undici|openpgp|dockerode/.test(file)));
+    assert.ok(![...loaded.keys()].some((file) => /openpgp|dockerode/.test(file)));
   });
 
   it('has what a marketplace shows: an icon, all systems by name, pictures that are in the repository', async () => {

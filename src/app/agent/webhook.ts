@@ -75,7 +75,10 @@ function webhookSettings(url: URL, seconds: number, env: Environment): HttpSetti
   const endpoint = {
     address: url.origin,
     where: `The webhook at ${url.origin}`,
-    headers: { 'user-agent': `cluster-backup/${VERSION}`, ...basicAuthHeader('authorization', url) },
+    headers: {
+      'user-agent': `cluster-backup/${VERSION}`,
+      ...basicAuthHeader('authorization', url),
+    },
     timeouts: { connect: seconds, headers: seconds, idle: seconds },
     proxyRules: CURL_PROXY_RULES,
   };

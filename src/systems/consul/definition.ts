@@ -1,10 +1,24 @@
 import * as z from 'zod';
 import { secretReferenceSchema } from '../../core/config/secrets';
 import type { SetupQuestion, SystemDefinition, ManualRestore, ManualStep } from '../../core/ports';
-import { nonEmptyText, seconds, timeoutsField, TLS_PATH_FIELDS, tlsFields, unencryptedWarnings, UNVERIFIED_TLS_WARNING } from '../shared/http/fields';
+import {
+  nonEmptyText,
+  seconds,
+  timeoutsField,
+  TLS_PATH_FIELDS,
+  tlsFields,
+  unencryptedWarnings,
+  UNVERIFIED_TLS_WARNING,
+} from '../shared/http/fields';
 import type { TlsVariables } from '../shared/http/fields';
 import { addressQuestion, tlsQuestion, tokenChoices } from '../shared/http/questions';
-import { addressProblem, addressText, DEFAULT_ADDRESS, endpointOf, parseAddress } from './api/address';
+import {
+  addressProblem,
+  addressText,
+  DEFAULT_ADDRESS,
+  endpointOf,
+  parseAddress,
+} from './api/address';
 import { consulFormatInfo } from './snapshot/format';
 import { shellWord } from '../../text/escape';
 
@@ -81,8 +95,12 @@ export const consulConnectionSchema = z.object({
         'The default allows backups while an election fails, but not from a server that was cut off long ago.',
     ),
   timeouts: timeoutsField({
-    prepare: seconds.default(600).describe('Time for the cluster to make its snapshot and start sending it, in seconds.'),
-    apply: seconds.default(3600).describe('Time for the cluster to apply a restored snapshot, in seconds.'),
+    prepare: seconds
+      .default(600)
+      .describe('Time for the cluster to make its snapshot and start sending it, in seconds.'),
+    apply: seconds
+      .default(3600)
+      .describe('Time for the cluster to apply a restored snapshot, in seconds.'),
   }),
 });
 
@@ -162,7 +180,15 @@ export const consul: SystemDefinition = {
 };
 
 /** Returns the warnings about a connection, as configured or as completed by the environment. */
-export function connectionWarnings({ address, isUnverified, sendsSecret }: { address: string; isUnverified: boolean; sendsSecret: boolean }): string[] {
+export function connectionWarnings({
+  address,
+  isUnverified,
+  sendsSecret,
+}: {
+  address: string;
+  isUnverified: boolean;
+  sendsSecret: boolean;
+}): string[] {
   return [
     ...(isUnverified ? [UNVERIFIED_TLS_WARNING] : []),
     ...(sendsSecret ? unencryptedWarnings('The token and the backups are', address) : []),

@@ -19,10 +19,7 @@ const MAX_RESPONSE_BYTES = 200;
  *
  * @param probe checks whether an agent responds at the address
  */
-export async function findConsul(
-  env: Environment,
-  probe = probeAgent,
-): Promise<FoundCluster[]> {
+export async function findConsul(env: Environment, probe = probeAgent): Promise<FoundCluster[]> {
   const named = env['CONSUL_HTTP_ADDR'];
   const isNamed = named !== undefined && named !== '';
   const address = tryParse(() => parseAddress(isNamed ? named : DEFAULT_ADDRESS));
@@ -34,7 +31,11 @@ export async function findConsul(
   return [{ label: `Consul at ${text}`, from, fields: { address: text } }];
 }
 
-async function probeAgent(address: ConsulAddress, tls: boolean, env: Environment): Promise<boolean> {
+async function probeAgent(
+  address: ConsulAddress,
+  tls: boolean,
+  env: Environment,
+): Promise<boolean> {
   const endpoint = {
     ...endpointOf(address, tls),
     where: 'Consul',
@@ -47,7 +48,11 @@ async function probeAgent(address: ConsulAddress, tls: boolean, env: Environment
   try {
     http = new HttpClient(httpSettings(endpoint, env));
     const signal = AbortSignal.timeout(PROBE_SECONDS * 1000);
-    const reply = await http.get({ path: '/v1/status/leader', maxBytes: MAX_RESPONSE_BYTES, signal });
+    const reply = await http.get({
+      path: '/v1/status/leader',
+      maxBytes: MAX_RESPONSE_BYTES,
+      signal,
+    });
     return /^"[^"]*"\s*$/.test(await readText(reply.body));
   } catch {
     return false;

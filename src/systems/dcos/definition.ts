@@ -1,8 +1,20 @@
 import * as z from 'zod';
 import { secretReferenceSchema } from '../../core/config/secrets';
 import type { FormatInfo, SetupQuestion, SystemDefinition } from '../../core/ports';
-import { caFileField, httpAddress, nonEmptyText, seconds, timeoutsField, unencryptedWarnings } from '../shared/http/fields';
-import { addressQuestion, loginQuestions, TLS_CHOICES, tlsQuestion } from '../shared/http/questions';
+import {
+  caFileField,
+  httpAddress,
+  nonEmptyText,
+  seconds,
+  timeoutsField,
+  unencryptedWarnings,
+} from '../shared/http/fields';
+import {
+  addressQuestion,
+  loginQuestions,
+  TLS_CHOICES,
+  tlsQuestion,
+} from '../shared/http/questions';
 import { MARATHON_ENDING, MARATHON_FORMAT } from './marathon/layout';
 
 /** The questions of *Add Cluster* for DC/OS: the address of a master, and the login. */
@@ -82,8 +94,9 @@ const marathonFormatInfo: FormatInfo = {
 
 /** The fields of a DC/OS cluster in cluster-backup.jsonc, besides the common ones. */
 export const dcosConnectionSchema = z.object({
-  address: httpAddress
-    .describe('Address of a master, or of the cluster: `https://dcos.example.com`.'),
+  address: httpAddress.describe(
+    'Address of a master, or of the cluster: `https://dcos.example.com`.',
+  ),
   caFile: caFileField("DC/OS has its own at `/ca/dcos-ca.crt`. Default: the system's."),
   user: nonEmptyText.optional().describe('User to log in as, with `password`.'),
   password: secretReferenceSchema.optional().describe('The password of `user`.'),
@@ -102,12 +115,12 @@ export const dcosConnectionSchema = z.object({
       'An authentication token instead of a login, e.g. the output of `dcos config show core.dcos_acs_token`. It can’t be renewed when it expires.',
     ),
   timeouts: timeoutsField({
-      silence: seconds
-        .default(900)
-        .describe(
-          'How long a backup or restore may go without a new status or any response, in seconds.',
-        ),
-}),
+    silence: seconds
+      .default(900)
+      .describe(
+        'How long a backup or restore may go without a new status or any response, in seconds.',
+      ),
+  }),
 });
 
 export type DcosConnection = z.infer<typeof dcosConnectionSchema>;
@@ -166,7 +179,10 @@ export const dcos: SystemDefinition = {
   labelProblem,
   secretBinding: (connection) => new URL(dcosConnectionSchema.parse(connection).address).origin,
   warnings: (connection) =>
-    unencryptedWarnings('The password and the token are', dcosConnectionSchema.parse(connection).address),
+    unencryptedWarnings(
+      'The password and the token are',
+      dcosConnectionSchema.parse(connection).address,
+    ),
   // POST /restore takes an id and nothing else, and there is no download (mesosphere/dcos-docs-site,
   // pages/mesosphere/dcos/2.1/api/backup-restore.yaml).
   noRehearsalAdvice:

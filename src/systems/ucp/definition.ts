@@ -112,7 +112,10 @@ const ucpSetup: readonly SetupQuestion[] = [
         label: 'Yes, with a user and a password',
         detail:
           'An administrator. The password is stored in the secret storage, for this address only',
-        ask: [...API_QUESTIONS, ...loginQuestions('apiUser', 'apiPassword', 'Name of an administrator.')],
+        ask: [
+          ...API_QUESTIONS,
+          ...loginQuestions('apiUser', 'apiPassword', 'Name of an administrator.'),
+        ],
       },
       {
         label: 'Yes, with the client bundle’s certificate',

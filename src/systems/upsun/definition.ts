@@ -1,7 +1,14 @@
 import * as z from 'zod';
 import { secretReferenceSchema } from '../../core/config/secrets';
 import type { SetupQuestion, SystemDefinition } from '../../core/ports';
-import { caFileField, httpAddress, nonEmptyText, seconds, timeoutsField, unencryptedWarnings } from '../shared/http/fields';
+import {
+  caFileField,
+  httpAddress,
+  nonEmptyText,
+  seconds,
+  timeoutsField,
+  unencryptedWarnings,
+} from '../shared/http/fields';
 import { addressQuestion, tokenChoices } from '../shared/http/questions';
 
 /** The questions of *Add Cluster* for Upsun: a token, then the project and environments from lists. */
@@ -29,13 +36,13 @@ const upsunSetup: readonly SetupQuestion[] = [
             title: 'API',
             prompt: 'Address of the API.',
             value: 'https://api.upsun.com',
-}),
+          }),
           addressQuestion({
             field: 'authAddress',
             title: 'Tokens',
             prompt: 'Address at which the API token is exchanged for access tokens.',
             value: 'https://auth.upsun.com',
-}),
+          }),
         ],
       },
     ],
@@ -67,7 +74,9 @@ export const upsunConnectionSchema = z.object({
   token: secretReferenceSchema.describe(
     'API token, as a reference, e.g. `{"env": "UPSUN_CLI_TOKEN"}`.',
   ),
-  organization: nonEmptyText.optional().describe('ID of the organisation that the project belongs to.'),
+  organization: nonEmptyText
+    .optional()
+    .describe('ID of the organisation that the project belongs to.'),
   project: nonEmptyText.describe('ID of the project.'),
   environments: z
     .array(nonEmptyText)
@@ -81,7 +90,9 @@ export const upsunConnectionSchema = z.object({
   authAddress: httpAddress
     .default('https://auth.upsun.com')
     .describe('Address at which the API token is exchanged for access tokens.'),
-  caFile: caFileField("Needed if a proxy replaces the platform's certificate. Default: the system's."),
+  caFile: caFileField(
+    "Needed if a proxy replaces the platform's certificate. Default: the system's.",
+  ),
   parallel: z
     .number()
     .int()
@@ -90,10 +101,10 @@ export const upsunConnectionSchema = z.object({
     .default(6)
     .describe('Number of environments whose backups are listed at the same time.'),
   timeouts: timeoutsField({
-      silence: seconds
-        .default(1800)
-        .describe('How long an activity may go without progress or any response, in seconds.'),
-}),
+    silence: seconds
+      .default(1800)
+      .describe('How long an activity may go without progress or any response, in seconds.'),
+  }),
 });
 
 /** The definition of the cluster type Upsun and Platform.sh. A cluster is a project. */

@@ -7,7 +7,15 @@ import { startConsul } from '../../programs/consul/server';
 import { run } from '../../programs/processes';
 import { startProxy } from '../../support/httpProxy';
 import type { TestProxy } from '../../support/httpProxy';
-import { adapterFor, closeAdapters, context, refused, requestOk, save, wholeRequest } from './support';
+import {
+  adapterFor,
+  closeAdapters,
+  context,
+  refused,
+  requestOk,
+  save,
+  wholeRequest,
+} from './support';
 
 const NAME = 'https://consul.example.test:8501';
 const VIA_NAME = 'a CONNECT consul.example.test:8501';
@@ -64,9 +72,15 @@ describe('Consul behind a proxy', function () {
       ...env,
     }));
     const inNamespace = ['--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'];
-    const observer = [process.execPath, join(__dirname, 'observeProxyUse.js'), await ensureConsul()];
+    const observer = [
+      process.execPath,
+      join(__dirname, 'observeProxyUse.js'),
+      await ensureConsul(),
+    ];
     const input = JSON.stringify(environments);
-    const seen: unknown = JSON.parse(await run('unshare', [...inNamespace, ...observer], { input }));
+    const seen: unknown = JSON.parse(
+      await run('unshare', [...inNamespace, ...observer], { input }),
+    );
     const expected = CASES.map(([, , way]) => way);
     assert.deepEqual(seen, { consul: expected, adapter: expected });
   });
@@ -112,10 +126,17 @@ describe('Consul behind a proxy', function () {
     for (const [title, change, code] of [
       ['an unknown CA', { caFile: undefined }, 'http.tlsUntrusted'],
       ['a certificate for another name', { tlsServerName: 'other.test' }, 'http.tlsName'],
-      ['a missing client certificate', { clientCert: undefined, clientKey: undefined }, 'http.tlsClientCertificate'],
+      [
+        'a missing client certificate',
+        { clientCert: undefined, clientKey: undefined },
+        'http.tlsClientCertificate',
+      ],
     ] as const) {
       it(`reports ${title} in the tunnel, and names the proxy`, async () => {
-        const error = await refused(behindProxy({ ...connection, ...change }).status(context()), code);
+        const error = await refused(
+          behindProxy({ ...connection, ...change }).status(context()),
+          code,
+        );
         assert.ok(error.message.includes(`proxy http://${proxy.host}`), error.message);
         assert.match(error.next, /NO_PROXY/);
       });

@@ -34,7 +34,11 @@ export function context(signal = new AbortController().signal): RunContext & { p
 const opened: WholeAdapter[] = [];
 
 /** An adapter for a connection, with an environment of its own; closed by `closeAdapters`. */
-export function adapterFor(connection: Record<string, unknown>, token?: string, env: Record<string, string> = {}): WholeAdapter {
+export function adapterFor(
+  connection: Record<string, unknown>,
+  token?: string,
+  env: Record<string, string> = {},
+): WholeAdapter {
   const cluster: ConnectedCluster = {
     name: 'prod',
     system: 'consul',

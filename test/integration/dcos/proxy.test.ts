@@ -22,7 +22,10 @@ describe('DC/OS behind a proxy', function () {
   it('logs in and lists its backups through the proxy of the operation’s environment', async () => {
     site.server.addBackup('good-day');
     assert.equal((await site.list(await cluster())).backups.length, 1);
-    assert.match(proxy.requests.join('\n'), /^POST http:\/\/dcos\.test:\d+\/acs\/api\/v1\/auth\/login$/m);
+    assert.match(
+      proxy.requests.join('\n'),
+      /^POST http:\/\/dcos\.test:\d+\/acs\/api\/v1\/auth\/login$/m,
+    );
   });
 
   it('names the proxy and NO_PROXY if the proxy can’t reach the cluster', async () => {

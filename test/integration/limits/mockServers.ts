@@ -72,12 +72,15 @@ export async function mockUpsun(
   );
   const timeouts = { connect: 3600, headers: headers / 1000, idle: idle / 1000 };
   const connection = { apiAddress, authAddress, timeouts };
-  return new UpsunConnections({
-    name: 'mock',
-    system: 'upsun',
-    connection,
-    secrets: { token: 'secret' },
-  }, {});
+  return new UpsunConnections(
+    {
+      name: 'mock',
+      system: 'upsun',
+      connection,
+      secrets: { token: 'secret' },
+    },
+    {},
+  );
 }
 
 /** Docker's client for a mock on a socket in the trial's folder. */

@@ -284,7 +284,8 @@ export const readers: Reader[] = [
         at: '2026-01-01T00:00:00Z',
         text: 'Done.',
       } as const;
-      return () => callWebhook(address, event, { timeoutMs: 60_000, env: {} }, signal).then(() => 'delivered');
+      return () =>
+        callWebhook(address, event, { timeoutMs: 60_000, env: {} }, signal).then(() => 'delivered');
     },
   },
 ];

@@ -73,7 +73,10 @@ export function addressText(address: ConsulAddress, tls: boolean): string {
 }
 
 /** Returns the address as the HTTP client takes it. A socket gets a placeholder host. */
-export function endpointOf(address: ConsulAddress, tls: boolean): { address: string; socketPath?: string } {
+export function endpointOf(
+  address: ConsulAddress,
+  tls: boolean,
+): { address: string; socketPath?: string } {
   return address.kind === 'unix'
     ? { address: 'http://localhost', socketPath: address.socket }
     : { address: addressText(address, tls) };

@@ -68,7 +68,8 @@ export function resolveTarget(cluster: ConnectedCluster, env: Environment): Cons
     auth: nonEmpty(cluster.secrets['httpAuth']),
     ...tlsWithEnvironment(entry, TLS_VARIABLES, envTls),
     insecureSkipVerify:
-      entry.insecureSkipVerify ?? parseGoBool(envSecrets[TLS_VARIABLES.insecureSkipVerify]) === false,
+      entry.insecureSkipVerify ??
+      parseGoBool(envSecrets[TLS_VARIABLES.insecureSkipVerify]) === false,
     staleLimit: entry.staleLimit * 1000,
     timeouts: entry.timeouts,
   };
@@ -91,7 +92,10 @@ export function resolveTarget(cluster: ConnectedCluster, env: Environment): Cons
  *
  * @throws `consul.badConnection` if a file can't be read; `http.badProxy`
  */
-export async function loadHttpSettings(target: ConsulTarget, env: Environment): Promise<HttpSettings> {
+export async function loadHttpSettings(
+  target: ConsulTarget,
+  env: Environment,
+): Promise<HttpSettings> {
   const { where, auth, timeouts } = target;
   const token = await readToken(target);
   const headers = {
@@ -100,7 +104,10 @@ export async function loadHttpSettings(target: ConsulTarget, env: Environment): 
   };
   const tls = target.tls ? await readTls(target, where, consulErrors.badConnection) : undefined;
   const endpoint = endpointOf(target.address, target.tls);
-  return httpSettings({ ...endpoint, where, headers, tls, timeouts, proxyRules: GO_PROXY_RULES }, env);
+  return httpSettings(
+    { ...endpoint, where, headers, tls, timeouts, proxyRules: GO_PROXY_RULES },
+    env,
+  );
 }
 
 /** Returns warnings about the merged settings, e.g. if the environment disables certificate verification. */

@@ -6,7 +6,14 @@ import { throwIfCancelled } from '../../../core/errors';
 import { redact } from '../../../core/util/redact';
 import { ConnectionPool, forwardingProxy } from './connectionPool';
 import { exchange } from './exchange';
-import { connectionError, httpErrors, namingProxy, proxyStatusError, timeoutText, stalledError } from './httpErrors';
+import {
+  connectionError,
+  httpErrors,
+  namingProxy,
+  proxyStatusError,
+  timeoutText,
+  stalledError,
+} from './httpErrors';
 import type { ConnectionErrorContext } from './httpErrors';
 import { parseRetryAfter, withRetries } from './retryPolicy';
 import type { HttpSettings } from './settings';
@@ -149,7 +156,12 @@ export class HttpClient {
         'content-type': request.contentType,
         ...(size !== undefined && { 'content-length': String(size) }),
       };
-      const reply = await this.#send(pool, request.method ?? 'PUT', { ...request, headers }, outgoing);
+      const reply = await this.#send(
+        pool,
+        request.method ?? 'PUT',
+        { ...request, headers },
+        outgoing,
+      );
       const limit = reply.status < 300 ? MAX_TEXT_BYTES : MAX_ERROR_BYTES;
       const text = await this.#readText(reply.body, limit, request);
       this.#assertAcceptedStatus(request, reply, text);
@@ -325,9 +337,7 @@ function tooLargeError(where: string, size: number) {
   });
 }
 
-function flattenHeaders(
-  headers: IncomingHttpHeaders,
-): Record<string, string> {
+function flattenHeaders(headers: IncomingHttpHeaders): Record<string, string> {
   const pairs = Object.entries(headers).map(([name, value]) => [
     name,
     Array.isArray(value) ? value.join(', ') : (value ?? ''),

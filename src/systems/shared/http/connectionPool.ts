@@ -111,7 +111,11 @@ export class ConnectionPool extends Agent {
   }
 
   /** Waits for one step of connecting, and destroys the socket if that takes too long. */
-  async #waitFor(event: string, socket: Socket, emitter: EventEmitter = socket): Promise<unknown[]> {
+  async #waitFor(
+    event: string,
+    socket: Socket,
+    emitter: EventEmitter = socket,
+  ): Promise<unknown[]> {
     const deadline = startDeadline(this.settings.timeouts.connect, () =>
       socket.destroy(Object.assign(new Error('no connection in time'), { code: 'ETIMEDOUT' })),
     );

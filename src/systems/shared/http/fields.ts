@@ -14,7 +14,9 @@ export function timeoutsField<Own extends z.ZodRawShape>(own: Own) {
     headers: seconds.default(30).describe('Time for the response to a small request, in seconds.'),
     idle: seconds
       .default(60)
-      .describe('Longest pause during a transfer, in seconds. The transfer as a whole has no limit.'),
+      .describe(
+        'Longest pause during a transfer, in seconds. The transfer as a whole has no limit.',
+      ),
     ...own,
   });
   return timeouts.prefault({} as z.input<typeof timeouts>).describe('Time limits.');
@@ -53,7 +55,9 @@ export function tlsFields(variables: TlsVariables) {
     clientCert: optional(
       `File with the client certificate (PEM), if the server requires one. Default: ${variables.clientCert}.`,
     ),
-    clientKey: optional(`File with the key of \`clientCert\` (PEM). Default: ${variables.clientKey}.`),
+    clientKey: optional(
+      `File with the key of \`clientCert\` (PEM). Default: ${variables.clientKey}.`,
+    ),
     tlsServerName: optional(
       `Name to expect in the server's certificate, if it differs from the address. Default: ${variables.tlsServerName}.`,
     ),

@@ -182,7 +182,10 @@ export function proxyUnreachableError(
   return httpErrors.unreachable({ message, next: advice, cause });
 }
 
-function classifyError(error: unknown, context: Omit<ConnectionErrorContext, 'signal'>): ClusterBackupError {
+function classifyError(
+  error: unknown,
+  context: Omit<ConnectionErrorContext, 'signal'>,
+): ClusterBackupError {
   const { where, timeouts } = context;
   const code = codeOf(error);
   const withCause = { cause: error };
@@ -238,7 +241,11 @@ function classifyError(error: unknown, context: Omit<ConnectionErrorContext, 'si
 }
 
 /** Creates the error for a response that does not start in time. */
-export function noResponseError({ where, timeouts, proxy }: ConnectionErrorContext): ClusterBackupError {
+export function noResponseError({
+  where,
+  timeouts,
+  proxy,
+}: ConnectionErrorContext): ClusterBackupError {
   const message = `${where} accepted the request, but did not respond within ${timeoutText(timeouts.headers)}.`;
   return namingProxy(httpErrors.timeout({ message }), proxy);
 }

@@ -43,7 +43,9 @@ export const TLS_CHOICES = {
 } as const satisfies Record<string, Choice>;
 
 /** Asks how the server is verified, if the field `address` starts with https. */
-export function tlsQuestion(options: readonly Choice[] = Object.values(TLS_CHOICES)): SetupQuestion {
+export function tlsQuestion(
+  options: readonly Choice[] = Object.values(TLS_CHOICES),
+): SetupQuestion {
   return {
     kind: 'choice',
     title: 'TLS',

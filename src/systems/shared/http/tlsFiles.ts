@@ -5,7 +5,13 @@ import { createSecureContext } from 'node:tls';
 import { decodeText } from '../../../core/config/textFile';
 import { messageOf } from '../../../core/errors';
 import type { ErrorFactory } from '../../../core/errors';
-import { FileLimitError, MAX_SMALL_FILE_BYTES, readSmallFile, unreadableReasonText, withFileTimeout } from '../../../vault/fs/smallFile';
+import {
+  FileLimitError,
+  MAX_SMALL_FILE_BYTES,
+  readSmallFile,
+  unreadableReasonText,
+  withFileTimeout,
+} from '../../../vault/fs/smallFile';
 import type { TlsFields, TlsVariables } from './fields';
 import { httpErrors } from './httpErrors';
 import type { Environment, TlsSettings } from './settings';
@@ -135,7 +141,10 @@ async function listFiles(folder: string): Promise<string[]> {
 }
 
 function tooMuch(limit: string): FileLimitError {
-  return new FileLimitError('size', `contains more than ${limit}, so it is probably another folder`);
+  return new FileLimitError(
+    'size',
+    `contains more than ${limit}, so it is probably another folder`,
+  );
 }
 
 /** Converts a DER certificate, as Windows exports it (`.cer`, `.der`), to PEM. */

@@ -15,7 +15,10 @@ export class UpsunConnections {
   readonly connection;
   #api: Promise<UpsunApi> | undefined;
 
-  constructor(readonly cluster: ConnectedCluster, private readonly env: Environment) {
+  constructor(
+    readonly cluster: ConnectedCluster,
+    private readonly env: Environment,
+  ) {
     this.connection = partialSchema.parse(cluster.connection);
   }
 
@@ -43,7 +46,10 @@ export class UpsunConnections {
     const where = (address: string) => `Upsun "${name}" at ${address}`;
     const tls = await readTls({ caFile }, where(apiAddress));
     const settings = (address: string): HttpSettings => ({
-      ...httpSettings({ address, where: where(address), tls, timeouts, proxyRules: CURL_PROXY_RULES }, this.env),
+      ...httpSettings(
+        { address, where: where(address), tls, timeouts, proxyRules: CURL_PROXY_RULES },
+        this.env,
+      ),
       connections: parallel,
     });
     const [api, auth] = [settings(apiAddress), settings(authAddress)];

@@ -49,7 +49,12 @@ describe('hooks and notices', function () {
 
   describe('a webhook', () => {
     const call = (path: string, options: { timeout?: number; signal?: AbortSignal } = {}) =>
-      callWebhook(`${origin}${path}`, event(), { timeoutMs: options.timeout ?? 20_000, env: {} }, options.signal ?? never);
+      callWebhook(
+        `${origin}${path}`,
+        event(),
+        { timeoutMs: options.timeout ?? 20_000, env: {} },
+        options.signal ?? never,
+      );
     const failing = async (promise: Promise<void>) => {
       const error = toErrorInfo(
         await promise.then(
@@ -143,10 +148,14 @@ describe('hooks and notices', function () {
     });
 
     it('has failed where nobody listens, and where its address is none', async () => {
-      const error = await failing(callWebhook('http://127.0.0.1:1/T0', event(), { timeoutMs: 5_000, env: {} }, never));
+      const error = await failing(
+        callWebhook('http://127.0.0.1:1/T0', event(), { timeoutMs: 5_000, env: {} }, never),
+      );
       assert.match(error.message, /^Could not connect to the webhook at http:\/\/127\.0\.0\.1:1: /);
       for (const wrong of ['geheim', 'file:///T0', 'ftp://geheim/T0']) {
-        const refused = await failing(callWebhook(wrong, event(), { timeoutMs: 5_000, env: {} }, never));
+        const refused = await failing(
+          callWebhook(wrong, event(), { timeoutMs: 5_000, env: {} }, never),
+        );
         assert.equal(refused.code, 'agent.webhookFailed', wrong);
       }
     });

@@ -124,7 +124,11 @@ describe('AWS settings', () => {
 
   it('follow the proxy of the environment, and its exceptions', async () => {
     const used = async (endpoint: string, env: Record<string, string>) => {
-      Object.assign(process.env, { https_proxy: '', HTTPS_PROXY: 'p.test:3128', NO_PROXY: '' }, env);
+      Object.assign(
+        process.env,
+        { https_proxy: '', HTTPS_PROXY: 'p.test:3128', NO_PROXY: '' },
+        env,
+      );
       return (await readAwsSettings({ endpoint })).proxy;
     };
     assert.equal(await used('https://s3.test', {}), 'p.test:3128');
