@@ -35,7 +35,7 @@ export type { VaultProblem } from './manifestFile';
 const reader = new ManifestReader();
 const loggedWarnings = new Set<string>();
 
-/** Enough for 100,000 backups on a network share. */
+/** Enough for many backups on a slow network share. */
 const LISTING_TIMEOUT_MS = 600_000;
 
 export interface FolderVaultOptions {

@@ -2,9 +2,9 @@ import type { VaultRetention } from '../config/policy';
 import type { PolicyBackup } from '../policy/policyBackup';
 import { createDateFormatter } from './dateText';
 import { pruneStopOf } from './guards';
-import { applyPolicy } from './applyPolicy';
-import type { KeepReasons } from './applyPolicy';
-import { sortedByAge } from './order';
+import { applyPolicy, isKept } from './applyPolicy';
+import type { Candidate } from './applyPolicy';
+import { olderFirst } from './order';
 import type { RetentionStop } from './guards';
 
 /** Whether one backup is kept, and why. */
@@ -33,7 +33,7 @@ export interface RetentionDecisions {
  *
  * Some backups are set aside, which means kept and not counted: damaged and missing ones until a user deletes them, and
  * those dated after `now` (after a clock change) until that date. The others compete only within their kind
- * (`BACKUP_KINDS`):
+ * (`byKind`):
  *
  * - A schedule keeps the newest scheduled backup in each of its newest `count` intervals that have a backup, preferring
  * complete ones. Without a schedule, all scheduled backups are kept.
@@ -54,22 +54,19 @@ export function decideRetention(
   const policy = configured ?? {};
   const time = now.getTime();
   const dates = createDateFormatter(now, policy.timeZone);
-  const sorted = sortedByAge(backups);
-  const { positions, byAge } = sorted;
-  const { held, deletionReason } = applyPolicy(policy, sorted, { time, dates });
-  const stopped = hasNoLimits(policy)
-    ? NO_POLICY
-    : held.includes(undefined)
-      ? pruneStopOf(
-          policy,
-          byAge.slice(0, byAge.findLastIndex(({ created }) => created <= time) + 1),
-          dates,
-        )
-      : undefined;
-  const decisions = backups.map(({ id }, index) => {
-    const at = positions[index] as number;
-    return toDecision(id, held[at] ?? deletionReason(at), stopped);
-  });
+  const candidates = backups.map(
+    (backup): Candidate => ({ ...backup, keepReasons: [], deleteReasons: [] }),
+  );
+  const byAge = [...candidates].sort(olderFirst);
+  applyPolicy(policy, byAge, time, dates);
+
+  let stopped: RetentionStop | undefined;
+  if (hasNoLimits(policy)) stopped = NO_POLICY;
+  else if (!byAge.every(isKept)) {
+    const untilNow = byAge.filter(({ created }) => created <= time);
+    stopped = pruneStopOf(policy, untilNow, dates);
+  }
+  const decisions = candidates.map((backup) => toDecision(backup, stopped));
   return stopped === undefined ? { decisions } : { decisions, stopped };
 }
 
@@ -79,28 +76,19 @@ const NO_POLICY: RetentionStop = {
   next: 'Add schedules, manualCount or maxBackups to the policy of the cluster.',
 };
 
-/** Shared arrays, because allocating one for each of a hundred thousand backups is slow. */
-const NO_REASONS: readonly string[] = Object.freeze([]);
-const GUARD_REASONS: readonly string[] = Object.freeze(['guard']);
-
 function hasNoLimits({ schedules = [], manualCount, maxBackups }: VaultRetention): boolean {
   return schedules.length === 0 && manualCount === undefined && maxBackups === undefined;
 }
 
-/** @param outcome the reasons to keep the backup, or the reason to delete it */
-function toDecision(
-  id: string,
-  outcome: KeepReasons | string,
-  stopped: RetentionStop | undefined,
-): RetentionDecision {
-  if (typeof outcome !== 'string') {
-    return { id, keep: true, holds: outcome.holds, why: outcome.why.join(', ') };
+function toDecision(backup: Candidate, stopped: RetentionStop | undefined): RetentionDecision {
+  const { id, keepReasons, deleteReasons } = backup;
+  if (isKept(backup)) {
+    const why = keepReasons.map((reason) => reason.why).join(', ');
+    return { id, keep: true, holds: keepReasons.map(({ by }) => by), why };
   }
-  if (stopped === undefined) return { id, keep: false, holds: NO_REASONS, why: outcome };
-  return {
-    id,
-    keep: true,
-    holds: GUARD_REASONS,
-    why: `kept for now; would be deleted because: ${outcome}`,
-  };
+  const why = deleteReasons
+    .map(([beginning, rest], at) => (beginning === deleteReasons[at - 1]?.[0] ? rest : beginning + rest))
+    .join(', ');
+  if (stopped === undefined) return { id, keep: false, holds: [], why };
+  return { id, keep: true, holds: ['guard'], why: `kept for now; would be deleted because: ${why}` };
 }

@@ -25,7 +25,7 @@ export function forecastBackups(
   until: Date,
 ): ForecastBackup[] {
   const backups = [...existing.map(asEntry), ...futureBackups(policy, existing, from, until)].sort(
-    (a, b) => a.made - b.made,
+    (a, b) => a.created - b.created,
   );
   return computeLifetimes(policy, backups, { from: from.getTime(), until: until.getTime() });
 }
@@ -41,7 +41,7 @@ export function keepReasonsAt({ holds }: ForecastBackup, at: Date): string[] {
 }
 
 function asEntry({ id, created, automated, expires }: ExistingBackup): ForecastEntry {
-  const entry: ForecastEntry = { id, made: Date.parse(created), automated, existing: true };
+  const entry: ForecastEntry = { id, created: Date.parse(created), scheduled: automated, existing: true };
   return expires === undefined ? entry : { ...entry, expires: Date.parse(expires) };
 }
 
@@ -67,7 +67,7 @@ function futureBackups(
     if (!(date <= until)) return made;
     if (date < from) continue;
     const id = `${shortest.interval}@${date.getTime()}`;
-    made.push({ id, made: date.getTime(), automated: true, existing: false });
+    made.push({ id, created: date.getTime(), scheduled: true, existing: false });
   }
 }
 

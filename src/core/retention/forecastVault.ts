@@ -3,7 +3,7 @@ import type { ScheduleSettings } from '../schedule/scheduledTimes';
 import { scheduledTimesFor } from '../schedule/scheduledTimes';
 import { backupDueOf } from '../schedule/backupDue';
 import { computeLifetimes } from './lifetimes';
-import type { ForecastEntry, ForecastPeriod, ForecastBackup } from './lifetimes';
+import type { ForecastPeriod, ForecastBackup } from './lifetimes';
 
 import type { VaultRetention } from '../config/policy';
 import { isUsable } from './guards';
@@ -61,12 +61,7 @@ export function forecastVault(
   counted.sort(olderFirst);
   const futureIds = new Set(future.map(({ id }) => id));
   const options = { storage: 'vault', zone: keep.timeZone, isGuarded: true } as const;
-  const entries = counted.map(({ created, scheduled, ...backup }): ForecastEntry => ({
-    ...backup,
-    made: created,
-    automated: scheduled,
-    existing: !futureIds.has(backup.id),
-  }));
+  const entries = counted.map((backup) => ({ ...backup, existing: !futureIds.has(backup.id) }));
   const lifetimes = computeLifetimes(retentionPolicyOf(keep), entries, span, options);
   const forecasted = lifetimes.map((one, at): VaultForecastBackup => {
     const { bytes, pinned, created } = counted[at] as PolicyBackup;

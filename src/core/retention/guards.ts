@@ -25,53 +25,48 @@ export function isCompleteBackup({
 }
 
 /**
- * Returns the indexes of the backups you would restore from: the newest that is complete and verified, or else the
- * newest verified one and the newest complete one.
+ * Returns the backups you would restore from: the newest that is complete and verified, or else the newest verified one
+ * and the newest complete one.
  *
  * @param byAge oldest first
  * @param time the current time; later backups are ignored
  */
-export function lastGoodIndexes(byAge: readonly PolicyBackup[], time: number): number[] {
-  const newest = (is: (backup: PolicyBackup) => boolean) =>
-    byAge.findLastIndex((backup) => backup.created <= time && isUsable(backup) && is(backup));
-  const good = newest((backup) => isVerified(backup) && isCompleteBackup(backup));
-  const found = good >= 0 ? [good] : [newest(isVerified), newest(isCompleteBackup)];
-  return [...new Set(found)].filter((index) => index >= 0);
+export function lastGoodBackups<T extends PolicyBackup>(byAge: readonly T[], time: number): T[] {
+  const usable = byAge.filter((backup) => backup.created <= time && isUsable(backup));
+  const good = usable.findLast((backup) => isVerified(backup) && isCompleteBackup(backup));
+  if (good !== undefined) return [good];
+  return [usable.findLast(isVerified), usable.findLast(isCompleteBackup)].filter(
+    (backup) => backup !== undefined,
+  );
 }
 
-/** Returns the index of the last restored backup, or -1. */
-export function lastRestoredIndex(backups: readonly Pick<PolicyBackup, 'restored'>[]): number {
-  let [last, latest] = [-1, -Infinity];
-  for (let index = 0; index < backups.length; index += 1) {
-    const time = backups[index]?.restored;
-    if (time !== undefined && time > latest) [last, latest] = [index, time];
+/** Returns the backup that was restored last, if any was. */
+export function lastRestored<T extends Pick<PolicyBackup, 'restored'>>(
+  backups: readonly T[],
+): T | undefined {
+  let last: T | undefined;
+  for (const backup of backups) {
+    if ((backup.restored ?? -Infinity) > (last?.restored ?? -Infinity)) last = backup;
   }
   return last;
 }
 
-/** A backup, by index, that is kept regardless of the policy. */
-interface AlwaysKept {
-  index: number;
-  by: string;
-  why: string;
-}
-
-/** Returns the backups of `lastGoodIndexes`, and the last restored one. */
-export function alwaysKeptBackups(byAge: readonly PolicyBackup[], time: number): AlwaysKept[] {
-  const all = lastGoodIndexes(byAge, time).map((index): AlwaysKept => {
-    const backup = byAge[index] as PolicyBackup;
+/** Returns the backups that are kept regardless of the policy: `lastGoodBackups`, and the last restored one. */
+export function alwaysKeptBackups<T extends PolicyBackup>(
+  byAge: readonly T[],
+  time: number,
+): { backup: T; by: string; why: string }[] {
+  const all = lastGoodBackups(byAge, time).map((backup) => {
     const which = !isCompleteBackup(backup)
       ? 'newest verified backup'
       : isVerified(backup)
         ? 'newest complete and verified backup'
         : 'newest complete backup';
-    return { index, by: 'newestVerified', why: `the ${which} is always kept` };
+    return { backup, by: 'newestVerified', why: `the ${which} is always kept` };
   });
-  const index = lastRestoredIndex(byAge);
-  const restored = byAge[index];
-  // A backup that is set aside is kept anyway.
-  if (restored !== undefined && restored.created <= time && isUsable(restored)) {
-    all.push({ index, by: 'restored', why: 'the last restored backup is always kept' });
+  const backup = lastRestored(byAge);
+  if (backup !== undefined) {
+    all.push({ backup, by: 'restored', why: 'the last restored backup is always kept' });
   }
   return all;
 }
@@ -111,7 +106,9 @@ export function pruneStopOf(
       next: 'Verify it. If it is intact, prune again.',
     };
   }
-  const before = previousComparable(backups, newest);
+  const before = backups
+    .slice(0, -1)
+    .findLast((backup) => backup.alike === newest.alike && isUsable(backup));
   if (before === undefined) return undefined;
   const less = before.bytes - newest.bytes;
   if (less * 100 <= before.bytes * smallerBy) return undefined;
@@ -121,18 +118,6 @@ export function pruneStopOf(
     text: `${made} is ${percent}% smaller than the previous one, made ${dates.moment(before.created)}. The limit is ${smallerBy}%.`,
     next: `Check whether data is missing from the cluster. If not, ${another}, or set smallerBy higher.`,
   };
-}
-
-/** Returns the previous usable backup of the same kind. */
-function previousComparable(
-  backups: readonly PolicyBackup[],
-  newest: PolicyBackup,
-): PolicyBackup | undefined {
-  for (let at = backups.length - 2; at >= 0; at -= 1) {
-    const backup = backups[at] as PolicyBackup;
-    if (backup.alike === newest.alike && isUsable(backup)) return backup;
-  }
-  return undefined;
 }
 
 /**
@@ -150,7 +135,7 @@ export function deletionWarnings(
     backup.created <= now.getTime() && isVerified(backup) && isCompleteBackup(backup);
   const good = backups.filter(isGood);
   const isLast = good.length === 1 && good[0]?.id === id;
-  const isRestored = backups[lastRestoredIndex(backups)]?.id === id;
+  const isRestored = lastRestored(backups)?.id === id;
   return [
     ...(isLast
       ? [warning('vault.lastWhole', 'This is the last backup of this cluster that can be restored')]

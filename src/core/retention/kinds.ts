@@ -1,25 +1,28 @@
 import type { PolicyBackup } from '../policy/policyBackup';
 
-/** Backups compete only with those of the same scope (whole or partial) and the same origin. */
-export interface BackupKind {
-  scheduled: boolean;
-  /** Describes the origin. */
+type Origin = Pick<PolicyBackup, 'scheduled' | 'safety' | 'part'>;
+
+/** Backups compete only with those of the same origin and the same scope (whole or partial). */
+export interface BackupKind<T> {
+  /** `made by hand, of a part`. */
   text: string;
+  scheduled: boolean;
+  backups: T[];
 }
 
-export const BACKUP_KINDS: readonly BackupKind[] = [
-  { scheduled: true, text: 'made by a schedule' },
-  { scheduled: true, text: 'made by a schedule, of a part' },
-  { scheduled: false, text: 'made by hand' },
-  { scheduled: false, text: 'made by hand, of a part' },
-  { scheduled: false, text: 'made before a restore' },
-  { scheduled: false, text: 'made before a restore, of a part' },
-];
+/** Groups backups by kind, and keeps their order. */
+export function byKind<T extends Origin>(backups: readonly T[]): BackupKind<T>[] {
+  const kinds = new Map<string, BackupKind<T>>();
+  for (const backup of backups) {
+    const text = kindText(backup);
+    const kind = kinds.get(text) ?? { text, scheduled: backup.scheduled, backups: [] };
+    kind.backups.push(backup);
+    kinds.set(text, kind);
+  }
+  return [...kinds.values()];
+}
 
-/** Returns a backup's index in `BACKUP_KINDS`. */
-export function backupKindIndex(
-  backup: Pick<PolicyBackup, 'scheduled' | 'safety' | 'part'>,
-): number {
-  const origin = backup.scheduled ? 0 : backup.safety === true ? 4 : 2;
-  return backup.part === true ? origin + 1 : origin;
+function kindText({ scheduled, safety, part }: Origin): string {
+  const origin = scheduled ? 'by a schedule' : safety === true ? 'before a restore' : 'by hand';
+  return part === true ? `made ${origin}, of a part` : `made ${origin}`;
 }

@@ -1,18 +1,10 @@
 import { defined } from '../util/defined';
 import type { PolicyBackup } from '../policy/policyBackup';
-import { isCompleteBackup, lastRestoredIndex } from './guards';
+import { isCompleteBackup, lastRestored } from './guards';
 import type { StorageKind } from './interval';
-import { BACKUP_KINDS, backupKindIndex } from './kinds';
+import { byKind } from './kinds';
 import { unprotectedBackupsOverLimit } from './limits';
-import {
-  ROLE,
-  STILL_KEPT,
-  manualReplacementOf,
-  deletionReasonsOf,
-  validSchedules,
-  applySchedule,
-} from './scheduleRule';
-import type { ValidSchedule } from './scheduleRule';
+import { applySchedule, dropReasonOf, manualLimitText, validSchedules } from './scheduleRule';
 import type { RetentionPolicy } from './settings';
 
 /** A reason why a backup is kept. Times are in milliseconds since 1970. */
@@ -27,13 +19,22 @@ interface KeepReason {
   isTemporary?: boolean;
 }
 
-/** The facts that decide how long a backup is kept. */
-interface KeptBackup extends Pick<PolicyBackup, 'safety' | 'part' | 'incomplete'> {
-  /** Milliseconds since 1970. */
-  made: number;
-  automated: boolean;
+/** An existing or future backup, before its lifetime is known. */
+export interface ForecastEntry
+  extends Pick<PolicyBackup, 'id' | 'created' | 'scheduled' | 'safety' | 'part' | 'incomplete' | 'restored'> {
+  existing: boolean;
   /** Kept permanently. It represents its interval like any other backup, and counts for no limit. */
   pinned?: boolean;
+  /** The backup's own expiry date, in milliseconds since 1970. */
+  expires?: number;
+}
+
+/** A backup while its lifetime is computed. Times are in milliseconds since 1970, or Infinity. */
+interface Lifetime extends ForecastEntry {
+  reasons: KeepReason[];
+  /** Until then, the backup is kept regardless of the policy. */
+  guardedUntil: number;
+  deletion: { at: number; why: string };
 }
 
 /** The calendar that a policy uses. */
@@ -44,222 +45,147 @@ interface PolicyCalendar {
   zone?: string | undefined;
 }
 
-/**
- * Returns the reasons to keep each backup, ignoring `maxBackups`. Only backups of the same kind compete.
- *
- * If a vault's policy has no schedule, all scheduled backups are kept.
- *
- * @param backups all that were made, oldest first, including those that are deleted by the end
- */
-function keepReasonsOf(
-  policy: RetentionPolicy,
-  backups: readonly KeptBackup[],
-  calendar: PolicyCalendar = {},
-): KeepReason[][] {
-  const holds: KeepReason[][] = backups.map(() => []);
-  const kinds = BACKUP_KINDS.map((): number[] => []);
-  backups.forEach((backup, index) =>
-    kinds[backupKindIndex({ ...backup, scheduled: backup.automated })]?.push(index),
-  );
-  kinds.forEach((indexes, kind) => {
-    if (BACKUP_KINDS[kind]?.scheduled !== true) return;
-    const scheduled = indexes.map((index) => backups[index] as KeptBackup);
-    for (const schedule of validSchedules(policy, calendar.storage)) {
-      keepReasonsOfSchedule(schedule, scheduled, calendar.zone).forEach((hold, at) =>
-        holds[indexes[at] ?? 0]?.push(hold),
-      );
-    }
-    if (calendar.storage === 'vault' && policy.schedules.length === 0) {
-      for (const index of indexes) holds[index]?.push({ by: 'scheduled' });
-    }
-  });
-  backups.forEach(({ pinned }, index) => pinned === true && holds[index]?.push({ by: 'pin' }));
-  kinds.forEach((indexes, kind) => {
-    const { scheduled, text = '' } = BACKUP_KINDS[kind] ?? {};
-    if (scheduled === true) return;
-    const counted = indexes.filter((index) => backups[index]?.pinned !== true);
-    const { manualCount: kept = Infinity } = policy;
-    counted.forEach((index, at) => {
-      const until = backups[counted[manualReplacementOf(at, counted.length, kept)] ?? -1]?.made;
-      const why =
-        kept === 0 ? `backups ${text} are not kept` : `limit of ${kept} for backups ${text}`;
-      holds[index]?.push(until === undefined ? { by: 'manual' } : { by: 'manual', until, why });
-    });
-  });
-  return holds;
-}
-
-/** @param backups the scheduled backups of one kind, oldest first */
-function keepReasonsOfSchedule(
-  schedule: ValidSchedule,
-  backups: readonly KeptBackup[],
-  zone: string | undefined,
-): KeepReason[] {
-  const by = schedule.interval;
-  const times = backups.map(({ made }) => made);
-  const isIncomplete = (at: number) => backups[at]?.incomplete !== undefined;
-  const { endedBy, roles } = applySchedule(times, schedule, zone, isIncomplete);
-  const reasons = deletionReasonsOf(schedule).map((halves) => halves.join(''));
-  return times.map((_, at) => {
-    const until = times[endedBy[at] ?? STILL_KEPT];
-    const role = roles[at] ?? ROLE.representative;
-    if (until === undefined) return { by };
-    const hold = { by, until, why: reasons[role] ?? '' };
-    return role === ROLE.representative ? hold : { ...hold, isTemporary: true };
-  });
-}
-
-/** An existing or future backup, before its lifetime is known. */
-export interface ForecastEntry extends KeptBackup {
-  id: string;
-  existing: boolean;
-  /** The backup's own expiry date, in milliseconds since 1970. */
-  expires?: number;
-  /** When the backup was last restored, in milliseconds since 1970. */
-  restored?: number;
-}
-
 /** The period of a forecast, in milliseconds since 1970. */
 export interface ForecastPeriod {
   from: number;
   until: number;
 }
 
-/** When and why a backup is deleted. `at` is Infinity if it is kept. */
-interface Deletion {
-  at: number;
-  why: string;
-  holds: KeepReason[];
-}
-
 /**
  * Returns how long each existing and future backup is kept, in the given order.
  *
- * @param backups oldest first
+ * @param entries all that were made, oldest first, including those that are deleted by the end
  * @param isGuarded always keeps the newest complete backup and the last restored one
  */
 export function computeLifetimes(
   policy: RetentionPolicy,
-  backups: readonly ForecastEntry[],
+  entries: readonly ForecastEntry[],
   span: ForecastPeriod,
   { isGuarded = false, ...calendar }: PolicyCalendar & { isGuarded?: boolean } = {},
 ): ForecastBackup[] {
-  const all = keepReasonsOf(policy, backups, calendar);
-  const guards = isGuarded ? guardsOf(backups) : [];
-  for (const { index, by, until } of guards) addGuardReason(all[index] ?? [], by, until);
-  const ends = all.map((holds, index) =>
-    deletionOf(backups[index] as ForecastEntry, holds, span.from),
+  const backups = entries.map(
+    (entry): Lifetime => ({ ...entry, reasons: [], guardedUntil: -Infinity, deletion: { at: Infinity, why: '' } }),
   );
-  const { maxBackups } = policy;
-  if (maxBackups !== undefined) applyMaxBackups(maxBackups, { backups, ends, guards }, span.from);
-  return backups.map((backup, index) => toForecastBackup(backup, ends[index] as Deletion, span));
+  for (const kind of byKind(backups)) {
+    if (kind.scheduled) addScheduleReasons(policy, kind.backups, calendar);
+    else addManualReasons(policy, kind.text, kind.backups);
+  }
+  for (const { pinned, reasons } of backups) if (pinned === true) reasons.push({ by: 'pin' });
+  if (isGuarded) addGuards(backups);
+  for (const backup of backups) backup.deletion = deletionOf(backup, span.from);
+  if (policy.maxBackups !== undefined) applyMaxBackups(policy.maxBackups, backups, span.from);
+  return backups.map((backup) => toForecastBackup(backup, span));
 }
 
-/** Keeps a backup regardless of the policy. */
-interface Guard {
-  index: number;
-  by: string;
-  /** In milliseconds since 1970, or Infinity. */
-  until: number;
+/** If a vault's policy has no schedule, all scheduled backups are kept. */
+function addScheduleReasons(
+  policy: RetentionPolicy,
+  backups: readonly Lifetime[],
+  { storage, zone }: PolicyCalendar,
+): void {
+  for (const schedule of validSchedules(policy, storage)) {
+    const by = schedule.interval;
+    const { kept, dropped } = applySchedule(backups, schedule, zone);
+    for (const { reasons } of kept) reasons.push({ by });
+    for (const { backup, cause, at } of dropped) {
+      const why = dropReasonOf(schedule, cause).join('');
+      backup.reasons.push({ by, until: at, why, isTemporary: cause !== 'overCount' });
+    }
+  }
+  if (storage === 'vault' && policy.schedules.length === 0) {
+    for (const { reasons } of backups) reasons.push({ by: 'scheduled' });
+  }
+}
+
+/** A manual backup is kept until `manualCount` newer ones of its kind are made. Pinned ones don't count. */
+function addManualReasons(
+  { manualCount = Infinity }: RetentionPolicy,
+  kind: string,
+  backups: readonly Lifetime[],
+): void {
+  const counted = backups.filter(({ pinned }) => pinned !== true);
+  const why = manualLimitText(manualCount, kind);
+  counted.forEach(({ reasons }, at) => {
+    const until = counted[at + manualCount]?.created;
+    reasons.push(until === undefined ? { by: 'manual' } : { by: 'manual', until, why });
+  });
 }
 
 /**
  * Guards the newest complete backup until the next one is made, or the newest backup while none is complete. The last
  * restored backup is guarded permanently.
  */
-function guardsOf(backups: readonly ForecastEntry[]): Guard[] {
-  const guards: Guard[] = [];
-  let last: Guard | undefined;
-  backups.forEach((backup, index) => {
-    if (
-      !isCompleteBackup(backup) &&
-      last !== undefined &&
-      isCompleteBackup(backups[last.index] ?? {})
-    )
-      return;
-    if (last !== undefined) last.until = backup.made;
-    last = { index, by: 'newestVerified', until: Infinity };
-    guards.push(last);
-  });
-  const index = lastRestoredIndex(backups);
-  return index < 0 ? guards : [...guards, { index, by: 'restored', until: Infinity }];
+function addGuards(backups: readonly Lifetime[]): void {
+  let newest: Lifetime | undefined;
+  for (const backup of backups) {
+    if (newest !== undefined) {
+      if (isCompleteBackup(newest) && !isCompleteBackup(backup)) continue;
+      guard(newest, 'newestVerified', backup.created);
+    }
+    newest = backup;
+  }
+  if (newest !== undefined) guard(newest, 'newestVerified', Infinity);
+  const restored = lastRestored(backups);
+  if (restored !== undefined) guard(restored, 'restored', Infinity);
 }
 
-function addGuardReason(holds: KeepReason[], by: string, until: number): void {
-  if (holds.some((hold) => (hold.until ?? Infinity) >= until)) return;
-  const why = holds.at(-1)?.why;
-  holds.push({ by, isTemporary: true, ...(until !== Infinity && { until }), ...defined({ why }) });
+function guard(backup: Lifetime, by: string, until: number): void {
+  const { reasons } = backup;
+  backup.guardedUntil = until;
+  if (reasons.some((reason) => (reason.until ?? Infinity) >= until)) return;
+  const why = reasons.at(-1)?.why;
+  reasons.push({ by, isTemporary: true, ...(until !== Infinity && { until }), ...defined({ why }) });
 }
 
 /** Returns when a backup's last reason to be kept ends, or when it expires if that is earlier. */
 function deletionOf(
-  { made, automated, expires = Infinity }: ForecastEntry,
-  holds: KeepReason[],
+  { created, scheduled, expires = Infinity, reasons }: Lifetime,
   from: number,
-): Deletion {
-  const start = Math.max(made, from);
-  const latest = holds.reduce<KeepReason | undefined>(
-    (last, hold) =>
-      last === undefined || (hold.until ?? Infinity) > (last.until ?? Infinity) ? hold : last,
+): Lifetime['deletion'] {
+  const start = Math.max(created, from);
+  const latest = reasons.reduce<KeepReason | undefined>(
+    (last, reason) =>
+      last === undefined || (reason.until ?? Infinity) > (last.until ?? Infinity) ? reason : last,
     undefined,
   );
   const released = latest === undefined ? start : Math.max(latest.until ?? Infinity, start);
-  if (expires < released) {
-    return { at: Math.max(expires, start), why: 'it has an expiry date', holds };
-  }
-  const defaultReason = automated ? 'no schedule keeps it' : 'manual backups are not kept';
-  return { at: released, why: latest?.why ?? defaultReason, holds };
+  if (expires < released) return { at: Math.max(expires, start), why: 'it has an expiry date' };
+  const defaultReason = scheduled ? 'no schedule keeps it' : 'manual backups are not kept';
+  return { at: released, why: latest?.why ?? defaultReason };
 }
 
 /** Deletes the oldest backups earlier whenever a new one exceeds the limit. */
-function applyMaxBackups(
-  max: number,
-  {
-    backups,
-    ends,
-    guards,
-  }: { backups: readonly ForecastEntry[]; ends: Deletion[]; guards: readonly Guard[] },
-  from: number,
-): void {
+function applyMaxBackups(max: number, backups: readonly Lifetime[], from: number): void {
   const why = `limit of ${max} backups in total`;
-  const deletedAt = Float64Array.from(ends, ({ at }) => at);
-  const guardedUntil = new Float64Array(backups.length);
-  for (const { index, until } of guards) {
-    guardedUntil[index] = Math.max(guardedUntil[index] ?? 0, until);
-  }
-  let live: number[] = [];
-  backups.forEach(({ made, pinned }, index) => {
-    if (pinned !== true) live.push(index);
+  let live: Lifetime[] = [];
+  backups.forEach((backup, index) => {
+    if (backup.pinned !== true) live.push(backup);
     // The backups that exist at the start of the forecast are counted together.
-    if (live.length <= max || (backups[index + 1]?.made ?? Infinity) <= from) return;
-    const now = Math.max(made, from);
-    live = live.filter((other) => (deletedAt[other] as number) > now);
-    const over = new Set(
-      unprotectedBackupsOverLimit(live, max, (other) => (guardedUntil[other] as number) > now),
-    );
-    if (over.size === 0) return;
-    for (const other of over) ends[other] = { at: now, why, holds: ends[other]?.holds ?? [] };
-    live = live.filter((other) => !over.has(other));
+    if (live.length <= max || (backups[index + 1]?.created ?? Infinity) <= from) return;
+    const now = Math.max(backup.created, from);
+    live = live.filter(({ deletion }) => deletion.at > now);
+    for (const over of unprotectedBackupsOverLimit(live, max, (one) => one.guardedUntil > now)) {
+      over.deletion = { at: now, why };
+    }
   });
 }
 
 function toForecastBackup(
-  { id, made, automated, existing }: ForecastEntry,
-  { at, why, holds }: Deletion,
+  { id, created, scheduled, existing, reasons, deletion: { at, why } }: Lifetime,
   { from, until }: ForecastPeriod,
 ): ForecastBackup {
   const date = (time: number) => (time > until ? undefined : new Date(Math.max(time, from)));
-  const lasting = holds.filter(({ isTemporary: passing }) => passing !== true);
+  const lasting = reasons.filter(({ isTemporary }) => isTemporary !== true);
   return {
     id,
-    made: new Date(made),
+    made: new Date(created),
     until: date(at),
-    automated,
+    automated: scheduled,
     existing,
-    heldBy: (lasting.length === 0 ? holds : lasting).map(({ by }) => by),
-    holds: holds.map((hold) => ({
-      by: hold.by,
-      until: date(Math.min(hold.until ?? Infinity, at)),
+    heldBy: (lasting.length === 0 ? reasons : lasting).map(({ by }) => by),
+    holds: reasons.map((reason) => ({
+      by: reason.by,
+      until: date(Math.min(reason.until ?? Infinity, at)),
     })),
     ...(!(at > until) && { why }),
   };

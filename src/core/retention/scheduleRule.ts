@@ -1,9 +1,10 @@
-import { nextBucket, parseInterval } from './interval';
+import type { PolicyBackup } from '../policy/policyBackup';
+import { bucketOf, parseInterval } from './interval';
 import type { Interval, StorageKind } from './interval';
 import { durationText } from './dateText';
 import type { RetentionPolicy, RetentionSchedule } from './settings';
 
-// The one rule for a backup among others of its kind. `applyPolicy` uses it for what is kept now, and `keepReasonsOf`
+// The one rule for a backup among others of its kind. `applyPolicy` uses it for what is kept now, and `computeLifetimes`
 // for how long.
 
 /** A schedule with a valid interval and count. */
@@ -24,29 +25,12 @@ export function validSchedules(
   });
 }
 
-/** The role of a backup in its calendar interval. */
-export const ROLE = {
-  /** A newer backup replaces it. */
-  replaced: 0,
-  /** It represents the interval: the newest complete backup, or else the newest. */
-  representative: 1,
-  /** It is incomplete, and the interval already has a complete backup. */
-  incomplete: 2,
-} as const;
-
-/** No backup replaces this one. */
-export const STILL_KEPT = -1;
-
-/** The result of one schedule for each backup, in their order. */
-export interface ScheduleResult {
-  /** The index of the backup that replaces each one: its own if it was never kept, or `STILL_KEPT`. */
-  endedBy: Int32Array;
-  /** A `ROLE` for each backup. */
-  roles: Uint8Array;
-  /** The interval of each backup, counting from 0 and only intervals with a backup. */
-  intervals: Uint32Array;
-  /** How many intervals have a backup. */
-  count: number;
+/** Why and since when a schedule no longer keeps a backup. */
+export interface Dropped<T> {
+  backup: T;
+  cause: 'replaced' | 'incomplete' | 'overCount';
+  /** When the backup that caused it was made, in milliseconds since 1970. */
+  at: number;
 }
 
 /**
@@ -54,91 +38,53 @@ export interface ScheduleResult {
  * keeps an incomplete one only if there is no complete one. The backup is kept until `count` later intervals have one;
  * empty intervals don't count.
  *
- * @param times of all backups that were made, oldest first, in milliseconds since 1970
+ * @param backups oldest first
  * @param zone see `bucketOf`
+ * @returns each backup in one of two lists; `kept` is oldest first
  */
-export function applySchedule(
-  times: ArrayLike<number>,
-  { parsedInterval, count: maxIntervals }: Pick<ValidSchedule, 'parsedInterval' | 'count'>,
+export function applySchedule<T extends Pick<PolicyBackup, 'created' | 'incomplete'>>(
+  backups: readonly T[],
+  { parsedInterval, count }: ValidSchedule,
   zone: string | undefined,
-  isIncomplete: (at: number) => boolean,
-): ScheduleResult {
-  const endedBy = new Int32Array(times.length);
-  const roles = new Uint8Array(times.length);
-  const intervals = new Uint32Array(times.length);
-  /** The backup that represents each interval. */
-  const representatives = new Uint32Array(times.length);
-  let count = 0;
-  // Use the calendar once per interval, not once per backup.
-  for (let from = 0; from < times.length; count += 1) {
-    const end = firstIndexFrom(
-      times,
-      from,
-      nextBucket(times[from] as number, parsedInterval, zone),
-    );
-    intervals.fill(count, from, end);
-    let complete = from;
-    while (complete < end && isIncomplete(complete)) complete += 1;
-    let next: number = STILL_KEPT;
-    for (let at = end - 1; at >= from; at -= 1) {
-      if (at > complete && isIncomplete(at)) {
-        endedBy[at] = at;
-        roles[at] = ROLE.incomplete;
-        continue;
-      }
-      endedBy[at] = next;
-      if (next === STILL_KEPT) {
-        roles[at] = ROLE.representative;
-        representatives[count] = at;
-      }
-      next = at;
+): { kept: T[]; dropped: Dropped<T>[] } {
+  const intervalOf = ({ created }: T) => bucketOf(created, parsedInterval, zone);
+  const kept: T[] = [];
+  const dropped: Dropped<T>[] = [];
+  for (const backup of backups) {
+    const at = backup.created;
+    const previous = kept.at(-1);
+    if (previous === undefined || intervalOf(previous) !== intervalOf(backup)) {
+      kept.push(backup);
+      const oldest = kept.length > count ? kept.shift() : undefined;
+      if (oldest !== undefined) dropped.push({ backup: oldest, cause: 'overCount', at });
+    } else if (backup.incomplete !== undefined && previous.incomplete === undefined) {
+      dropped.push({ backup, cause: 'incomplete', at });
+    } else {
+      kept[kept.length - 1] = backup;
+      dropped.push({ backup: previous, cause: 'replaced', at });
     }
-    // An interval counts from its first backup, even before the one that represents it is made.
-    const last = representatives[count - maxIntervals];
-    if (last !== undefined) endedBy[last] = from;
-    from = end;
   }
-  return { endedBy, roles, intervals, count };
-}
-
-/** Returns the first index after `from` whose time is not before `moment`, by exponential and then binary search. */
-function firstIndexFrom(times: ArrayLike<number>, from: number, moment: number): number {
-  const isBefore = (at: number) => at < times.length && (times[at] as number) < moment;
-  let before = from;
-  let step = 1;
-  for (; isBefore(before + step); step *= 2) before += step;
-  let after = before + step;
-  while (after - before > 1) {
-    const middle = Math.floor((before + after) / 2);
-    if (isBefore(middle)) before = middle;
-    else after = middle;
-  }
-  return after;
+  return { kept, dropped };
 }
 
 /** A reason in two parts. The first is shown only once if consecutive schedules share it. */
 export type SplitReason = readonly [beginning: string, rest: string];
 
-/** Returns why a schedule deletes a backup, indexed by role. */
-export function deletionReasonsOf({
-  interval,
-  count,
-  parsedInterval,
-}: ValidSchedule): readonly SplitReason[] {
+/** Says why a schedule no longer keeps a backup. */
+export function dropReasonOf(
+  { interval, count, parsedInterval }: ValidSchedule,
+  cause: Dropped<unknown>['cause'],
+): SplitReason {
+  if (cause === 'overCount') return ['', `limit of ${count} for ${interval}`];
   const rest = `${durationText(parsedInterval)} (${interval})`;
-  const reasons: SplitReason[] = [];
-  reasons[ROLE.replaced] = ['a newer backup in the same ', rest];
-  reasons[ROLE.representative] = ['', `limit of ${count} for ${interval}`];
-  reasons[ROLE.incomplete] = ['incomplete, and a complete backup in the same ', rest];
-  return reasons;
+  return cause === 'replaced'
+    ? ['a newer backup in the same ', rest]
+    : ['incomplete, and a complete backup in the same ', rest];
 }
 
-/**
- * Returns the index of the manual backup that replaces the one at `at`, like `ScheduleResult.endedBy`. The newest
- * `manualCount` are kept. Default: all.
- *
- * @param total the number of unpinned backups of this kind that were made
- */
-export function manualReplacementOf(at: number, total: number, manualCount = Infinity): number {
-  return at + manualCount < total ? at + manualCount : STILL_KEPT;
+/** Says why `manualCount` no longer keeps a backup. @param kind the text of a `BackupKind` */
+export function manualLimitText(manualCount: number, kind: string): string {
+  return manualCount === 0
+    ? `backups ${kind} are not kept`
+    : `limit of ${manualCount} for backups ${kind}`;
 }

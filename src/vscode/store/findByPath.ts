@@ -12,7 +12,7 @@ export function findBackupByPath(
   { entries }: Entries,
   path: string,
 ): { entry: ClusterEntry; backup: Backup } | undefined {
-  // Compare names first: there may be 100,000 backups, and comparing paths is slower.
+  // Compare names first: comparing paths is slower.
   const name = normalizeName(basename(path));
   for (const entry of entries) {
     const backup = entry.backups.find(

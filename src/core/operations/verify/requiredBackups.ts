@@ -3,7 +3,7 @@ import type { ErrorInfo } from '../../errors';
 import type { Manifest } from '../../model';
 import type { PolicyBackup } from '../../policy/policyBackup';
 import type { RunContext, Vault } from '../../ports';
-import { lastGoodIndexes } from '../../retention/guards';
+import { lastGoodBackups } from '../../retention/guards';
 import { VERSION } from '../../version';
 import { damagedVerification, findStoredDamage } from './verifySource';
 
@@ -17,8 +17,7 @@ const MAX_VERIFICATION_AGE_MS = 7 * 86_400_000;
  */
 export function requiredBackups(backups: readonly PolicyBackup[], now: number): PolicyBackup[] {
   const byAge = backups.filter(({ created }) => created <= now).reverse();
-  const indexes = new Set([byAge.length - 1, ...lastGoodIndexes(byAge, now)]);
-  return [...indexes].flatMap((index) => byAge[index] ?? []);
+  return [...new Set([...byAge.slice(-1), ...lastGoodBackups(byAge, now)])];
 }
 
 /** Whether a backup's last verification is too old, or was made with a wrong clock. */

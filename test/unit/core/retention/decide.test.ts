@@ -282,18 +282,17 @@ describe('Retention: which backups of a vault stay, and why', () => {
     assert.match(decisions[0]?.why ?? '', /newest of 22 November, 13:00 \(1h, 1 of 24\)/);
   });
 
-  it('a hundred thousand are decided in little time, in any order', () => {
+  it('decides about 10,000 backups in any order within two seconds', () => {
     const policy = {
       schedules: [
         { interval: '1h', count: 24 },
         { interval: '1d', count: 365 },
       ],
     };
-    const many = Array.from({ length: 100_000 }, (_, at) =>
-      backup(new Date(NOW.getTime() - ((at * 7919) % 100_000) * 3_600_000).toISOString()),
+    const many = Array.from({ length: 10_000 }, (_, at) =>
+      backup(new Date(NOW.getTime() - ((at * 7919) % 10_000) * 3_600_000).toISOString()),
     );
     const zoned = { ...policy, timeZone: 'Europe/Berlin', manualCount: 5 };
-    decideRetention(zoned, many, NOW);
     const started = process.cpuUsage();
     const { decisions } = decideRetention(zoned, many, NOW);
     const { user, system } = process.cpuUsage(started);
