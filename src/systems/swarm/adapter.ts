@@ -9,7 +9,7 @@ import type {
 } from '../../core/ports';
 import type { Environment, ReachedEngines } from '../shared/docker/cluster/engines';
 import { stoppedServiceWarnings } from '../shared/docker/cluster/stoppedServices';
-import { readJournals } from '../shared/docker/cluster/journal';
+import { readRunJournals } from '../shared/docker/cluster/runJournal';
 import {
   isLeaderlessError,
   sharedHostNameNotes,
@@ -96,7 +96,7 @@ async function interruptedRuns(connections: SwarmConnections): Promise<string[]>
 
 /** Returns the IDs of this machine's interrupted runs. */
 async function interruptedRunIds({ journals }: SwarmConnections): Promise<Set<string>> {
-  const left = await readJournals(journals);
+  const left = await readRunJournals(journals);
   return new Set(left.filter(({ alive }) => !alive).map(({ run }) => run));
 }
 

@@ -30,7 +30,7 @@ export function newOwner(): ProcessOwner {
  * True only if the owner has certainly ended: same machine, same PID namespace, no such process. The heartbeat decides
  * all other cases.
  */
-export function ownerHasEnded(owner: ProcessOwner): boolean {
+export function ownerHasEnded(owner: Pick<ProcessOwner, 'pid' | 'space'>): boolean {
   if (owner.space === '' || owner.space !== pidScope() || owner.pid === process.pid) {
     return false;
   }
@@ -44,7 +44,8 @@ export function ownerHasEnded(owner: ProcessOwner): boolean {
 
 let space: string | undefined;
 
-function pidScope(): string {
+/** Returns the scope in which this process's PID is valid. */
+export function pidScope(): string {
   space ??= readPidScope();
   return space;
 }

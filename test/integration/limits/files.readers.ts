@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import fs, { constants, openSync, promises, writeSync } from 'node:fs';
+import { constants, openSync, promises, writeSync } from 'node:fs';
 import { appendFile, mkdir, symlink, truncate, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -21,7 +21,7 @@ import { readKeys } from '../../../src/openpgp/keyFiles';
 import { loadHttpSettings, resolveTarget } from '../../../src/systems/consul/api/connection';
 import { systems } from '../../../src/systems/registry';
 import { readTls } from '../../../src/systems/shared/http/tlsFiles';
-import { readStoredRuns } from '../../../src/systems/shared/docker/cluster/journal';
+import { readJournals } from '../../../src/systems/shared/docker/cluster/journal';
 import {
   readCurrentContext,
   readBundleHost,
@@ -59,13 +59,6 @@ function slowShare({ folder }: Trial, call: 'open' | 'opendir'): void {
     [call]: async (path: string, ...rest: unknown[]) => {
       if (path.startsWith(folder)) await sleep(3_600_000);
       return real(path, ...rest);
-    },
-  });
-  const withCallback = fs[call] as (...args: unknown[]) => void;
-  Object.assign(fs, {
-    [call]: (path: string, ...rest: unknown[]) => {
-      if (path.startsWith(folder)) void sleep(3_600_000).then(() => withCallback(path, ...rest));
-      else withCallback(path, ...rest);
     },
   });
 }
@@ -228,7 +221,7 @@ export const readers: Reader[] = [
       const text = JSON.stringify({ pid: 1, services: times(1000 * trial.scale, String) });
       await faultyFile(trial, `${ulid().toLowerCase()}.json`, text);
       return async () =>
-        `${(await readStoredRuns(trial.folder, z.object({ pid: z.number() }))).length}`;
+        `${(await readJournals(trial.folder, z.object({ pid: z.number() }))).length}`;
     },
   },
   {

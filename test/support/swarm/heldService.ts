@@ -1,5 +1,5 @@
 import { stopService } from '../../../src/systems/shared/docker/cluster/stoppedServices';
-import { Journal } from '../../../src/systems/shared/docker/cluster/journal';
+import { beginRunJournal } from '../../../src/systems/shared/docker/cluster/runJournal';
 import type { SwarmConnections } from '../../../src/systems/swarm/connections';
 
 /** Leaves services scaled to zero, as a backup of an earlier release did when it was killed. */
@@ -9,7 +9,7 @@ export async function leaveScaledToZero(
 ): Promise<void> {
   const { signal } = new AbortController();
   const engine = await swarm.engine();
-  const journal = await Journal.begin(swarm.journals, 'backup', {
+  const journal = await beginRunJournal(swarm.journals, 'backup', {
     warn: (text) => console.warn(text),
   });
   const held = { since: journal.since, by: journal.run };

@@ -5,7 +5,7 @@ import { streamArchive, type SwarmArchiveWriter } from '../archive/archiveWriter
 import { isEmptyBackup, planBackup, type BackupPlan } from './backupPlan';
 import { startColdBackup } from './raftState';
 import { ContentCopier } from './contentCopier';
-import { Journal } from '../../shared/docker/cluster/journal';
+import { beginRunJournal } from '../../shared/docker/cluster/runJournal';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { volumeFolder } from '../archive/layout';
 import { volumeGroupText } from '../pause/volumeGroups';
@@ -119,7 +119,7 @@ async function writeContents(
   live: string[];
 }> {
   const { engineOf, rules, sizes, groups, raft } = plan;
-  const journal = await Journal.begin(connections.journals, 'backup', context.log);
+  const journal = await beginRunJournal(connections.journals, 'backup', context.log);
   const reader = new ContentCopier(archive, journal.run, connections.retryDelaysMs, context, note);
   const helpers = (engine: DockerEngine) => reader.helpersOn(engine);
   const quiet =

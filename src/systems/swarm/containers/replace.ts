@@ -5,12 +5,7 @@ import { listText } from '../../../text/figures';
 import type { ClusterEngines } from '../../shared/docker/cluster/engines';
 import { removeEngineObject } from '../../shared/docker/cluster/helperContainers';
 import {
-  removeJournal,
-  journalFields,
-  readStoredRuns,
-  RunJournal,
-  type StoredRun,
-} from '../../shared/docker/cluster/journal';
+ Journal, journalFields, readJournals, removeJournal } from '../../shared/docker/cluster/journal';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { unlessNotFound } from '../../shared/docker/engine/errors';
 import { objectAt, type JsonObject } from '../archive/jsonValues';
@@ -110,9 +105,7 @@ async function rollBackReplacement(
 
 /** Lists the containers that interrupted restores left stopped or renamed. */
 export async function interruptedReplacements({ journals }: ClusterEngines): Promise<string[]> {
-  const interrupted = (await readReplacements(replaceJournalFolder(journals))).filter(
-    ({ alive }) => !alive,
-  );
+  const interrupted = await readInterrupted(journals);
   return interrupted.map(({ since, replaced }) =>
     replaced.length === 0
       ? `a restore of ${since} was cut off`
@@ -125,8 +118,7 @@ export async function resumeReplacements(
   connections: ClusterEngines,
   { signal, log }: Pick<RunContext, 'signal'> & { log: Log },
 ): Promise<string[]> {
-  const folder = replaceJournalFolder(connections.journals);
-  const interrupted = (await readReplacements(folder)).filter(({ alive }) => !alive);
+  const interrupted = await readInterrupted(connections.journals);
   if (interrupted.length === 0) return [];
   const { all } = await connections.reach(signal, log);
   const messages: string[] = [];
@@ -149,7 +141,7 @@ export async function resumeReplacements(
         messages.push(`Container ${name} can't be put back now: ${messageOf(error)}`);
       }
     }
-    if (isClean) await removeJournal(path, folder);
+    if (isClean) await removeJournal(path);
   }
   return messages;
 }
@@ -170,30 +162,16 @@ const entrySchema = z.object({
 export type ReplacedEntry = z.infer<typeof entrySchema>;
 
 const journalSchema = z.object({ ...journalFields, replaced: z.array(entrySchema) });
-export type RecordedReplacement = StoredRun<z.infer<typeof journalSchema>>;
 
 /** Records the containers that a restore is replacing, so that the next run can put them back after a crash. */
-export class ReplaceJournal extends RunJournal<ReplacedEntry> {
-  private constructor(folder: string) {
-    super(folder);
-  }
+export type ReplaceJournal = Journal<ReplacedEntry>;
 
-  /** Begins a run's journal; it is on the disk when this resolves. */
-  static begin(folder: string, log: Pick<Log, 'warn'>): Promise<ReplaceJournal> {
-    return new ReplaceJournal(folder).start(log);
-  }
+const folderOf = (journals: string) => `${journals}-containers`;
 
-  protected override content(replaced: readonly ReplacedEntry[]): Record<string, unknown> {
-    return { replaced };
-  }
+export function beginReplaceJournal(journals: string, log: Pick<Log, 'warn'>): Promise<ReplaceJournal> {
+  return Journal.begin(folderOf(journals), (replaced) => ({ replaced }), log);
 }
 
-/** Returns the folder of these journals, next to the cluster's other journals. */
-export function replaceJournalFolder(journals: string): string {
-  return `${journals}-containers`;
-}
-
-/** Reads the journals, oldest first. */
-function readReplacements(folder: string): Promise<RecordedReplacement[]> {
-  return readStoredRuns(folder, journalSchema);
+async function readInterrupted(journals: string) {
+  return (await readJournals(folderOf(journals), journalSchema)).filter(({ alive }) => !alive);
 }

@@ -3,11 +3,7 @@ import { isCancellation, messageOf } from '../../../core/errors';
 import type { Log, RunContext } from '../../../core/ports';
 import type { ClusterEngines } from '../../shared/docker/cluster/engines';
 import {
-  journalFields,
-  readStoredRuns,
-  removeJournal,
-  RunJournal,
-} from '../../shared/docker/cluster/journal';
+ Journal, journalFields, readJournals, removeJournal } from '../../shared/docker/cluster/journal';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { swarmErrors } from '../../shared/docker/cluster/errors';
 import { isStatus, unlessNotFound } from '../../shared/docker/engine/errors';
@@ -73,7 +69,7 @@ export async function replaceConfig(
   log: Pick<Log, 'warn'>,
 ): Promise<string> {
   const { name } = now;
-  const journal = await ConfigJournal.begin(journals, log);
+  const journal = await Journal.begin<Entry>(folderOf(journals), (configs) => ({ configs }), log);
   const entry = { id: name, spare: nameByContent(name, journal.run) };
   // If somebody else has deleted the config, it must not come back from the spare.
   let mayBeDeleted = false;
@@ -152,7 +148,7 @@ export async function resumeConfigs(
             : `Config ${entry.id} was not lost. Run the undo again.`,
         );
       }
-      await removeJournal(path, folderOf(connections.journals));
+      await removeJournal(path);
     } catch (error) {
       if (isCancellation(error) || entry === undefined) throw error;
       messages.push(notSettledText(entry, error));
@@ -184,15 +180,5 @@ const journalSchema = z.object({ ...journalFields, configs: z.array(entrySchema)
 const folderOf = (journals: string) => `${journals}-configs`;
 
 async function readInterrupted(journals: string) {
-  return (await readStoredRuns(folderOf(journals), journalSchema)).filter(({ alive }) => !alive);
-}
-
-class ConfigJournal extends RunJournal<Entry> {
-  static begin(journals: string, log: Pick<Log, 'warn'>): Promise<ConfigJournal> {
-    return new ConfigJournal(folderOf(journals)).start(log);
-  }
-
-  protected override content(configs: readonly Entry[]): Record<string, unknown> {
-    return { configs };
-  }
+  return (await readJournals(folderOf(journals), journalSchema)).filter(({ alive }) => !alive);
 }

@@ -5,10 +5,10 @@ import { listText } from '../../../text/figures';
 import type { NodeEngine, ReachedEngines } from '../../shared/docker/cluster/engines';
 import { removeEngineObject, removeLeftovers } from '../../shared/docker/cluster/helperContainers';
 import {
+  Journal,
   journalFields,
-  readStoredRuns,
+  readJournals,
   removeJournal,
-  RunJournal,
   type StoredRun,
 } from '../../shared/docker/cluster/journal';
 import {
@@ -40,33 +40,15 @@ const journalSchema = z.object({
 type RecordedUcpRun = StoredRun<z.infer<typeof journalSchema>>;
 
 /** Records what a UCP command may leave behind on a manager: its own container, and the containers that it stopped. */
-export class UcpCommandJournal extends RunJournal<ContainerEntry> {
-  private constructor(
-    folder: string,
-    private readonly command: string,
-    private readonly node: string,
-  ) {
-    super(folder);
-  }
+export type UcpCommandJournal = Journal<ContainerEntry>;
 
-  /** Creates the journal of a run. It is on disk when this resolves. */
-  static begin(
-    folder: string,
-    command: string,
-    node: string,
-    log: Log,
-  ): Promise<UcpCommandJournal> {
-    return new UcpCommandJournal(folder, command, node).start(log);
-  }
-
-  protected override content(containers: readonly ContainerEntry[]): Record<string, unknown> {
-    return { command: this.command, node: this.node, containers };
-  }
+export function beginUcpJournal(folder: string, command: string, node: string, log: Log): Promise<UcpCommandJournal> {
+  return Journal.begin(folder, (containers) => ({ command, node, containers }), log);
 }
 
 /** Reads all journals, oldest first. */
 export function readUcpRuns(folder: string): Promise<RecordedUcpRun[]> {
-  return readStoredRuns(folder, journalSchema);
+  return readJournals(folder, journalSchema);
 }
 
 /** The timeout for requests that must also complete after a cancellation. */
@@ -188,7 +170,7 @@ export async function cleanUpInterruptedRuns(
   for (const run of interrupted) {
     context.progress({ phase: `Cleaning up after a ${run.command} on ${run.node}` });
     const { done, problems } = await cleanUpRun(run, reached, context);
-    if (problems.length === 0) await removeJournal(run.path, connections.journals);
+    if (problems.length === 0) await removeJournal(run.path);
     messages.push(...done, ...problems);
   }
   return messages;

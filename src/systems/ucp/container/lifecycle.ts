@@ -9,7 +9,8 @@ import type { InspectedContainer } from '../installed';
 import {
   cleanUpInterruptedRuns,
   restartUcpContainers,
-  UcpCommandJournal,
+  beginUcpJournal,
+  type UcpCommandJournal,
   readUcpRuns,
   removeSecondPhase,
 } from './leftovers';
@@ -91,7 +92,7 @@ export async function claimContainer(
 ): Promise<{ container: UcpCommandContainer; journal: UcpCommandJournal }> {
   for (let attempt = 1; ; attempt++) {
     const { journals } = connections;
-    const journal = await UcpCommandJournal.begin(journals, command.command, on.node, context.log);
+    const journal = await beginUcpJournal(journals, command.command, on.node, context.log);
     const container = new UcpCommandContainer(on, command, journal.run);
     try {
       if (await container.create()) return { container, journal };

@@ -7,8 +7,7 @@ import type { RunningEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
 import { SwarmConnections } from '../../../../src/systems/swarm/connections';
 import {
-  ReplaceJournal,
-  replaceJournalFolder,
+  beginReplaceJournal,
 } from '../../../../src/systems/swarm/containers/replace';
 import { engineRequest } from '../../../support/swarm/engineApi';
 import { actions, changeOf, SwarmFixture, wipeEngine } from '../support/swarmFixture';
@@ -284,7 +283,7 @@ describe('Docker without a swarm', function () {
       const made = await make('web');
       const { connected } = site.cluster(target);
       const engines = new SwarmConnections(connected, {}, site.state);
-      const journal = await ReplaceJournal.begin(replaceJournalFolder(engines.journals), site.log);
+      const journal = await beginReplaceJournal(engines.journals, site.log);
       await journal.add({ id, name: 'web', node: 'beta', running: true, made, done });
       journal.leaveForCleanup();
       await waitFor(

@@ -5,7 +5,7 @@ import type { DockerEngine } from '../../../../src/systems/shared/docker/engine/
 import { parseDockerConnection } from '../../../../src/systems/shared/docker/engine/connectionFields';
 import { resolveEngineTarget } from '../../../../src/systems/shared/docker/engine/target';
 import { isOlderApiVersion } from '../../../../src/systems/shared/docker/engine/apiText';
-import type { StoppedService } from '../../../../src/systems/shared/docker/cluster/journal';
+import type { StoppedService } from '../../../../src/systems/shared/docker/cluster/runJournal';
 import {
   stopService,
   restartService,

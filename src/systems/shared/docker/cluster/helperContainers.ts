@@ -9,7 +9,8 @@ import type { DockerEngine } from '../engine/engine';
 import { unlessNotFound } from '../engine/errors';
 import { readFirstTarFile } from '../engine/readFirstFile';
 import { swarmErrors } from './errors';
-import { Journal, type RunKind } from './journal';
+import type { Journal } from './journal';
+import { beginRunJournal, type RunKind, type StoppedService } from './runJournal';
 import { containerSchema, createdSchema, labelledSchema } from './apiSchemas';
 
 /** The label of objects that a backup or a restore creates on an engine. Its value is the run ID. */
@@ -308,7 +309,7 @@ export async function removeEngineObject(
  */
 export class RunHelpers {
   readonly #helpers = new Map<DockerEngine, HelperContainers>();
-  #journal: Promise<Journal> | undefined;
+  #journal: Promise<Journal<StoppedService>> | undefined;
 
   /** @param journals folder of the cluster's journals */
   constructor(
@@ -318,7 +319,7 @@ export class RunHelpers {
   ) {}
 
   async on(engine: DockerEngine): Promise<HelperContainers> {
-    const { run } = await (this.#journal ??= Journal.begin(this.journals, this.kind, this.log));
+    const { run } = await (this.#journal ??= beginRunJournal(this.journals, this.kind, this.log));
     const helpers = this.#helpers.get(engine) ?? new HelperContainers(engine, run);
     this.#helpers.set(engine, helpers);
     return helpers;

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { mkdir, readdir, stat, utimes } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { ulid } from 'ulid';
 import * as z from 'zod';
 import { messageOf } from '../../../../core/errors';
@@ -14,6 +14,7 @@ import {
   unreadableReasonText,
 } from '../../../../vault/fs/smallFile';
 import { configErrors } from '../../../../core/config/configErrors';
+import { ownerHasEnded, pidScope } from '../../../../vault/locks/processOwner';
 
 /** The fields that all journals have. */
 export const journalFields = {
@@ -21,6 +22,8 @@ export const journalFields = {
   run: z.string().regex(/^[0-9a-z]{26}$/),
   since: z.string(),
   pid: z.number().int(),
+  /** See `ProcessOwner`. Older versions wrote none, and took every PID for one of this machine. */
+  space: z.string().optional(),
 };
 
 /** A journal read from disk. */
@@ -34,7 +37,7 @@ export type StoredRun<C> = C & {
  * Records what a run is about to change in a cluster, in one file for each run. An interrupted run leaves its file, so
  * that the next run can clean up. If the file can't be written, the run continues without a journal.
  */
-export abstract class RunJournal<E extends { id: string }> {
+export class Journal<E extends { id: string }> {
   readonly run = ulid().toLowerCase();
   readonly since = new Date().toISOString();
   readonly #path: string;
@@ -42,26 +45,35 @@ export abstract class RunJournal<E extends { id: string }> {
   #heartbeat: ReturnType<typeof startHeartbeat> | undefined;
   #isWritable = true;
 
-  protected constructor(private readonly folder: string) {
+  private constructor(
+    private readonly folder: string,
+    private readonly content: (entries: readonly E[]) => object,
+  ) {
     this.#path = join(folder, `${this.run}.json`);
   }
 
-  /** Returns the fields to write in addition to the common ones. */
-  protected abstract content(entries: readonly E[]): Record<string, unknown>;
-
-  /** Writes the journal to disk, or logs a warning if that fails. */
-  protected async start(log: Pick<Log, 'warn'>): Promise<this> {
+  /**
+   * Writes a new journal to disk, or logs a warning if that fails.
+   *
+   * @param content returns the fields to write in addition to `journalFields`
+   */
+  static async begin<E extends { id: string }>(
+    folder: string,
+    content: (entries: readonly E[]) => object,
+    log: Pick<Log, 'warn'>,
+  ): Promise<Journal<E>> {
+    const journal = new Journal(folder, content);
     try {
-      await mkdir(this.folder, { recursive: true, mode: 0o700 });
-      await this.#write();
-      this.#heartbeat = startHeartbeat(this.#path);
+      await mkdir(folder, { recursive: true, mode: 0o700 });
+      await journal.#write();
+      journal.#heartbeat = startHeartbeat(journal.#path);
     } catch (error) {
-      this.#isWritable = false;
+      journal.#isWritable = false;
       log.warn(
         `The state folder can't be written: ${messageOf(error)}. If this run is killed, the next one can't clean up after it. To avoid this, set CLUSTER_BACKUP_HOME to a folder that this user can write to.`,
       );
     }
-    return this;
+    return journal;
   }
 
   get entries(): readonly E[] {
@@ -84,7 +96,7 @@ export abstract class RunJournal<E extends { id: string }> {
   /** Deletes the journal of a run that needs no cleanup. */
   async clear(): Promise<void> {
     this.#heartbeat?.stop();
-    if (this.#isWritable) await removeJournal(this.#path, this.folder);
+    if (this.#isWritable) await removeJournal(this.#path);
   }
 
   /** Leaves the journal for the next run to clean up. */
@@ -98,7 +110,7 @@ export abstract class RunJournal<E extends { id: string }> {
   async #write(): Promise<void> {
     if (!this.#isWritable) return;
     const { run, since } = this;
-    const content = { version: 1, run, since, pid: process.pid, ...this.content(this.#entries) };
+    const content = { version: 1, run, since, pid: process.pid, space: pidScope(), ...this.content(this.#entries) };
     // Synced before it is renamed.
     await writeFileAtomic(this.#path, `${JSON.stringify(content)}\n`, { mode: 0o600 });
     await syncFolder(this.folder).catch(() => undefined);
@@ -106,7 +118,7 @@ export abstract class RunJournal<E extends { id: string }> {
 }
 
 /** Reads all journals in a folder, oldest first. */
-export async function readStoredRuns<C extends { pid: number }>(
+export async function readJournals<C extends { pid: number; space?: string | undefined }>(
   folder: string,
   schema: z.ZodType<C>,
 ): Promise<StoredRun<C>[]> {
@@ -118,7 +130,8 @@ export async function readStoredRuns<C extends { pid: number }>(
       const [text, { mtimeMs }] = await Promise.all([readSmallText(path), stat(path)]);
       const content = schema.parse(JSON.parse(text));
       const fresh = Math.abs(Date.now() - mtimeMs) < STALE_MS;
-      found.push({ ...content, path, alive: fresh && isRunning(content.pid) });
+      const { pid, space = pidScope() } = content;
+      found.push({ ...content, path, alive: fresh && !ownerHasEnded({ pid, space }) });
     } catch (cause) {
       const { code } = cause as NodeJS.ErrnoException;
       // The run has just ended.
@@ -135,63 +148,9 @@ export async function readStoredRuns<C extends { pid: number }>(
 }
 
 /** Deletes a journal whose cleanup is complete. */
-export async function removeJournal(path: string, folder: string): Promise<void> {
+export async function removeJournal(path: string): Promise<void> {
   await rm(path, { force: true });
-  await syncFolder(folder).catch(() => undefined);
-}
-
-function isRunning(pid: number): boolean {
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
-  }
-}
-
-const entrySchema = z.object({
-  /** Id of the service. */
-  id: z.string(),
-  name: z.string(),
-  /** The previous number of replicas, or null for a global service. */
-  replicas: z.number().int().nonnegative().nullable(),
-});
-/** A service that was scaled to zero, with its previous state. */
-export type StoppedService = z.infer<typeof entrySchema>;
-
-const kindSchema = z.enum(['backup', 'restore', 'plan']);
-export type RunKind = z.infer<typeof kindSchema>;
-
-const journalSchema = z.object({
-  ...journalFields,
-  kind: kindSchema.default('backup'),
-  services: z.array(entrySchema),
-});
-
-/** A `Journal` read from disk. */
-export type StoredJournal = StoredRun<z.infer<typeof journalSchema>>;
-
-/** The journal for the helper objects of a run, and for the services that it scaled to zero. */
-export class Journal extends RunJournal<StoppedService> {
-  private constructor(
-    folder: string,
-    private readonly kind: RunKind,
-  ) {
-    super(folder);
-  }
-
-  /** Creates a journal and writes it to disk. */
-  static begin(folder: string, kind: RunKind, log: Pick<Log, 'warn'>): Promise<Journal> {
-    return new Journal(folder, kind).start(log);
-  }
-
-  get services(): readonly StoppedService[] {
-    return this.entries;
-  }
-
-  protected override content(services: readonly StoppedService[]): Record<string, unknown> {
-    return { kind: this.kind, services };
-  }
+  await syncFolder(dirname(path)).catch(() => undefined);
 }
 
 /**
@@ -201,9 +160,4 @@ export class Journal extends RunJournal<StoppedService> {
 export function journalFolder(state: string, cluster: string, address: string): string {
   const addressHash = createHash('sha256').update(address).digest('hex').slice(0, 12);
   return join(state, 'swarm', `${cluster}-${addressHash}`);
-}
-
-/** Reads all journals in a folder, oldest first. */
-export function readJournals(folder: string): Promise<StoredJournal[]> {
-  return readStoredRuns(folder, journalSchema);
 }

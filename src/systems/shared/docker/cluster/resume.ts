@@ -2,8 +2,8 @@ import { isCancellation, messageOf } from '../../../../core/errors';
 import type { RunContext } from '../../../../core/ports';
 import type { ClusterEngines } from './engines';
 import { removeLeftovers } from './helperContainers';
-import { readJournals, removeJournal } from './journal';
-import type { RunKind } from './journal';
+import { removeJournal } from './journal';
+import { readRunJournals, type RunKind } from './runJournal';
 import { restartService } from './stoppedServices';
 import { listText } from '../../../../text/figures';
 
@@ -15,7 +15,7 @@ const RUN_NAMES: Readonly<Record<RunKind, string>> = {
 
 /** Describes what interrupted runs left behind, using only their journals. */
 export async function describeInterruptedRuns(connections: ClusterEngines): Promise<string[]> {
-  const left = (await readJournals(connections.journals)).filter(({ alive }) => !alive);
+  const left = (await readRunJournals(connections.journals)).filter(({ alive }) => !alive);
   return left.map(({ kind, since, services }) =>
     services.length === 0
       ? `${RUN_NAMES[kind]} of ${since} was interrupted and left temporary objects on the engines`
@@ -31,7 +31,7 @@ export async function resumeRuns(
   connections: ClusterEngines,
   context: RunContext,
 ): Promise<string[]> {
-  const journals = (await readJournals(connections.journals)).filter(({ alive }) => !alive);
+  const journals = (await readRunJournals(connections.journals)).filter(({ alive }) => !alive);
   if (journals.length === 0) return [];
   const { signal, log } = context;
   const { all, manager, unreached } = await connections.reach(signal, log);
@@ -65,7 +65,7 @@ export async function resumeRuns(
         );
       }
     }
-    if (failures.length === 0) await removeJournal(journal.path, connections.journals);
+    if (failures.length === 0) await removeJournal(journal.path);
     messages.push(...failures);
   }
   for (const { where, node } of unreached) {

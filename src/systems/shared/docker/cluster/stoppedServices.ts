@@ -5,7 +5,7 @@ import { counted } from '../../../../text/figures';
 import type { DockerEngine } from '../engine/engine';
 import { isStatus } from '../engine/errors';
 import { swarmErrors } from './errors';
-import type { StoppedService } from './journal';
+import type { StoppedService } from './runJournal';
 import { labelledSchema, objectSchema, serviceSchema, type SwarmService } from './apiSchemas';
 
 /** The label of a service that was scaled to zero by a restore, or by a backup of an earlier release. */

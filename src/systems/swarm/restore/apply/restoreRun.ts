@@ -11,7 +11,7 @@ import { walkSwarmArchive, type ContentSink } from '../../archive/walkArchive';
 import type { SwarmConnections } from '../../connections';
 import { applyContainer, applyLocalNetwork, type NodeChangeTask } from '../../containers/apply';
 import { containerFacts } from '../../containers/facts';
-import { replaceJournalFolder, ReplaceJournal } from '../../containers/replace';
+import { beginReplaceJournal, type ReplaceJournal } from '../../containers/replace';
 import { applyMountedFile, isMountedFileChange } from '../../containers/applyFile';
 import { containerDependencies } from '../../containers/scope';
 import { loadImage } from './loadImage';
@@ -349,8 +349,7 @@ class RestoreRun {
       changes: request.changes,
       choices: request.choices,
       journal: () =>
-        (this.replacing ??= ReplaceJournal.begin(
-          replaceJournalFolder(swarm.journals),
+        (this.replacing ??= beginReplaceJournal(swarm.journals,
           context.log,
         )),
     };

@@ -8,7 +8,8 @@ import {
   isHelperContainer,
   removeEngineObject,
 } from '../../../shared/docker/cluster/helperContainers';
-import { Journal, type StoppedService } from '../../../shared/docker/cluster/journal';
+import type { Journal } from '../../../shared/docker/cluster/journal';
+import { beginRunJournal, type StoppedService } from '../../../shared/docker/cluster/runJournal';
 import { containerSchema } from '../../../shared/docker/cluster/apiSchemas';
 import type { DockerEngine } from '../../../shared/docker/engine/engine';
 import { isStatus } from '../../../shared/docker/engine/errors';
@@ -30,7 +31,7 @@ const ENDED_STATES = new Set(['created', 'exited', 'dead']);
  */
 export class StoppedServices {
   readonly #stopped = new Map<string, { entry: StoppedService; manager: DockerEngine }>();
-  #journal: Journal | undefined;
+  #journal: Journal<StoppedService> | undefined;
 
   constructor(
     private readonly swarm: SwarmConnections,
@@ -56,7 +57,7 @@ export class StoppedServices {
         throw coreErrors.planChanged({ message: `The service ${name} no longer exists.` });
       }
       progress({ phase: `Stopping service ${name}` });
-      const journal = (this.#journal ??= await Journal.begin(this.swarm.journals, 'restore', log));
+      const journal = (this.#journal ??= await beginRunJournal(this.swarm.journals, 'restore', log));
       const record = async (entry: StoppedService): Promise<void> => {
         await journal.add(entry);
         this.#stopped.set(name, { entry, manager });
