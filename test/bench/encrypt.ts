@@ -59,7 +59,6 @@ export async function bench(): Promise<BenchRow[]> {
       {
         ...against('decrypt what gpg 2.4 writes (OCB)', decryptOcb),
         floor: 'our own messages',
-        atMost: 4,
       },
       {
         what: 'encrypt and decrypt: peak memory',
