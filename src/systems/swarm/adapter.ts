@@ -9,7 +9,7 @@ import type {
 } from '../../core/ports';
 import type { Environment, ReachedEngines } from '../shared/docker/cluster/engines';
 import { stoppedServiceWarnings } from '../shared/docker/cluster/stoppedServices';
-import { readRunJournals } from '../shared/docker/cluster/runJournal';
+import { readInterruptedRuns } from '../shared/docker/cluster/runJournal';
 import {
   isLeaderlessError,
   sharedHostNameNotes,
@@ -96,8 +96,8 @@ async function interruptedRuns(connections: SwarmConnections): Promise<string[]>
 
 /** Returns the IDs of this machine's interrupted runs. */
 async function interruptedRunIds({ journals }: SwarmConnections): Promise<Set<string>> {
-  const left = await readRunJournals(journals);
-  return new Set(left.filter(({ alive }) => !alive).map(({ run }) => run));
+  const left = await readInterruptedRuns(journals);
+  return new Set(left.map(({ run }) => run));
 }
 
 /**

@@ -9,7 +9,7 @@ import { LEGACY_VOLUMES } from './archive/layout';
 import type { UcpConnections } from './api/connections';
 import { ucpErrors } from './errors';
 import type { InspectedContainer } from './installed';
-import { readUcpRuns } from './container/leftovers';
+import { readInterruptedUcpRuns } from './container/leftovers';
 import {
   backupCandidates,
   chooseBackupManager,
@@ -45,8 +45,8 @@ export async function backupBlockerLines(
   for (const { name, container } of localContainer
     ? [{ name: on.name, container: localContainer }, ...otherContainers]
     : otherContainers) {
-    const runs = await readUcpRuns(connections.journals);
-    const isInterrupted = runs.some(({ run, alive }) => run === runIdOf(container) && !alive);
+    const runs = await readInterruptedUcpRuns(connections.journals);
+    const isInterrupted = runs.some(({ run }) => run === runIdOf(container));
     lines.push(
       isInterrupted
         ? info(

@@ -21,7 +21,7 @@ import { readKeys } from '../../../src/openpgp/keyFiles';
 import { loadHttpSettings, resolveTarget } from '../../../src/systems/consul/api/connection';
 import { systems } from '../../../src/systems/registry';
 import { readTls } from '../../../src/systems/shared/http/tlsFiles';
-import { readJournals } from '../../../src/systems/shared/docker/cluster/journal';
+import { readInterruptedJournals } from '../../../src/systems/shared/docker/cluster/journal';
 import {
   readCurrentContext,
   readBundleHost,
@@ -218,10 +218,10 @@ export const readers: Reader[] = [
       duplicated: /^config.unreadable: .*is damaged/,
     },
     async prepare(trial) {
-      const text = JSON.stringify({ pid: 1, services: times(1000 * trial.scale, String) });
+      const text = JSON.stringify({ pid: 2 ** 30, services: times(1000 * trial.scale, String) });
       await faultyFile(trial, `${ulid().toLowerCase()}.json`, text);
       return async () =>
-        `${(await readJournals(trial.folder, z.object({ pid: z.number() }))).length}`;
+        `${(await readInterruptedJournals(trial.folder, z.object({ pid: z.number() }))).length}`;
     },
   },
   {

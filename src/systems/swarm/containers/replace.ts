@@ -5,7 +5,7 @@ import { listText } from '../../../text/figures';
 import type { ClusterEngines } from '../../shared/docker/cluster/engines';
 import { removeEngineObject } from '../../shared/docker/cluster/helperContainers';
 import {
- Journal, journalFields, readJournals, removeJournal } from '../../shared/docker/cluster/journal';
+ Journal, journalFields, readInterruptedJournals, removeJournal } from '../../shared/docker/cluster/journal';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { unlessNotFound } from '../../shared/docker/engine/errors';
 import { objectAt, type JsonObject } from '../archive/jsonValues';
@@ -172,6 +172,6 @@ export function beginReplaceJournal(journals: string, log: Pick<Log, 'warn'>): P
   return Journal.begin(folderOf(journals), (replaced) => ({ replaced }), log);
 }
 
-async function readInterrupted(journals: string) {
-  return (await readJournals(folderOf(journals), journalSchema)).filter(({ alive }) => !alive);
+function readInterrupted(journals: string) {
+  return readInterruptedJournals(folderOf(journals), journalSchema);
 }

@@ -3,7 +3,7 @@ import { isCancellation, messageOf } from '../../../core/errors';
 import type { Log, RunContext } from '../../../core/ports';
 import type { ClusterEngines } from '../../shared/docker/cluster/engines';
 import {
- Journal, journalFields, readJournals, removeJournal } from '../../shared/docker/cluster/journal';
+ Journal, journalFields, readInterruptedJournals, removeJournal } from '../../shared/docker/cluster/journal';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { swarmErrors } from '../../shared/docker/cluster/errors';
 import { isStatus, unlessNotFound } from '../../shared/docker/engine/errors';
@@ -179,6 +179,6 @@ const journalSchema = z.object({ ...journalFields, configs: z.array(entrySchema)
 
 const folderOf = (journals: string) => `${journals}-configs`;
 
-async function readInterrupted(journals: string) {
-  return (await readJournals(folderOf(journals), journalSchema)).filter(({ alive }) => !alive);
+function readInterrupted(journals: string) {
+  return readInterruptedJournals(folderOf(journals), journalSchema);
 }

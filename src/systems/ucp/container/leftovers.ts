@@ -7,7 +7,7 @@ import { removeEngineObject, removeLeftovers } from '../../shared/docker/cluster
 import {
   Journal,
   journalFields,
-  readJournals,
+  readInterruptedJournals,
   removeJournal,
   type StoredRun,
 } from '../../shared/docker/cluster/journal';
@@ -46,9 +46,8 @@ export function beginUcpJournal(folder: string, command: string, node: string, l
   return Journal.begin(folder, (containers) => ({ command, node, containers }), log);
 }
 
-/** Reads all journals, oldest first. */
-export function readUcpRuns(folder: string): Promise<RecordedUcpRun[]> {
-  return readJournals(folder, journalSchema);
+export function readInterruptedUcpRuns(folder: string): Promise<RecordedUcpRun[]> {
+  return readInterruptedJournals(folder, journalSchema);
 }
 
 /** The timeout for requests that must also complete after a cancellation. */
@@ -144,7 +143,7 @@ export async function clearSecondPhase(engine: DockerEngine, signal: AbortSignal
 
 /** Describes what interrupted runs left behind, from their journals alone. */
 export async function describeInterruptedRuns(connections: UcpConnections): Promise<string[]> {
-  const interrupted = (await readUcpRuns(connections.journals)).filter(({ alive }) => !alive);
+  const interrupted = await readInterruptedUcpRuns(connections.journals);
   const runs = interrupted.map(({ command, node, since, containers }) =>
     containers.length === 0
       ? `a ${command} on ${node} of ${since} was interrupted; its container has to be removed`
@@ -162,7 +161,7 @@ export async function cleanUpInterruptedRuns(
   connections: UcpConnections,
   context: RunContext,
 ): Promise<string[]> {
-  const interrupted = (await readUcpRuns(connections.journals)).filter(({ alive }) => !alive);
+  const interrupted = await readInterruptedUcpRuns(connections.journals);
   const helpers = await removeHelpers(connections.engines, context);
   if (interrupted.length === 0) return helpers;
   const reached = await connections.engines.reach(context.signal, context.log, { anyMain: true });

@@ -11,7 +11,7 @@ import {
   restartUcpContainers,
   beginUcpJournal,
   type UcpCommandJournal,
-  readUcpRuns,
+  readInterruptedUcpRuns,
   removeSecondPhase,
 } from './leftovers';
 import { UcpCommandContainer, busyText, findCommandContainer, runIdOf } from './commandContainer';
@@ -140,8 +140,8 @@ async function freeContainerName(
     await cleanup;
     return true;
   }
-  const runs = await readUcpRuns(connections.journals);
-  if (!runs.some((one) => one.run === run && !one.alive)) return false;
+  const runs = await readInterruptedUcpRuns(connections.journals);
+  if (!runs.some((one) => one.run === run)) return false;
   for (const line of await cleanUpInterruptedRuns(connections, context)) context.log.warn(line);
   return true;
 }

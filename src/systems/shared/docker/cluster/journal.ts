@@ -27,11 +27,7 @@ export const journalFields = {
 };
 
 /** A journal read from disk. */
-export type StoredRun<C> = C & {
-  path: string;
-  /** Whether its run appears to be still running. */
-  alive: boolean;
-};
+export type StoredRun<C> = C & { path: string };
 
 /**
  * Records what a run is about to change in a cluster, in one file for each run. An interrupted run leaves its file, so
@@ -117,8 +113,8 @@ export class Journal<E extends { id: string }> {
   }
 }
 
-/** Reads all journals in a folder, oldest first. */
-export async function readJournals<C extends { pid: number; space?: string | undefined }>(
+/** Reads the journals in a folder whose runs are no longer running, oldest first. */
+export async function readInterruptedJournals<C extends { pid: number; space?: string | undefined }>(
   folder: string,
   schema: z.ZodType<C>,
 ): Promise<StoredRun<C>[]> {
@@ -131,7 +127,7 @@ export async function readJournals<C extends { pid: number; space?: string | und
       const content = schema.parse(JSON.parse(text));
       const fresh = Math.abs(Date.now() - mtimeMs) < STALE_MS;
       const { pid, space = pidScope() } = content;
-      found.push({ ...content, path, alive: fresh && !ownerHasEnded({ pid, space }) });
+      if (!fresh || ownerHasEnded({ pid, space })) found.push({ ...content, path });
     } catch (cause) {
       const { code } = cause as NodeJS.ErrnoException;
       // The run has just ended.

@@ -3,7 +3,7 @@ import type { RunContext } from '../../../../core/ports';
 import type { ClusterEngines } from './engines';
 import { removeLeftovers } from './helperContainers';
 import { removeJournal } from './journal';
-import { readRunJournals, type RunKind } from './runJournal';
+import { readInterruptedRuns, type RunKind } from './runJournal';
 import { restartService } from './stoppedServices';
 import { listText } from '../../../../text/figures';
 
@@ -15,7 +15,7 @@ const RUN_NAMES: Readonly<Record<RunKind, string>> = {
 
 /** Describes what interrupted runs left behind, using only their journals. */
 export async function describeInterruptedRuns(connections: ClusterEngines): Promise<string[]> {
-  const left = (await readRunJournals(connections.journals)).filter(({ alive }) => !alive);
+  const left = await readInterruptedRuns(connections.journals);
   return left.map(({ kind, since, services }) =>
     services.length === 0
       ? `${RUN_NAMES[kind]} of ${since} was interrupted and left temporary objects on the engines`
@@ -31,7 +31,7 @@ export async function resumeRuns(
   connections: ClusterEngines,
   context: RunContext,
 ): Promise<string[]> {
-  const journals = (await readRunJournals(connections.journals)).filter(({ alive }) => !alive);
+  const journals = await readInterruptedRuns(connections.journals);
   if (journals.length === 0) return [];
   const { signal, log } = context;
   const { all, manager, unreached } = await connections.reach(signal, log);

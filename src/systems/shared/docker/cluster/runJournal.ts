@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { Log } from '../../../../core/ports';
-import { Journal, journalFields, readJournals } from './journal';
+import { Journal, journalFields, readInterruptedJournals } from './journal';
 
 const entrySchema = z.object({
   /** Id of the service. */
@@ -30,6 +30,6 @@ export function beginRunJournal(
   return Journal.begin(folder, (services) => ({ kind, services }), log);
 }
 
-export function readRunJournals(folder: string) {
-  return readJournals(folder, journalSchema);
+export function readInterruptedRuns(folder: string) {
+  return readInterruptedJournals(folder, journalSchema);
 }

@@ -44,7 +44,7 @@ import {
   VolumeSink,
   type VolumeTask,
 } from '../volumes/volumeSink';
-import { VolumeRestoreJournal } from '../volumes/volumeState';
+import { VolumeRecords } from '../volumes/volumeState';
 import type { ChangeTask } from './changeTask';
 
 type Request = Parameters<ItemisedAdapter['applyChanges']>[0];
@@ -53,7 +53,7 @@ type Request = Parameters<ItemisedAdapter['applyChanges']>[0];
 class RestoreRun {
   private readonly results: RestoreResults;
   private readonly active: PlannedChange[];
-  private readonly journal: VolumeRestoreJournal;
+  private readonly records: VolumeRecords;
   private readonly helpers: RunHelpers;
   private readonly stoppedServices: StoppedServices;
   private source!: RestoreSource;
@@ -68,7 +68,7 @@ class RestoreRun {
   ) {
     this.results = new RestoreResults(request.changes);
     this.active = request.changes.filter(isActiveChange);
-    this.journal = new VolumeRestoreJournal(swarm.state);
+    this.records = new VolumeRecords(swarm.state);
     this.helpers = new RunHelpers(swarm.journals, 'restore', context.log);
     this.stoppedServices = new StoppedServices(swarm, context);
   }
@@ -258,10 +258,10 @@ class RestoreRun {
 
   private volumeTask(change: PlannedChange): VolumeTask {
     const definition = this.definition(change.id);
-    const { source, journal, helpers, context } = this;
+    const { source, records, helpers, context } = this;
     const on = this.engineOf(definition);
     const content = source.contents.get(change.id);
-    return { change, definition, names: source.names, on, content, journal, helpers, context };
+    return { change, definition, names: source.names, on, content, records, helpers, context };
   }
 
   /** Returns the target engine for an object that belongs to a single node. */

@@ -25,7 +25,7 @@ import { targetNodeFor, planObjects } from './planner';
 import { buildRestoreSource } from '../source';
 import { readTarget, type LiveTarget } from '../target';
 import { unnamedVolumesByService } from '../volumes/unnamed';
-import { VolumeRestoreJournal, compareVolumes } from '../volumes/volumeState';
+import { VolumeRecords, compareVolumes } from '../volumes/volumeState';
 
 const REGISTRY_TIMEOUT_SECONDS = 10;
 const IMAGE_LOOKUP_CONCURRENCY = 4;
@@ -119,8 +119,8 @@ export async function planChanges(
   const reached = await swarm.reach(context.signal, context.log);
   const live = await readTarget(reached, context);
   const helpers = new RunHelpers(swarm.journals, 'plan', context.log);
-  const journal = new VolumeRestoreJournal(swarm.state);
-  const planned = buildPlan(source, live, request, journal, helpers, context);
+  const records = new VolumeRecords(swarm.state);
+  const planned = buildPlan(source, live, request, records, helpers, context);
   const { changes, input, looks } = await planned.finally(() => helpers.close());
   const items = [
     ...restorePlanNotices(input, changes, await advertisableAddresses(reached, context)),
@@ -134,7 +134,7 @@ async function buildPlan(
   source: RestoreSource,
   live: LiveTarget,
   { choices, payloads, open, looks: previousLooks }: Request,
-  journal: VolumeRestoreJournal,
+  records: VolumeRecords,
   helpers: RunHelpers,
   context: RunContext,
 ): Promise<{ changes: PlannedChange[]; input: PlanInput; looks: CachedReads }> {
@@ -146,7 +146,7 @@ async function buildPlan(
     payloads,
   };
   const first = withNamedVolumes(input, assumeUnnamedVolumesUnchanged(input));
-  const comparison = { source, open, live, choices, journal, helpers, looks: previousLooks };
+  const comparison = { source, open, live, choices, records, helpers, looks: previousLooks };
   const { states: contents, looks } = await compareVolumes(planObjects(first), comparison, context);
   input = withNamedVolumes(input, contents);
   const second = planObjects({ ...input, facts: { ...input.facts, contents } });

@@ -15,7 +15,7 @@ import {
   removeHelpersAt,
   type RunHelpers,
 } from '../../../shared/docker/cluster/helperContainers';
-import { engineId, readVolumeIdentity, type VolumeRestoreJournal } from './volumeState';
+import { engineId, readVolumeIdentity, type VolumeRecords } from './volumeState';
 import { BLOCKER_CODES, type SourceContent } from '../model';
 import { TopFolderRenamer } from './topFolderRenamer';
 import { NO_IDS } from '../plan/decideSwarm';
@@ -28,7 +28,7 @@ export interface VolumeTask extends Pick<ChangeTask, 'change' | 'definition' | '
   /** The target engine. */
   on: NodeEngine;
   content: SourceContent | undefined;
-  journal: VolumeRestoreJournal;
+  records: VolumeRecords;
   helpers: RunHelpers;
 }
 
@@ -46,12 +46,12 @@ const volumeApiPath = (name: string): string => `/volumes/${encodeURIComponent(n
  * @param onCreated called as soon as this run has created the volume, and so may delete it again
  */
 export async function createTargetVolume(
-  { change, definition, names, on, content, journal, context: { signal } }: VolumeTask,
+  { change, definition, names, on, content, records, context: { signal } }: VolumeTask,
   onCreated: () => void = () => undefined,
 ): Promise<void> {
   const { engine } = on;
   const name = change.target ?? change.name;
-  const record = await journal.read(engineId(on), name);
+  const record = await records.read(engineId(on), name);
   const request = { purpose: 'look for a volume', signal };
   const exists = await isFound(engine.json(volumeApiPath(name), request));
   if (change.action === 'update' && change.code === BLOCKER_CODES.volumeInUse) {
@@ -66,14 +66,14 @@ export async function createTargetVolume(
     await removeHelpersAt(engine, name, signal);
     await removeEngineObject(engine, volumeApiPath(name));
   }
-  await journal.forget(engineId(on), name);
+  await records.forget(engineId(on), name);
   const { body } = buildCreateRequest(definition, names, NO_IDS, { name });
   const identity = randomUUID();
   const begun = { node: on.node, volume: name, identity, state: 'begun' } as const;
   signal.throwIfAborted();
   // Record it first, so that after a crash the volume is recognized as ours.
   if (content?.sha256 !== undefined) {
-    await journal.write(engineId(on), { ...begun, sha256: content.sha256 });
+    await records.write(engineId(on), { ...begun, sha256: content.sha256 });
   }
   await engine.json('/volumes/create', {
     method: 'POST',
@@ -152,7 +152,7 @@ export class VolumeSink implements ContentSink {
   }
 
   async end(summary: ContentSummary): Promise<void> {
-    const { content, journal, on, change } = this.work;
+    const { content, records, on, change } = this.work;
     try {
       if (this.failure !== undefined) throw asError(this.failure);
       assertContentUnchanged(change.id, summary, content);
@@ -162,7 +162,7 @@ export class VolumeSink implements ContentSink {
       const signal = AbortSignal.timeout(30_000);
       const identity = await readVolumeIdentity(on.engine, volume, signal);
       const record = { node: on.node, volume, identity, sha256: summary.sha256 };
-      await journal.write(engineId(on), { ...record, state: 'done' });
+      await records.write(engineId(on), { ...record, state: 'done' });
       this.onDone(undefined);
     } catch (error) {
       await this.abort(asError(error));
@@ -175,15 +175,15 @@ export class VolumeSink implements ContentSink {
     this.stop.abort();
     this.body.destroy(error);
     await this.sending.catch(() => undefined);
-    const { change, on, journal, context } = this.work;
+    const { change, on, records, context } = this.work;
     const name = change.target ?? change.name;
     try {
       if (this.isCreated) {
         await removeEngineObject(on.engine, volumeApiPath(name));
-        await journal.forget(engineId(on), name);
+        await records.forget(engineId(on), name);
       }
     } catch (removeError) {
-      // The journal marks the volume as incomplete, so the next run deletes it.
+      // Its record marks the volume as incomplete, so the next run deletes it.
       context.log.warn(
         `The volume ${name} is incomplete and could not be removed: ${String(removeError)}`,
       );

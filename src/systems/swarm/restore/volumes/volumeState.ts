@@ -39,7 +39,7 @@ type VolumeRecord = z.infer<typeof recordSchema>;
  * Records the progress of volume restores, in one file per volume. A volume's labels can't be changed after creation,
  * and its content does not show whether it is complete. A record applies only to the exact volume it was written for.
  */
-export class VolumeRestoreJournal {
+export class VolumeRecords {
   private readonly folder: string;
 
   /** @param state the user's state folder */
@@ -105,7 +105,7 @@ export function engineId({ info, node }: NodeEngine): string {
 interface Comparison extends Pick<ChangeTask, 'source' | 'live' | 'choices'> {
   /** Opens the backup, for volumes that can't be compared by checksum. */
   open: () => Promise<Readable>;
-  journal: VolumeRestoreJournal;
+  records: VolumeRecords;
   helpers: RunHelpers;
   looks?: CachedReads | undefined;
 }
@@ -118,14 +118,14 @@ export interface VolumeComparison {
 
 /**
  * Compares existing volumes with the backup by reading them, up to a size limit. The answer `compareVolumes` overrides
- * the limit: `all` reads every volume, and `none` reads none. The journal only explains why a volume differs, because
+ * the limit: `all` reads every volume, and `none` reads none. A record only explains why a volume differs, because
  * restored content may have changed since.
  *
  * @param looks the comparisons of an earlier plan; recent ones are not repeated
  */
 export async function compareVolumes(
   changes: readonly PlannedChange[],
-  { source, open, live, choices, journal, helpers, looks: previous = {} }: Comparison,
+  { source, open, live, choices, records, helpers, looks: previous = {} }: Comparison,
   context: RunContext,
 ): Promise<VolumeComparison> {
   const states = new Map<string, VolumeState>();
@@ -146,7 +146,7 @@ export async function compareVolumes(
       const expected = content?.bytes;
       if (content?.sha256 === undefined || expected === undefined) continue;
       const identity = await readVolumeIdentity(engine.engine, volumeName, context.signal);
-      const recorded = await recordedState(journal, engine, volumeName, identity, content.sha256);
+      const recorded = await recordedState(records, engine, volumeName, identity, content.sha256);
       const key = [engineId(engine), volumeName, identity, content.sha256].join(' ');
       const cached = recentComparisonResult(previous[key], context);
       if (cached === undefined && expected > budget) {
@@ -157,8 +157,8 @@ export async function compareVolumes(
       const at = context.clock.now().getTime();
       const found =
         cached ?? (await compareVolume(engine, volumeName, content, { helpers, open }, context));
-      const prefersJournal = found === 'differs' || found === 'unknown' || recorded === 'begun';
-      states.set(targetId, found !== 'same' && prefersJournal ? (recorded ?? found) : found);
+      const prefersRecord = found === 'differs' || found === 'unknown' || recorded === 'begun';
+      states.set(targetId, found !== 'same' && prefersRecord ? (recorded ?? found) : found);
       // Keep the time of the original read, so that repeated plans do not keep the result fresh.
       looks[key] = cached === undefined ? { found, at } : (previous[key] ?? { found, at });
     }
@@ -199,13 +199,13 @@ function recentComparisonResult(
 }
 
 async function recordedState(
-  journal: VolumeRestoreJournal,
+  records: VolumeRecords,
   engine: NodeEngine,
   volume: string,
   identity: string,
   sha256: string,
 ): Promise<'begun' | 'restored' | undefined> {
-  const record = await journal.read(engineId(engine), volume);
+  const record = await records.read(engineId(engine), volume);
   if (record?.identity !== identity) return undefined;
   if (record.state === 'begun') return 'begun';
   return record.sha256 === sha256 ? 'restored' : undefined;
