@@ -1,6 +1,5 @@
 import { homedir } from 'node:os';
 import { dirname } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { AgentCluster, AgentEvent, AgentHooks } from '../../core/agent/ports';
 import { configErrors } from '../../core/config/configErrors';
 import type { Hook } from '../../core/config/policy';
@@ -10,6 +9,7 @@ import { isCancellation, toErrorInfo } from '../../core/errors';
 import { withLinkedSignal } from '../../core/util/linkedSignal';
 import type { Log } from '../../core/ports';
 import { addInterval, parseInterval } from '../../core/retention/interval';
+import { retry, type RetryPolicy } from '../../core/util/retry';
 import { messageText } from '../../text/escape';
 import type { AgentConfiguration } from './agentConfiguration';
 import { runHookCommand } from './hookCommand';
@@ -118,21 +118,24 @@ export function createHooks(options: HooksOptions): AgentHooks {
     event: AgentEvent,
   ): Promise<void> {
     const pauses = options.retryDelaysMs ?? RETRY_DELAYS_MS;
-    for (let attempt = 0; ; attempt++) {
-      try {
-        await withLinkedSignal(stopped, (signal) => runHook(cluster, hook, field, event, signal));
-        return;
-      } catch (error) {
-        const { code, message, next } = toErrorInfo(error);
-        const pause = pauses[attempt];
-        const isLast = pause === undefined || options.signal.aborted;
-        const failureText = `${cluster.name}: notification "${event.kind}": ${message}`;
-        log.warn(
-          isLast ? `${failureText} ${next} [${code}]` : `${failureText} The agent will try again.`,
-        );
-        if (isLast) return;
-        await delay(pause, undefined, { signal: options.signal }).catch(() => undefined);
-      }
+    const notify = () =>
+      withLinkedSignal(stopped, (signal) => runHook(cluster, hook, field, event, signal));
+    const subject = `${cluster.name}: notification "${event.kind}"`;
+    const policy: RetryPolicy = (error, failures) => {
+      const pause = options.signal.aborted ? undefined : pauses[failures - 1];
+      if (pause !== undefined)
+        log.warn(`${subject}: ${toErrorInfo(error).message} The agent will try again.`);
+      return pause;
+    };
+    try {
+      await retry(notify, policy, options.signal).catch((error: unknown) => {
+        // If the agent stops during a pause, the last attempt is made at once.
+        if (isCancellation(error) && !stopped.aborted) return notify();
+        throw error;
+      });
+    } catch (error) {
+      const { code, message, next } = toErrorInfo(error);
+      log.warn(`${subject}: ${message} ${next} [${code}]`);
     }
   }
 

@@ -78,7 +78,8 @@ function applySchedules(
       const which = dates.interval(backup.created, parsedInterval);
       keep(backup, interval, `newest of ${which} (${interval}, ${kept.length - at} of ${count})`);
     });
-    for (const { backup, cause } of dropped) backup.deleteReasons.push(dropReasonOf(schedule, cause));
+    for (const { backup, cause } of dropped)
+      backup.deleteReasons.push(dropReasonOf(schedule, cause));
   }
 }
 
@@ -90,7 +91,8 @@ function applyManualCount(
   const newestFirst = backups.filter(({ pinned }) => !pinned).reverse();
   newestFirst.forEach((backup, newer) => {
     if (manualCount === undefined) keep(backup, 'manual', text);
-    else if (newer < manualCount) keep(backup, 'manual', `${text} (${newer + 1} of ${manualCount})`);
+    else if (newer < manualCount)
+      keep(backup, 'manual', `${text} (${newer + 1} of ${manualCount})`);
     else {
       const limit = manualLimitText(manualCount, text);
       backup.deleteReasons.push(['', manualCount === 0 ? limit : `${limit}: ${newer} newer`]);

@@ -54,9 +54,11 @@ export function decideRetention(
   const policy = configured ?? {};
   const time = now.getTime();
   const dates = createDateFormatter(now, policy.timeZone);
-  const candidates = backups.map(
-    (backup): Candidate => ({ ...backup, keepReasons: [], deleteReasons: [] }),
-  );
+  const candidates = backups.map((backup): Candidate => ({
+    ...backup,
+    keepReasons: [],
+    deleteReasons: [],
+  }));
   const byAge = [...candidates].sort(olderFirst);
   applyPolicy(policy, byAge, time, dates);
 
@@ -87,8 +89,15 @@ function toDecision(backup: Candidate, stopped: RetentionStop | undefined): Rete
     return { id, keep: true, holds: keepReasons.map(({ by }) => by), why };
   }
   const why = deleteReasons
-    .map(([beginning, rest], at) => (beginning === deleteReasons[at - 1]?.[0] ? rest : beginning + rest))
+    .map(([beginning, rest], at) =>
+      beginning === deleteReasons[at - 1]?.[0] ? rest : beginning + rest,
+    )
     .join(', ');
   if (stopped === undefined) return { id, keep: false, holds: [], why };
-  return { id, keep: true, holds: ['guard'], why: `kept for now; would be deleted because: ${why}` };
+  return {
+    id,
+    keep: true,
+    holds: ['guard'],
+    why: `kept for now; would be deleted because: ${why}`,
+  };
 }

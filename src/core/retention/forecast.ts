@@ -41,7 +41,12 @@ export function keepReasonsAt({ holds }: ForecastBackup, at: Date): string[] {
 }
 
 function asEntry({ id, created, automated, expires }: ExistingBackup): ForecastEntry {
-  const entry: ForecastEntry = { id, created: Date.parse(created), scheduled: automated, existing: true };
+  const entry: ForecastEntry = {
+    id,
+    created: Date.parse(created),
+    scheduled: automated,
+    existing: true,
+  };
   return expires === undefined ? entry : { ...entry, expires: Date.parse(expires) };
 }
 

@@ -20,8 +20,10 @@ interface KeepReason {
 }
 
 /** An existing or future backup, before its lifetime is known. */
-export interface ForecastEntry
-  extends Pick<PolicyBackup, 'id' | 'created' | 'scheduled' | 'safety' | 'part' | 'incomplete' | 'restored'> {
+export interface ForecastEntry extends Pick<
+  PolicyBackup,
+  'id' | 'created' | 'scheduled' | 'safety' | 'part' | 'incomplete' | 'restored'
+> {
   existing: boolean;
   /** Kept permanently. It represents its interval like any other backup, and counts for no limit. */
   pinned?: boolean;
@@ -63,9 +65,12 @@ export function computeLifetimes(
   span: ForecastPeriod,
   { isGuarded = false, ...calendar }: PolicyCalendar & { isGuarded?: boolean } = {},
 ): ForecastBackup[] {
-  const backups = entries.map(
-    (entry): Lifetime => ({ ...entry, reasons: [], guardedUntil: -Infinity, deletion: { at: Infinity, why: '' } }),
-  );
+  const backups = entries.map((entry): Lifetime => ({
+    ...entry,
+    reasons: [],
+    guardedUntil: -Infinity,
+    deletion: { at: Infinity, why: '' },
+  }));
   for (const kind of byKind(backups)) {
     if (kind.scheduled) addScheduleReasons(policy, kind.backups, calendar);
     else addManualReasons(policy, kind.text, kind.backups);
@@ -134,7 +139,12 @@ function guard(backup: Lifetime, by: string, until: number): void {
   backup.guardedUntil = until;
   if (reasons.some((reason) => (reason.until ?? Infinity) >= until)) return;
   const why = reasons.at(-1)?.why;
-  reasons.push({ by, isTemporary: true, ...(until !== Infinity && { until }), ...defined({ why }) });
+  reasons.push({
+    by,
+    isTemporary: true,
+    ...(until !== Infinity && { until }),
+    ...defined({ why }),
+  });
 }
 
 /** Returns when a backup's last reason to be kept ends, or when it expires if that is earlier. */

@@ -1,7 +1,7 @@
 import { defined } from '../../core/util/defined';
 import { coreErrors, hasCode } from '../../core/errors';
 import type { BackupRequest, BackupSource, RunContext } from '../../core/ports';
-import { sleepUnlessCancelled } from '../../core/util/retry';
+import { fixedPauses, retry } from '../../core/util/retry';
 import { remarkText, snapshotRemarks } from './snapshot/report';
 import type { HttpReply } from '../shared/http/client';
 import { consulErrors } from './errors';
@@ -67,22 +67,18 @@ async function requestFromAnyServer(
 }
 
 /** Retries once after a pause, because Consul still reports a lost leader for a few seconds. */
-async function requestFromLeader(
-  client: ConsulClient,
-  context: RunContext,
-): Promise<SnapshotResponse> {
+function requestFromLeader(client: ConsulClient, context: RunContext): Promise<SnapshotResponse> {
   const { signal } = context;
-  for (let isRetry = false; ; isRetry = true) {
+  let wasHealthy = false;
+  const request = async () => {
     const status = await readSettledStatus(client, signal);
     assertHealthy(status, client.target.where);
-    try {
-      return { status, reply: await requestSnapshot(client, false, context) };
-    } catch (error) {
-      const isLeaderLost = hasCode(error, 'consul.noLeader');
-      if (isRetry || !isLeaderLost) throw error;
-      await sleepUnlessCancelled(LEADER_LOSS_DELAY_MS, signal);
-    }
-  }
+    wasHealthy = true;
+    return { status, reply: await requestSnapshot(client, false, context) };
+  };
+  const isLeaderLost = (error: unknown) => wasHealthy && hasCode(error, 'consul.noLeader');
+  const policy = fixedPauses(isLeaderLost, { attempts: 2, pauseMs: LEADER_LOSS_DELAY_MS });
+  return retry(request, policy, signal);
 }
 
 function requestSnapshot(

@@ -1,5 +1,6 @@
+import { type ClusterBackupError } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
-import { sleepUnlessCancelled } from '../../../core/util/retry';
+import { retry, type RetryPolicy } from '../../../core/util/retry';
 import type { ContentWriter, SwarmArchiveWriter } from '../archive/archiveWriter';
 import { RAFT_FOLDER, volumeFolder, type Definition } from '../archive/layout';
 import { JoinedTar } from '../../shared/tar/joinedTar';
@@ -127,31 +128,41 @@ export class ContentCopier {
   ): Promise<() => Promise<void>> {
     const { signal, progress, log } = this.context;
     const { subject, content, tar } = reading;
-    for (let retries = 0, attempt = 1; ; attempt++) {
+    const canContinue = (error: unknown): error is ClusterBackupError =>
+      !signal.aborted && isVolumeFailure(error);
+    let retries = 0;
+    const read = async () => {
       signal.throwIfAborted();
       progress({ phase: `Reading ${subject}` });
       const before = tar.resumeKey;
       try {
         await this.#readOnce(engine, mount, reading);
-        break;
       } catch (error) {
-        if (signal.aborted || !isVolumeFailure(error)) throw error;
+        if (!canContinue(error)) throw error;
         for (const zeros of tar.abortAttempt()) await content.write(zeros);
         // Progress resets the retry count.
         if (tar.resumeKey !== before) retries = 0;
-        const delayMs = this.retryDelaysMs[retries++];
-        if (delayMs === undefined || attempt === MAX_ATTEMPTS || isPermanentFailure(error)) {
-          const reason =
-            error.code === 'snapshot.truncated' ? fileShrankError(subject, error) : error;
-          await this.#giveUp(reading, reason);
-          return async () => {
-            await content.end(reason.message);
-          };
-        }
-        log.info(`Reading ${subject} again in ${delayMs / 1000} s: ${error.message}`);
-        progress({ phase: `Waiting to read ${subject} again` });
-        await sleepUnlessCancelled(delayMs, signal);
+        throw error;
       }
+    };
+    const policy: RetryPolicy = (error, failures) => {
+      if (!canContinue(error) || isPermanentFailure(error) || failures === MAX_ATTEMPTS)
+        return undefined;
+      const delayMs = this.retryDelaysMs[retries++];
+      if (delayMs === undefined) return undefined;
+      log.info(`Reading ${subject} again in ${delayMs / 1000} s: ${error.message}`);
+      progress({ phase: `Waiting to read ${subject} again` });
+      return delayMs;
+    };
+    try {
+      await retry(read, policy, signal);
+    } catch (error) {
+      if (!canContinue(error)) throw error;
+      const reason = error.code === 'snapshot.truncated' ? fileShrankError(subject, error) : error;
+      await this.#giveUp(reading, reason);
+      return async () => {
+        await content.end(reason.message);
+      };
     }
     for (const path of tar.truncatedFiles) {
       this.note(

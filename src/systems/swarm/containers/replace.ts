@@ -5,7 +5,11 @@ import { listText } from '../../../text/figures';
 import type { ClusterEngines } from '../../shared/docker/cluster/engines';
 import { removeEngineObject } from '../../shared/docker/cluster/helperContainers';
 import {
- Journal, journalFields, readInterruptedJournals, removeJournal } from '../../shared/docker/cluster/journal';
+  Journal,
+  journalFields,
+  readInterruptedJournals,
+  removeJournal,
+} from '../../shared/docker/cluster/journal';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { unlessNotFound } from '../../shared/docker/engine/errors';
 import { objectAt, type JsonObject } from '../archive/jsonValues';
@@ -168,7 +172,10 @@ export type ReplaceJournal = Journal<ReplacedEntry>;
 
 const folderOf = (journals: string) => `${journals}-containers`;
 
-export function beginReplaceJournal(journals: string, log: Pick<Log, 'warn'>): Promise<ReplaceJournal> {
+export function beginReplaceJournal(
+  journals: string,
+  log: Pick<Log, 'warn'>,
+): Promise<ReplaceJournal> {
   return Journal.begin(folderOf(journals), (replaced) => ({ replaced }), log);
 }
 

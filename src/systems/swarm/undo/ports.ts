@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { fixedPauses, retry } from '../../../core/util/retry';
 import { EngineStatusError } from '../../shared/docker/engine/errors';
 import { listAt, objectAt, type JsonObject } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
@@ -9,9 +9,6 @@ interface Publisher {
   definition: Definition;
   now: Definition | undefined;
 }
-
-const MAX_PORT_ATTEMPTS = 20;
-const PORT_RETRY_MS = 100;
 
 export function portsOf(service: Definition | undefined): string[] {
   return publishedPorts(service?.value.Spec);
@@ -51,15 +48,8 @@ export function withoutPorts(spec: JsonObject, ports: readonly string[]): JsonOb
 }
 
 /** The swarm frees a port a moment after the update that gives it up. */
-export async function whenPortsAreFree<T>(write: () => Promise<T>): Promise<T> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await write();
-    } catch (error) {
-      const isTaken =
-        error instanceof EngineStatusError && /port .* is already in use/.test(error.engineMessage);
-      if (!isTaken || attempt >= MAX_PORT_ATTEMPTS) throw error;
-      await sleep(PORT_RETRY_MS);
-    }
-  }
+export function whenPortsAreFree<T>(write: () => Promise<T>): Promise<T> {
+  const isTaken = (error: unknown) =>
+    error instanceof EngineStatusError && /port .* is already in use/.test(error.engineMessage);
+  return retry(write, fixedPauses(isTaken, { attempts: 20, pauseMs: 100 }));
 }

@@ -3,7 +3,11 @@ import { isCancellation, messageOf } from '../../../core/errors';
 import type { Log, RunContext } from '../../../core/ports';
 import type { ClusterEngines } from '../../shared/docker/cluster/engines';
 import {
- Journal, journalFields, readInterruptedJournals, removeJournal } from '../../shared/docker/cluster/journal';
+  Journal,
+  journalFields,
+  readInterruptedJournals,
+  removeJournal,
+} from '../../shared/docker/cluster/journal';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { swarmErrors } from '../../shared/docker/cluster/errors';
 import { isStatus, unlessNotFound } from '../../shared/docker/engine/errors';

@@ -1,5 +1,6 @@
 import { messageOf } from '../../../core/errors';
 import type { RunContext, UndoOutcome } from '../../../core/ports';
+import { fixedPauses, retry } from '../../../core/util/retry';
 import { listText } from '../../../text/figures';
 import type { ClusterEngines } from '../../shared/docker/cluster/engines';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
@@ -198,21 +199,20 @@ export class UndoRun {
     const { signal } = this.context;
     const purpose = `update the ${now.kind} ${now.name}`;
     let live = now;
-    for (let attempt = 1; ; attempt++) {
+    const write = async () => {
       const body = change(objectAt(live.value, 'Spec'));
       const query = { version: objectVersion(live.value) };
       try {
         const request = { method: 'POST', query, body, purpose, signal } as const;
         await this.manager.json(`${apiPath(now)}/update`, request);
         this.written.set(pathOf(now.id), body);
-        return;
       } catch (error) {
         // A changed or deleted object also makes the engine refuse for other reasons than its version.
-        if (!(error instanceof EngineStatusError)) throw error;
-        live = await this.readUnchanged(now);
-        if (!isStaleVersion(error) || attempt >= MAX_UPDATE_ATTEMPTS) throw error;
+        if (error instanceof EngineStatusError) live = await this.readUnchanged(now);
+        throw error;
       }
-    }
+    };
+    await retry(write, fixedPauses(isStaleVersion, { attempts: MAX_UPDATE_ATTEMPTS, pauseMs: 0 }));
   }
 
   /** Docker has no check-and-set for deleting. An object that was created again has another ID, and is safe. */

@@ -42,7 +42,12 @@ type RecordedUcpRun = StoredRun<z.infer<typeof journalSchema>>;
 /** Records what a UCP command may leave behind on a manager: its own container, and the containers that it stopped. */
 export type UcpCommandJournal = Journal<ContainerEntry>;
 
-export function beginUcpJournal(folder: string, command: string, node: string, log: Log): Promise<UcpCommandJournal> {
+export function beginUcpJournal(
+  folder: string,
+  command: string,
+  node: string,
+  log: Log,
+): Promise<UcpCommandJournal> {
   return Journal.begin(folder, (containers) => ({ command, node, containers }), log);
 }
 

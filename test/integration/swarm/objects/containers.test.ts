@@ -6,9 +6,7 @@ import { startEngine } from '../../../programs/docker/engine';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
 import { SwarmConnections } from '../../../../src/systems/swarm/connections';
-import {
-  beginReplaceJournal,
-} from '../../../../src/systems/swarm/containers/replace';
+import { beginReplaceJournal } from '../../../../src/systems/swarm/containers/replace';
 import { engineRequest } from '../../../support/swarm/engineApi';
 import { actions, changeOf, SwarmFixture, wipeEngine } from '../support/swarmFixture';
 import { inVolume, expectError } from '../support/adapterFixture';

@@ -106,7 +106,14 @@ export class Journal<E extends { id: string }> {
   async #write(): Promise<void> {
     if (!this.#isWritable) return;
     const { run, since } = this;
-    const content = { version: 1, run, since, pid: process.pid, space: pidScope(), ...this.content(this.#entries) };
+    const content = {
+      version: 1,
+      run,
+      since,
+      pid: process.pid,
+      space: pidScope(),
+      ...this.content(this.#entries),
+    };
     // Synced before it is renamed.
     await writeFileAtomic(this.#path, `${JSON.stringify(content)}\n`, { mode: 0o600 });
     await syncFolder(this.folder).catch(() => undefined);
@@ -114,10 +121,9 @@ export class Journal<E extends { id: string }> {
 }
 
 /** Reads the journals in a folder whose runs are no longer running, oldest first. */
-export async function readInterruptedJournals<C extends { pid: number; space?: string | undefined }>(
-  folder: string,
-  schema: z.ZodType<C>,
-): Promise<StoredRun<C>[]> {
+export async function readInterruptedJournals<
+  C extends { pid: number; space?: string | undefined },
+>(folder: string, schema: z.ZodType<C>): Promise<StoredRun<C>[]> {
   const names = await readdir(folder).catch((): string[] => []);
   const found: StoredRun<C>[] = [];
   for (const name of names.filter((one) => /^[0-9a-z]{26}\.json$/.test(one)).sort()) {

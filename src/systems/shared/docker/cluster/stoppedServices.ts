@@ -1,9 +1,9 @@
 import * as z from 'zod';
 import { tryParse } from '../../../../core/util/catchErrors';
-import { sleepUnlessCancelled } from '../../../../core/util/retry';
+import { fixedPauses, retry } from '../../../../core/util/retry';
 import { counted } from '../../../../text/figures';
 import type { DockerEngine } from '../engine/engine';
-import { isStatus } from '../engine/errors';
+import { isStatus, unlessNotFound } from '../engine/errors';
 import { swarmErrors } from './errors';
 import type { StoppedService } from './runJournal';
 import { labelledSchema, objectSchema, serviceSchema, type SwarmService } from './apiSchemas';
@@ -173,31 +173,27 @@ async function updateService(
   signal: AbortSignal,
 ): Promise<boolean> {
   const path = `/services/${encodeURIComponent(id)}`;
-  for (let attempt = 1; ; attempt++) {
-    try {
-      const request = { purpose: 'look at a service', signal };
-      const value = await engine.json(path, request, objectSchema);
-      const { Version } = serviceSchema.parse(value);
-      const spec = await change(value.Spec as JsonObject, value);
-      if (spec === undefined) return false;
-      await engine.json(`${path}/update`, {
-        method: 'POST',
-        // Reuse the registry credentials of the existing spec.
-        query: { version: String(Version.Index), registryAuthFrom: 'spec' },
-        body: spec,
-        purpose: 'change how many of a service run',
-        // Not cancellable, because the result would be unknown.
-        signal: AbortSignal.timeout(UPDATE_TIMEOUT_MS),
-      });
-      return true;
-    } catch (error) {
-      if (isStatus(error, 404)) return false;
-      const outdated =
-        isStatus(error, 400, 409, 500) && /update out of sequence/i.test(error.engineMessage);
-      if (!outdated || attempt >= MAX_ATTEMPTS) throw error;
-      await sleepUnlessCancelled(RETRY_DELAY_MS, signal);
-    }
-  }
+  const update = async () => {
+    const request = { purpose: 'look at a service', signal };
+    const value = await engine.json(path, request, objectSchema);
+    const { Version } = serviceSchema.parse(value);
+    const spec = await change(value.Spec as JsonObject, value);
+    if (spec === undefined) return false;
+    await engine.json(`${path}/update`, {
+      method: 'POST',
+      // Reuse the registry credentials of the existing spec.
+      query: { version: String(Version.Index), registryAuthFrom: 'spec' },
+      body: spec,
+      purpose: 'change how many of a service run',
+      // Not cancellable, because the result would be unknown.
+      signal: AbortSignal.timeout(UPDATE_TIMEOUT_MS),
+    });
+    return true;
+  };
+  const isOutdated = (error: unknown) =>
+    isStatus(error, 400, 409, 500) && /update out of sequence/i.test(error.engineMessage);
+  const policy = fixedPauses(isOutdated, { attempts: MAX_ATTEMPTS, pauseMs: RETRY_DELAY_MS });
+  return (await unlessNotFound(retry(update, policy, signal))) ?? false;
 }
 
 function withReplicas(spec: JsonObject, replicas: number): JsonObject {

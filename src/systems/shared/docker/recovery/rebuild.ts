@@ -1,6 +1,6 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterBackupError, hasCode } from '../../../../core/errors';
 import { asError } from '../../../../core/util/catchErrors';
+import { retry } from '../../../../core/util/retry';
 import { infoSchema } from '../cluster/apiSchemas';
 import type { DockerEngine } from '../engine/engine';
 import { EngineStatusError } from '../engine/errors';
@@ -136,31 +136,35 @@ export async function rebuildSwarm(
   { onRetry, pause = 1000, timeoutMs: patience = REBUILD_RETRY_MS }: RebuildOptions = {},
 ): Promise<void> {
   const end = performance.now() + patience;
-  for (let isFirst = true; ; isFirst = false) {
+  let isFirst = true;
+  const rebuild = () => {
     // Retries are not cancellable: the engine finishes a started rebuild in any case.
     const timeout = AbortSignal.timeout(180_000);
-    try {
-      await engine.json('/swarm/init', {
-        method: 'POST',
-        body: { ForceNewCluster: true, ListenAddr: listen, AdvertiseAddr: address },
-        purpose: 'make a new swarm of what it knows',
-        signal: isFirst ? AbortSignal.any([cancelled, timeout]) : timeout,
-        timeout: 180,
-      });
-      return;
-    } catch (error) {
-      const isInUse =
-        error instanceof EngineStatusError && RESOURCES_IN_USE.test(error.engineMessage);
-      if (!isInUse) throw error;
-      if (performance.now() + pause > end) {
-        const { code, category, message } = error;
-        const next = `The engine looks as if it were in no swarm; its data is whole. Give there: docker swarm init --force-new-cluster --advertise-addr ${address}`;
-        throw new ClusterBackupError({ code, category, message, next }, { cause: error });
-      }
+    return engine.json('/swarm/init', {
+      method: 'POST',
+      body: { ForceNewCluster: true, ListenAddr: listen, AdvertiseAddr: address },
+      purpose: 'make a new swarm of what it knows',
+      signal: isFirst ? AbortSignal.any([cancelled, timeout]) : timeout,
+      timeout: 180,
+    });
+  };
+  try {
+    await retry(rebuild, (error) => {
+      if (!isInUse(error) || performance.now() + pause > end) return undefined;
       if (isFirst) onRetry?.();
-      await sleep(pause);
-    }
+      isFirst = false;
+      return pause;
+    });
+  } catch (error) {
+    if (!isInUse(error)) throw error;
+    const { code, category, message } = error;
+    const next = `The engine looks as if it were in no swarm; its data is whole. Give there: docker swarm init --force-new-cluster --advertise-addr ${address}`;
+    throw new ClusterBackupError({ code, category, message, next }, { cause: error });
   }
+}
+
+function isInUse(error: unknown): error is EngineStatusError {
+  return error instanceof EngineStatusError && RESOURCES_IN_USE.test(error.engineMessage);
 }
 
 interface RebuildOptions {

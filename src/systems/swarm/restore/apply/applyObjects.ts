@@ -1,8 +1,8 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { coreErrors } from '../../../../core/errors';
 import type { RestoreChoices } from '../../../../core/model';
 import type { PlannedChange } from '../../../../core/plan';
 import type { RunContext } from '../../../../core/ports';
+import { fixedPauses, retry } from '../../../../core/util/retry';
 import type { ReachedEngines } from '../../../shared/docker/cluster/engines';
 import { EngineStatusError } from '../../../shared/docker/engine/errors';
 import { objectAt, pickKeys, textAt, type JsonObject } from '../../archive/jsonValues';
@@ -18,8 +18,8 @@ import type { LiveTarget } from '../target';
 import { poll, targetName, type ChangeTask } from './changeTask';
 import { buildCreateRequest, type TargetIds } from '../../archive/createRequest';
 
-/** The maximum number of attempts when an update conflicts with another one. */
-const MAX_UPDATE_ATTEMPTS = 5;
+/** For an update that conflicts with another one. */
+const UPDATE_RETRIES = { attempts: 5, pauseMs: 250 };
 
 /** Returns the version that an update of the object must specify. */
 export function objectVersion(value: unknown): string {
@@ -39,18 +39,13 @@ export async function updateObject(
   purpose: string,
   change: (live: JsonObject) => JsonObject,
 ): Promise<void> {
-  for (let attempt = 1; ; attempt++) {
+  const update = async () => {
     const live = await manager.json<JsonObject>(path, { purpose, signal });
     const query = { version: objectVersion(live) };
-    try {
-      const body = change(live);
-      await manager.json(`${path}/update`, { method: 'POST', query, purpose, signal, body });
-      return;
-    } catch (error) {
-      if (!isStaleVersion(error) || attempt >= MAX_UPDATE_ATTEMPTS) throw error;
-      await sleep(100 * attempt, undefined, { signal });
-    }
-  }
+    const body = change(live);
+    await manager.json(`${path}/update`, { method: 'POST', query, purpose, signal, body });
+  };
+  await retry(update, fixedPauses(isStaleVersion, UPDATE_RETRIES), signal);
 }
 
 /** Restores a node's labels and availability. */

@@ -348,10 +348,7 @@ class RestoreRun {
       on: this.engineOf(definition),
       changes: request.changes,
       choices: request.choices,
-      journal: () =>
-        (this.replacing ??= beginReplaceJournal(swarm.journals,
-          context.log,
-        )),
+      journal: () => (this.replacing ??= beginReplaceJournal(swarm.journals, context.log)),
     };
   }
 

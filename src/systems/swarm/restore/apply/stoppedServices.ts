@@ -57,7 +57,11 @@ export class StoppedServices {
         throw coreErrors.planChanged({ message: `The service ${name} no longer exists.` });
       }
       progress({ phase: `Stopping service ${name}` });
-      const journal = (this.#journal ??= await beginRunJournal(this.swarm.journals, 'restore', log));
+      const journal = (this.#journal ??= await beginRunJournal(
+        this.swarm.journals,
+        'restore',
+        log,
+      ));
       const record = async (entry: StoppedService): Promise<void> => {
         await journal.add(entry);
         this.#stopped.set(name, { entry, manager });

@@ -2,6 +2,7 @@ import type { Readable } from 'node:stream';
 import * as z from 'zod';
 import { pathBytes } from '../../../../core/contents/pathName';
 import { hasCode } from '../../../../core/errors';
+import { fixedPauses, retry } from '../../../../core/util/retry';
 import { HELPER_MOUNT } from '../../../shared/docker/cluster/helperContainers';
 import type { DockerEngine, EngineReply } from '../../../shared/docker/engine/engine';
 import { unlessNotFound } from '../../../shared/docker/engine/errors';
@@ -107,17 +108,13 @@ export class VolumeFiles {
   }
 
   private async readAll(root: string, saved: ReadonlyMap<string, EntryState>): Promise<void> {
-    for (let attempt = 1; ; attempt++) {
-      try {
-        const unresolvedLinks = await this.read(root, saved);
-        // These links point to files outside the backup or the folder. Requested alone, each is returned as a file.
-        for (const path of unresolvedLinks) await this.read(path, saved);
-        return;
-      } catch (error) {
-        const isCut = hasCode(error, 'snapshot.truncated');
-        if (!isCut || attempt === MAX_ATTEMPTS) throw error;
-      }
-    }
+    const read = async () => {
+      const unresolvedLinks = await this.read(root, saved);
+      // These links point to files outside the backup or the folder. Requested alone, each is returned as a file.
+      for (const path of unresolvedLinks) await this.read(path, saved);
+    };
+    const isCut = (error: unknown) => hasCode(error, 'snapshot.truncated');
+    await retry(read, fixedPauses(isCut, { attempts: MAX_ATTEMPTS, pauseMs: 0 }));
   }
 
   /**

@@ -23,7 +23,11 @@ describe('Journals of interrupted runs', () => {
   beforeEach(async () => {
     state = await temporaryFolder('journal');
     const connection = { host: `unix://${state.path}/docker.sock` };
-    ucp = new UcpConnections({ name: 'prod', system: 'ucp', connection, secrets: {} }, {}, state.path);
+    ucp = new UcpConnections(
+      { name: 'prod', system: 'ucp', connection, secrets: {} },
+      {},
+      state.path,
+    );
   });
   afterEach(() => state.remove());
 
@@ -31,13 +35,19 @@ describe('Journals of interrupted runs', () => {
   async function leave(folder: string, fields: string, pid = ENDED_PID): Promise<string> {
     const path = join(folder, `${RUN}.json`);
     await mkdir(folder, { recursive: true });
-    await writeFile(path, `{"version":1,"run":"${RUN}","since":"${SINCE}","pid":${pid},${fields}}\n`);
+    await writeFile(
+      path,
+      `{"version":1,"run":"${RUN}","since":"${SINCE}","pid":${pid},${fields}}\n`,
+    );
     return path;
   }
 
   it('reads every kind of journal that a released version left', async () => {
     const { engines } = ucp;
-    await leave(ucp.journals, '"command":"backup","node":"one","containers":[{"id":"c1","name":"ucp-kv"}]');
+    await leave(
+      ucp.journals,
+      '"command":"backup","node":"one","containers":[{"id":"c1","name":"ucp-kv"}]',
+    );
     assert.match((await describeUcpRuns(ucp)).join(), /backup on one .* ucp-kv may be stopped/);
     await leave(engines.journals, '"services":[{"id":"s1","name":"web","replicas":2}]');
     assert.match((await describeInterruptedRuns(engines)).join(), /backup .* web scaled to zero/);
@@ -63,12 +73,20 @@ describe('Journals of interrupted runs', () => {
   });
 
   it('sees at once that a process of this machine has ended', async () => {
-    const journal = await beginRunJournal(state.path, 'restore', { warn: (text) => assert.fail(text) });
+    const journal = await beginRunJournal(state.path, 'restore', {
+      warn: (text) => assert.fail(text),
+    });
     await journal.add({ id: 's1', name: 'web', replicas: null });
     const written = await readFile(join(state.path, `${journal.run}.json`), 'utf8');
     await journal.clear();
-    await writeFile(join(state.path, `${RUN}.json`), written.replace(/"pid":\d+/, `"pid":${ENDED_PID}`));
+    await writeFile(
+      join(state.path, `${RUN}.json`),
+      written.replace(/"pid":\d+/, `"pid":${ENDED_PID}`),
+    );
     const [run] = await readInterruptedRuns(state.path);
-    assert.deepEqual([run?.kind, run?.services], ['restore', [{ id: 's1', name: 'web', replicas: null }]]);
+    assert.deepEqual(
+      [run?.kind, run?.services],
+      ['restore', [{ id: 's1', name: 'web', replicas: null }]],
+    );
   });
 });
