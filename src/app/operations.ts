@@ -3,7 +3,7 @@ import { throwIfCancelled } from '../core/errors';
 import type { HostedRef } from '../core/model';
 import { backUp, planBackup, downloadHosted } from '../core/operations/backup/backup';
 import type { BackupOptions } from '../core/operations/backup/backup';
-import { hostedBackupsOf } from '../core/operations/clusterParts';
+import { hostedAction } from '../core/operations/clusterParts';
 import { recordCopy } from '../core/operations/copy/copyRecords';
 import type { CopyRecord } from '../core/operations/copy/copyRecords';
 import type { RestoreOptions } from '../core/operations/restore/itemisedRestore';
@@ -119,7 +119,7 @@ export function createOperations(options: OperationsOptions) {
 
     /** Plans the deletion of a backup on the platform. */
     planHostedRemove: onCluster((parts, p: { ref: HostedRef }, c) =>
-      hostedBackupsOf(parts, 'planRemove').planRemove(p.ref, c),
+      hostedAction(parts, 'remove').plan(parts.adapter.connections, p.ref, c),
     ),
 
     async verify({ activityId, source, decryption }: VerifyParams, context: RunContext) {

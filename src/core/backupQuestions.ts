@@ -5,10 +5,10 @@ import type { BackupModeInfo, BackupPlan, Capabilities } from './ports';
 
 /** Whether a backup in this mode is planned before it starts. Default: the first mode. */
 export function needsBackupPlan(
-  { announces: modesOrAll = false, modes }: Pick<Capabilities, 'announces' | 'modes'>,
+  { backupPlan, modes }: Pick<Capabilities, 'backupPlan' | 'modes'>,
   mode = modes[0]?.id ?? '',
 ): boolean {
-  return typeof modesOrAll === 'boolean' ? modesOrAll : modesOrAll.includes(mode);
+  return backupPlan !== undefined && (backupPlan.modes?.includes(mode) ?? true);
 }
 
 /** Whether the user can choose the server or environment for a backup in this mode. */

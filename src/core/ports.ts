@@ -1,6 +1,7 @@
 /** The interfaces between the core and its adapters, snapshot formats, encryption and vaults. */
 export * from './ports/run';
 export * from './ports/system';
+export * from './ports/capabilities';
 export * from './ports/backup';
 export * from './ports/hosted';
 export * from './ports/adapter';

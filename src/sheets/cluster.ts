@@ -5,6 +5,7 @@ import { formatIntervalText } from '../core/retention/interval';
 import { applicableEntries } from '../core/sheet';
 import type { SystemDefinition } from '../core/ports';
 import type { Fact, Notice, Tone } from '../core/sheet';
+import { isHostedByDefault } from '../core/policy/hostedPolicy';
 import { ageText, capitalised, counted, spanText } from '../text/figures';
 import { backupState } from './backup';
 import { BACKUP_PROBLEM_LABELS, nextBackupText } from './clusterState';
@@ -153,7 +154,7 @@ function newestBackupText(
   hosted: readonly HostedBackup[] | undefined,
   now: Date,
 ) {
-  const isHosted = cluster.definition.capabilities.storage === 'hosted';
+  const isHosted = isHostedByDefault(cluster.definition);
   const created = isHosted
     ? newestRestorableTime(hosted ?? [])
     : cluster.backups[0]?.manifest.created;

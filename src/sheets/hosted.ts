@@ -103,7 +103,7 @@ export function hostedFacts(
 function hostedVerdict({ entry, hosted }: HostedSubject): Notice {
   const { state, restore } = hosted;
   const { tone, icon, word, reason } = hostedStateDisplay(hosted);
-  const restores = entry.definition.capabilities.hosted?.restore === true;
+  const restores = entry.definition.capabilities.hosted?.restore !== undefined;
   if (state === 'failed') return { tone, title: 'This backup failed', text: reason };
   if (tone === 'info') return { tone, icon, title: `This backup is ${word}`, text: reason };
   if (restores && restore !== true) {
@@ -213,7 +213,7 @@ export function hostedSheet(subject: HostedSubject & ListingState, now: Date): S
         disabled: gone,
         hint: 'Shows what a restore would do. Nothing is changed',
       },
-      platform?.fetch && {
+      platform?.download && {
         id: 'fetch',
         title: 'Download to Vault…',
         icon: 'desktop-download',

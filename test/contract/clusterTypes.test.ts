@@ -16,10 +16,11 @@ const EXCEPTIONS: Record<string, string[]> = {
   // The agent can be deployed on a swarm, whichever clusters it backs up.
   'cli/agent/units/': ['swarm', 'docker', 'stack'],
   'cli/commands/policy/agent.ts': ['swarm', 'docker', 'stack'],
-  // Examples in the help.
+  // Examples and advice in the help.
   'cli/program.ts': ['consul', 'swarm'],
   'cli/commands/setup/init.ts': ['consul', 'swarm'],
-  'cli/commands/backup/create.ts': ['raft', 'stack'],
+  'cli/commands/backup/create.ts': ['consul', 'swarm', 'raft', 'stack'],
+  'cli/commands/contents/compare.ts': ['consul', 'swarm', 'dcos'],
   'cli/commands/contents/inspect.ts': ['consul'],
   'cli/options/restoreChoices.ts': ['stack'],
   // The title of the manifest's `index` and `term`, which any type that uses Raft can set.

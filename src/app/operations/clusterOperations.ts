@@ -1,6 +1,6 @@
 import { coreErrors } from '../../core/errors';
 import type { ClusterStatus } from '../../core/model';
-import { hostedBackupsOf } from '../../core/operations/clusterParts';
+import { listHosted } from '../../core/operations/clusterParts';
 import { resumeInterrupted } from '../../core/operations/interruptedRuns';
 import { hostedRetentionOf, writeRetention } from '../../core/operations/prune/platformRetention';
 import { lockIfPossible, runWithLock } from '../../core/operations/optionalWrite';
@@ -35,10 +35,15 @@ export function createClusterOperations({ onCluster, asActivity }: Runtime) {
     }),
 
     /** Lists the cluster's objects. Empty if its system can't list them. */
-    contents: onCluster(async ({ adapter }, _, c) => (await adapter.contents?.(c)) ?? []),
+    contents: onCluster(
+      async ({ adapter, definition }, _, c) =>
+        (await definition.capabilities.contents?.list(adapter.connections, c)) ?? [],
+    ),
 
     /** Returns the current text of one object, in the same format as in a backup. */
-    liveText: onCluster(async ({ adapter }, p: { id: string }, c) => adapter.liveText?.(p.id, c)),
+    liveText: onCluster(async ({ adapter, definition }, p: { id: string }, c) =>
+      definition.capabilities.contents?.compare?.liveText(adapter.connections, p.id, c),
+    ),
 
     /** Completes an interrupted run, and returns what was done. */
     resume: async (p: ActivityParams & { cluster: ResolvedCluster }, c: RunContext) =>
@@ -46,17 +51,19 @@ export function createClusterOperations({ onCluster, asActivity }: Runtime) {
 
     /** Returns the status of the recovery from a lost quorum. */
     recovery: onCluster(({ adapter, definition }, _, c) => {
-      if (adapter.recovery === undefined) throw noRecoveryError(definition.title);
-      return adapter.recovery(c);
+      const { recovery } = definition.capabilities;
+      if (recovery === undefined) throw noRecoveryError(definition.title);
+      return recovery.read(adapter.connections, c);
     }),
 
     recover: asActivity(
       async (parts, p: { step: string; answers: Record<string, string> }, c) => {
-        const recover = parts.adapter.recover?.bind(parts.adapter);
-        if (recover === undefined) throw noRecoveryError(parts.definition.title);
+        const { recovery } = parts.definition.capabilities;
+        const runStep = recovery?.runStep?.bind(recovery, parts.adapter.connections);
+        if (runStep === undefined) throw noRecoveryError(parts.definition.title);
         // The lock keeps backups and restores of this cluster from running meanwhile.
         const lock = await lockIfPossible(parts.vault, parts.name, 'recover', c.log);
-        return runWithLock(lock, c, (locked) => recover(p.step, p.answers, locked));
+        return runWithLock(lock, c, (locked) => runStep(p.step, p.answers, locked));
       },
       ({ step }) => ({ kind: 'recover', subject: step }),
     ),
@@ -68,13 +75,13 @@ export function createClusterOperations({ onCluster, asActivity }: Runtime) {
     ),
 
     /** Backups on the platform, newest first. */
-    listHosted: onCluster((parts, _, c) => hostedBackupsOf(parts).list(c)),
+    listHosted: onCluster((parts, _, c) => listHosted(parts, c)),
 
     /** How long the platform keeps its backups. */
-    retention: onCluster((parts, _, c) => hostedRetentionOf(parts).read(c)),
+    retention: onCluster(async (parts, _, c) => (await hostedRetentionOf(parts)).read(c)),
 
-    planRetention: onCluster((parts, p: { change: RetentionChange }, c) =>
-      hostedRetentionOf(parts).plan(p.change, c),
+    planRetention: onCluster(async (parts, p: { change: RetentionChange }, c) =>
+      (await hostedRetentionOf(parts)).plan(p.change, c),
     ),
 
     writeRetention: asActivity(

@@ -251,7 +251,8 @@ export function createRehearsalOperations({
      * @throws `core.unsupported` if the platform can only replace existing data
      */
     planHostedRehearsal: onCluster(async (parts, p: { ref?: HostedRef | undefined }, context) => {
-      const rehearsal = await parts.adapter.hosted?.().rehearsal?.(p.ref, context);
+      const rehearse = parts.definition.capabilities.hosted?.rehearse;
+      const rehearsal = await rehearse?.prepare(parts.adapter.connections, p.ref, context);
       if (rehearsal === undefined) throw cannotRehearseError(parts.definition);
       const { ref, place: livePath, answers } = rehearsal;
       const choices = { answers };
@@ -262,9 +263,9 @@ export function createRehearsalOperations({
     /** Removes an environment that a rehearsal created. */
     removeRehearsal: asActivity(
       async (parts, { place: livePath }: { place: string }, c) => {
-        const hosted = parts.adapter.hosted?.();
-        if (hosted?.removeRehearsal === undefined) throw cannotRehearseError(parts.definition);
-        await hosted.removeRehearsal(livePath, c);
+        const rehearse = parts.definition.capabilities.hosted?.rehearse;
+        if (rehearse === undefined) throw cannotRehearseError(parts.definition);
+        await rehearse.cleanUp(parts.adapter.connections, livePath, c);
       },
       ({ place: livePath }) => ({ kind: 'delete', subject: livePath }),
     ),

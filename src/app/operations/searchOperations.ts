@@ -5,14 +5,10 @@ import { unreadPart } from '../../core/contents/searchResults';
 import type { FoundMatches, NotSearched } from '../../core/contents/searchResults';
 import { coreErrors, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import { toPolicyBackup } from '../../core/policy/policyBackup';
-import type {
-  Capabilities,
-  Contents,
-  DecryptionSecrets,
-  Listing,
-  RunContext,
-} from '../../core/ports';
+import type { Contents, DecryptionSecrets, Listing, RunContext } from '../../core/ports';
 import { isCompleteBackup } from '../../core/retention/guards';
+import { isHostedByDefault } from '../../core/policy/hostedPolicy';
+import { systemById } from '../../systems/registry';
 import { openFolderVault } from '../../vault/folderVault';
 import { openSource } from '../createClusterParts';
 import { openClusterIndex, readListing } from '../index/clusterIndex';
@@ -24,7 +20,8 @@ export interface SearchedCluster {
   vault: string;
   /** The name of the cluster's folder in the vault. */
   cluster: string;
-  capabilities: Pick<Capabilities, 'inside' | 'hosted' | 'storage'>;
+  /** The ID of the cluster type. */
+  system: string;
   decryption: DecryptionSecrets;
 }
 
@@ -38,14 +35,12 @@ interface SearchParams extends HistoryQuery {
 /** The search in all backups. It is not recorded as an activity, and its text is never logged. */
 export function createSearchOperations({ options }: Runtime) {
   /** Returns what is left out before any backup is read, and whether there is anything to search. */
-  async function surveyCluster(
-    { vault, cluster, capabilities }: SearchedCluster,
-    { log }: RunContext,
-  ) {
+  async function surveyCluster({ vault, cluster, system }: SearchedCluster, { log }: RunContext) {
+    const definition = systemById(system);
     const parts: NotSearched[] =
-      capabilities.hosted === undefined ? [] : [{ reason: 'onPlatform' }];
-    if (capabilities.inside === undefined) {
-      if (capabilities.storage === 'vault') parts.push({ reason: 'notBrowsable' });
+      definition?.capabilities.hosted === undefined ? [] : [{ reason: 'onPlatform' }];
+    if (definition?.capabilities.inside === undefined) {
+      if (!isHostedByDefault(definition)) parts.push({ reason: 'notBrowsable' });
       return { parts, hasBackups: false };
     }
     const folder = openFolderVault(vaultOptions(vault, log));

@@ -34,7 +34,7 @@ export function createUndoOperations({ options, onCluster, record, threaded }: R
     work: (sources: UndoSources) => Promise<T>,
   ): Promise<T> {
     // Refuses other cluster types before anything is read.
-    const { reader: own } = undoerOf(parts);
+    const { reader: own } = await undoerOf(parts);
     const asFormat = (format: SnapshotFormat): SnapshotFormat =>
       own !== undefined && format.id === parts.format.id ? { ...format, reader: own } : format;
     const toClose: OpenContents[] = [];

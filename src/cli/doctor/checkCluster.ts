@@ -3,7 +3,7 @@ import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors'
 import type { ClusterConfig } from '../../core/config/parse';
 import { readLiveText, type Backup } from '../../core/model';
 import { policyKey } from '../../core/policy/effectivePolicy';
-import { isHostedMode } from '../../core/policy/hostedPolicy';
+import { isHostedByDefault, isHostedMode } from '../../core/policy/hostedPolicy';
 import { toPolicyBackup, type PolicyBackup } from '../../core/policy/policyBackup';
 import { rehearsalState } from '../../core/policy/rehearsalDue';
 import { isFullyRestorable, isPresentAndIntact } from '../../core/recovery/recoverySheet';
@@ -33,7 +33,7 @@ export async function checkCluster(
   const isHosted =
     definition !== undefined &&
     (policy === undefined
-      ? definition.capabilities.storage === 'hosted'
+      ? isHostedByDefault(definition)
       : isHostedMode({ definition }, policy.mode));
   const checks = [checkConnection(name, statusResult, definition)];
   const addCheck = async (what: Check['what'], finding: Promise<CheckFinding | CheckFinding[]>) => {

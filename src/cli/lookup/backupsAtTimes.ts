@@ -8,6 +8,7 @@ import {
 } from '../../core/history/backupAtTime';
 import type { Candidate, SkipReason } from '../../core/history/backupAtTime';
 import { parsePastTime } from '../../core/history/pastTime';
+import { isHostedByDefault } from '../../core/policy/hostedPolicy';
 import { listText } from '../../text/figures';
 import type { ChosenBackup, Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
@@ -139,7 +140,7 @@ async function usesPlatform(cli: Cli, command: Command, config: ClusterConfig): 
   if (isHostedCommand(command)) return true;
   if (!PLATFORM_COMMANDS.includes(command.name())) return false;
   const system = (await cli.services.systems()).find(({ id }) => id === config.system);
-  return system?.capabilities.storage === 'hosted';
+  return isHostedByDefault(system);
 }
 
 async function vaultCandidates(

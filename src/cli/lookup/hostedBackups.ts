@@ -2,20 +2,21 @@ import type { ResolvedCluster } from '../../app/config/resolvedCluster';
 import type { ClusterConfig } from '../../core/config/parse';
 import { coreErrors, toErrorInfo } from '../../core/errors';
 import type { HostedBackup, HostedListing, HostedRef } from '../../core/model';
-import type { Capabilities, SystemDefinition } from '../../core/ports';
+import type { HostedBackups, SystemDefinition } from '../../core/ports';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { requireCluster } from '../configuration';
 import { resolveClusterSecrets } from '../secrets';
 import { applicableEntries } from '../../core/sheet';
 import type { ErrorInfo } from '../../core/errors';
+import { isHostedByDefault } from '../../core/policy/hostedPolicy';
 
 /** A cluster whose platform stores backups. */
 export interface HostedCluster {
   config: ClusterConfig;
   system: SystemDefinition;
   /** What the system can do with backups on the platform. */
-  capabilities: NonNullable<Capabilities['hosted']>;
+  capabilities: HostedBackups;
   cluster: ResolvedCluster;
 }
 
@@ -28,7 +29,7 @@ export interface GroupOptions {
 const MIN_PARTIAL_ID_LENGTH = 6;
 
 const UNSUPPORTED_TEXT = {
-  fetch: "can't be downloaded to the vault",
+  download: "can't be downloaded to the vault",
   restore: "can't be restored from here",
   remove: "can't be deleted from here",
 } as const;
@@ -54,7 +55,7 @@ export async function resolveHostedCluster(
       next: 'To see the backups in the vault, run "cluster-backup list".',
     });
   }
-  if (capability !== undefined && capabilities[capability] !== true) {
+  if (capability !== undefined && capabilities[capability] === undefined) {
     throw coreErrors.unsupported({
       message: `Backups on the platform of ${system.title} ${UNSUPPORTED_TEXT[capability]}.`,
       next: alternativeCommandHint(capabilities, name),
@@ -154,12 +155,12 @@ export function hostedRefOf({ id, group }: HostedBackup): HostedRef {
 }
 
 function alternativeCommandHint(
-  { restore, fetch }: HostedCluster['capabilities'],
+  { restore, download }: HostedCluster['capabilities'],
   cluster: string,
 ): string {
-  if (restore === true)
+  if (restore !== undefined)
     return `To restore a backup, run "cluster-backup hosted restore ${cluster} ID".`;
-  if (fetch)
+  if (download !== undefined)
     return `To download a backup to the vault, run "cluster-backup hosted download ${cluster} ID".`;
   return `To see the details of a backup, run "cluster-backup hosted show ${cluster} ID".`;
 }
@@ -267,7 +268,7 @@ export async function hostedHint(cli: Cli): Promise<string | undefined> {
   try {
     const { clusters } = await cli.configuration();
     const systems = await cli.services.systems();
-    const hosting = systems.filter(({ capabilities }) => capabilities.storage === 'hosted');
+    const hosting = systems.filter(isHostedByDefault);
     const [first, ...more] = clusters.filter(({ system }) =>
       hosting.some(({ id }) => id === system),
     );

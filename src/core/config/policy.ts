@@ -162,7 +162,7 @@ export function policyErrors(policy: PolicyConfig, system: SystemDefinition): Po
     .filter(({ severity }) => severity === 'blocker')
     .map(({ field, text }) => ({ path: pathOf(field), message: text }));
   const { modes, retention } = system.capabilities;
-  if (retention === true && schedules.length > 0) {
+  if (retention !== undefined && schedules.length > 0) {
     faults.push({
       path: ['schedules'],
       message: `${system.title} makes backups according to its own schedules. Remove these ("schedules": []), and use Edit Retention on the Platform… instead.`,

@@ -7,8 +7,10 @@ import type {
   SystemDefinition,
   Vault,
   HostedBackups,
+  RunContext,
 } from '../ports';
 import { coreErrors } from '../errors';
+import type { HostedListing } from '../model';
 import { isHostedMode } from '../policy/hostedPolicy';
 
 /** Everything that an operation on one cluster needs. The caller assembles it. */
@@ -39,16 +41,31 @@ export function backupStorageOf(parts: ClusterParts, mode: string | undefined): 
 }
 
 /**
- * Returns the backups on the cluster's platform.
- * @throws `core.unsupported` if it has none, or lacks the needed method
+ * Returns an action on the backups of the cluster's platform.
+ * @throws `core.unsupported` if the cluster type does not implement it
  */
-export function hostedBackupsOf<K extends keyof HostedBackups = 'list'>(
-  { adapter, definition }: ClusterParts,
-  needed?: K,
-) {
-  const hosted = adapter.hosted?.();
-  if (hosted?.[needed ?? 'list'] !== undefined)
-    return hosted as HostedBackups & Required<Pick<HostedBackups, K>>;
+export function hostedAction<K extends 'download' | 'restore' | 'remove'>(
+  parts: ClusterParts,
+  name: K,
+): NonNullable<HostedBackups[K]> {
+  const action = hostedBackupsOf(parts)[name];
+  if (action === undefined) throw notSupportedError(parts);
+  return action;
+}
+
+/** @throws `core.unsupported` if the cluster's platform stores no backups */
+export function hostedBackupsOf(parts: ClusterParts): HostedBackups {
+  const { hosted } = parts.definition.capabilities;
+  if (hosted === undefined) throw notSupportedError(parts);
+  return hosted;
+}
+
+/** @throws `core.unsupported` if the cluster's platform stores no backups */
+export function listHosted(parts: ClusterParts, context: RunContext): Promise<HostedListing> {
+  return hostedBackupsOf(parts).list(parts.adapter.connections, context);
+}
+
+function notSupportedError({ definition }: ClusterParts): Error {
   const message = `${definition.title} does not support this for its own backups.`;
-  throw coreErrors.unsupported({ message });
+  return coreErrors.unsupported({ message });
 }

@@ -13,7 +13,7 @@ import type { VerifySchedule } from '../schedule/verificationDue';
 import { wasBackedUp } from '../schedule/backupDue';
 import { backUpLocked, backupBlockerError, toBackupRequest, planBackup } from './backup/backup';
 import type { ClusterParts, BackupStorage } from './clusterParts';
-import { hostedBackupsOf, backupStorageOf } from './clusterParts';
+import { listHosted, backupStorageOf } from './clusterParts';
 import { assertPassphraseOpensNewest } from './backup/passphraseCheck';
 import { cleanUpKilledBackup, finishInterrupted } from './interruptedRuns';
 import type { CheckResult } from './verify/verifyBackup';
@@ -96,13 +96,13 @@ export async function listPolicyBackups(
   context: RunContext,
 ): Promise<PolicyBackup[]> {
   if (platform === undefined) return (await vault.list(cluster)).map(toPolicyBackup);
-  const { backups } = await hostedBackupsOf(platform).list(context);
+  const { backups } = await listHosted(platform, context);
   return backups.flatMap((backup) => hostedPolicyBackup(backup) ?? []);
 }
 
 /** @throws `core.unsupported` if the platform makes backups on its own schedule */
 function assertNoPlatformSchedule({ definition }: ClusterParts): void {
-  if (definition.capabilities.retention !== true) return;
+  if (definition.capabilities.retention === undefined) return;
   throw coreErrors.unsupported({
     message: `${definition.title} makes and deletes its backups according to its own schedules.`,
     next: 'Remove the schedules from the policy, and use Edit Retention on the Platform… instead.',

@@ -15,6 +15,11 @@ export function isHostedMode(
   return info?.hosted === true;
 }
 
+/** Whether a cluster type stores its backups on the platform, unless another mode is chosen. */
+export function isHostedByDefault(definition: SystemDefinition | undefined): boolean {
+  return definition !== undefined && isHostedMode({ definition }, undefined);
+}
+
 /** Why backups of a mode have no copies in other locations: only backups in the vault can be copied. */
 export function noCopiesReason(
   definition: SystemDefinition,
@@ -22,7 +27,7 @@ export function noCopiesReason(
 ): string | undefined {
   if (!isHostedMode({ definition }, mode)) return undefined;
   const { title, capabilities } = definition;
-  return capabilities.hosted?.fetch === true
+  return capabilities.hosted?.download !== undefined
     ? `${title} stores these backups on the platform. To have copies, download the backups to the vault.`
     : `${title} stores its backups on the platform and does not offer them for download, so they can't be copied.`;
 }
@@ -30,8 +35,9 @@ export function noCopiesReason(
 /** Returns why we can't delete backups on a platform, or undefined if we can. */
 export function noPruningReason({ title, capabilities }: SystemDefinition): string | undefined {
   const { hosted, retention } = capabilities;
-  if (retention === true) return 'the platform deletes it according to its own settings';
-  if (hosted?.remove !== true) return `${title} does not let other programs delete its backups`;
+  if (retention !== undefined) return 'the platform deletes it according to its own settings';
+  if (hosted?.remove === undefined)
+    return `${title} does not let other programs delete its backups`;
   return undefined;
 }
 

@@ -3,19 +3,15 @@ import type {
   BackupScope,
   ConflictPolicy,
   ClusterStatus,
-  ContentsGroup,
   Inventory,
   Manifest,
   RestoreChoices,
   ChangeResult,
 } from '../model';
 import type { CachedReads, PlannedChange, RestorePlan, RestorePlanItem } from '../plan';
-import type { Recovery } from '../recovery/quorumRecovery';
-import type { BackupPlan, BackupRequest, BackupSource } from './backup';
-import type { HostedBackups, HostedRetention } from './hosted';
+import type { BackupRequest, BackupSource } from './backup';
 import type { RunContext } from './run';
 import type { SnapshotReport } from './snapshot';
-import type { Undoer } from './undo';
 
 export interface RestoreCheck {
   /** E.g. `KVS`. */
@@ -24,8 +20,13 @@ export interface RestoreCheck {
   found: number | undefined;
 }
 
-/** The methods of every adapter. */
-export interface AdapterBase {
+/**
+ * Talks to one cluster. With no further methods, it restores nothing from a vault: that fits a platform that stores its
+ * own backups, and at most writes exports to a vault.
+ */
+export interface Adapter {
+  /** The type's own clients, for the functions of its `Capabilities`. Shared code only passes them on. */
+  readonly connections?: unknown;
   /** Returns the cluster's status. Throws if the cluster is unreachable or denies access. */
   status(context: RunContext): Promise<ClusterStatus>;
   /**
@@ -40,14 +41,6 @@ export interface AdapterBase {
    * `refused`. Absent if every mode is `hosted`.
    */
   backup?(request: BackupRequest, context: RunContext): Promise<BackupSource>;
-  /** Asks the cluster what that backup would do, and changes nothing. Capability `announces`. */
-  planBackup?(request: BackupRequest, context: RunContext): Promise<BackupPlan>;
-  /** Capability `hosted`. Throws if the cluster's entry lacks a required setting. */
-  hosted?(): HostedBackups;
-  /** Capability `undo`. It does not contact the cluster. */
-  undoer?(): Undoer;
-  /** Capability `retention`. */
-  retention?(): HostedRetention;
   /**
    * Returns the options that *Add Cluster* offers for a list field. The connection has the answers so far, and may lack
    * all later fields.
@@ -55,27 +48,10 @@ export interface AdapterBase {
   setupOptions?(field: string, context: RunContext): Promise<SetupOption[]>;
   /** Returns the cluster's current counts. Kinds that these credentials can't count are absent. */
   inventory(context: RunContext): Promise<Inventory>;
-  /** The cluster's objects, for the tree; capability `contents`. */
-  contents?(context: RunContext): Promise<ContentsGroup[]>;
-  /**
-   * Returns the current text of one object in the form that a backup uses, for comparing, or undefined if it does not
-   * exist. Capability `contents`.
-   *
-   * @param id as in `PlannedChange`
-   */
-  liveText?(id: string, context: RunContext): Promise<string | undefined>;
   /** Lists the work that an interrupted run left, e.g. services to restart. It does not contact the cluster. */
   interrupted?(): Promise<string[]>;
   /** Finishes that work, and returns messages about it. The caller has the cluster's lock. */
   resume?(context: RunContext): Promise<string[]>;
-  /** Returns the state of the recovery from a lost quorum. Capability `recovery`. */
-  recovery?(context: RunContext): Promise<Recovery>;
-  /** Runs one recovery step, which the user has confirmed. */
-  recover?(
-    step: string,
-    answers: Readonly<Record<string, string>>,
-    context: RunContext,
-  ): Promise<Recovery>;
   /** Closes all connections. */
   close(): Promise<void>;
 }
@@ -103,8 +79,8 @@ export interface WholeRestorePlan {
 }
 
 /** The adapter of a system that replaces all its data with a snapshot. */
-export interface WholeAdapter extends AdapterBase {
-  backup: NonNullable<AdapterBase['backup']>;
+export interface WholeAdapter extends Adapter {
+  backup: NonNullable<Adapter['backup']>;
   /** The system's own lines of a restore plan: versions, record types, CA, tokens. */
   planRestore(request: WholeRestoreRequest, context: RunContext): Promise<WholeRestorePlan>;
   /**
@@ -150,8 +126,8 @@ export interface ItemisedPlan {
 }
 
 /** An adapter of a system that is restored object by object. */
-export interface ItemisedAdapter extends AdapterBase {
-  backup: NonNullable<AdapterBase['backup']>;
+export interface ItemisedAdapter extends Adapter {
+  backup: NonNullable<Adapter['backup']>;
   /** `applyChanges` compares what it reads with the verification's report, so the file is not hashed again. */
   comparesContent?: true;
   /**
@@ -175,16 +151,6 @@ export interface ItemisedAdapter extends AdapterBase {
     context: RunContext,
   ): Promise<ChangeResult[]>;
 }
-
-/**
- * The adapter of a platform that stores its own backups, which are listed, made, restored and deleted there by ID. It
- * may also write exports (`Capabilities.exports`) to a vault, which can't be restored.
- */
-export interface HostedAdapter extends AdapterBase {
-  hosted(): HostedBackups;
-}
-
-export type Adapter = WholeAdapter | ItemisedAdapter | HostedAdapter;
 
 /** Whether a restore goes object by object. A system that supports both ways does so if objects were chosen. */
 export function isItemised(

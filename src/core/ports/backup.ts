@@ -36,9 +36,9 @@ export interface BackupSource {
   readLive?: string[];
   /**
    * The stream is already an OpenPGP message, encrypted with the requested passphrase. It is stored unchanged, and
-   * decrypted in parallel to verify it.
+   * decrypted in parallel to verify it. Read only if the type has `mayEncryptItself`.
    */
-  sealed?: boolean;
+  preEncrypted?: boolean;
   /** The phase for the progress. Default: "Backing up". */
   phase?: string;
   /** Where the backup comes from, stored in the manifest for a later restore to compare. Contains no secrets. */

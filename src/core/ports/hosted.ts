@@ -10,35 +10,65 @@ import type { RetentionChange, RetentionPlan, RetentionSettings } from '../reten
 import type { BackupRequest, BackupSource } from './backup';
 import type { RunContext } from './run';
 
-/** The backups that are stored on the platform. */
+/** The backups that are stored on the platform. As in `Capabilities`, an action is offered if it is implemented. */
 export interface HostedBackups {
-  list(context: RunContext): Promise<HostedListing>;
+  /** Heading in the tree: "On the managers". */
+  title: string;
+  /** The name for `HostedBackup.group`: "Environment". */
+  group?: string;
+  /** What a restore of such a backup replaces and what it does not touch, in a sentence, for the tree and the pages. */
+  covers?: string;
+  list(connections: unknown, context: RunContext): Promise<HostedListing>;
   /**
    * Makes a backup and waits until it has finished.
    * @throws the platform's error
    */
-  create(request: BackupRequest, context: RunContext): Promise<HostedBackup>;
-  /** Downloads a backup. Capability `hosted.fetch`. */
-  fetch?(id: string, context: RunContext): Promise<BackupSource>;
-  /** Asks the platform what a restore would do, and changes nothing. Capability `hosted.restore`. */
-  planRestore?(request: HostedRestoreRequest, context: RunContext): Promise<HostedRestoreLines>;
-  /**
-   * Restores a backup and waits until that has finished. It is never retried automatically.
-   * @returns the backup as the platform reports it afterwards
-   * @throws the platform's error
-   */
-  restore?(request: HostedRestoreRequest, context: RunContext): Promise<HostedBackup>;
-  /**
-   * Chooses a separate environment for a rehearsal, without creating it yet. Capability `hosted.rehearse`.
-   * @param ref default: the backup that is normally rehearsed
-   */
-  rehearsal?(ref: HostedRef | undefined, context: RunContext): Promise<HostedRehearsal>;
-  /** Deletes a rehearsal's environment with its contents, and nothing else. */
-  removeRehearsal?(environment: string, context: RunContext): Promise<void>;
-  /** Plans the deletion of a backup. Capability `hosted.remove`. */
-  planRemove?(ref: HostedRef, context: RunContext): Promise<RemovePlan<HostedBackup>>;
-  /** Deletes a backup and waits until that has finished. Capability `hosted.remove`. */
-  remove?(ref: HostedRef, context: RunContext): Promise<void>;
+  create(connections: unknown, request: BackupRequest, context: RunContext): Promise<HostedBackup>;
+  /** Downloads a backup to the vault. */
+  download?: {
+    open(connections: unknown, id: string, context: RunContext): Promise<BackupSource>;
+  };
+  restore?: {
+    /** Asks the platform what a restore would do, and changes nothing. */
+    plan(
+      connections: unknown,
+      request: HostedRestoreRequest,
+      context: RunContext,
+    ): Promise<HostedRestoreLines>;
+    /**
+     * Restores a backup and waits until that has finished. It is never retried automatically.
+     * @returns the backup as the platform reports it afterwards
+     * @throws the platform's error
+     */
+    run(
+      connections: unknown,
+      request: HostedRestoreRequest,
+      context: RunContext,
+    ): Promise<HostedBackup>;
+  };
+  remove?: {
+    plan(
+      connections: unknown,
+      ref: HostedRef,
+      context: RunContext,
+    ): Promise<RemovePlan<HostedBackup>>;
+    /** Deletes a backup and waits until that has finished. */
+    run(connections: unknown, ref: HostedRef, context: RunContext): Promise<void>;
+  };
+  /** A restore can be rehearsed manually in a separate environment. */
+  rehearse?: {
+    /**
+     * Chooses the environment, without creating it yet.
+     * @param ref default: the backup that is normally rehearsed
+     */
+    prepare(
+      connections: unknown,
+      ref: HostedRef | undefined,
+      context: RunContext,
+    ): Promise<HostedRehearsal>;
+    /** Deletes a rehearsal's environment with its contents, and nothing else. */
+    cleanUp(connections: unknown, environment: string, context: RunContext): Promise<void>;
+  };
 }
 
 /** The separate environment of a rehearsal. */

@@ -69,7 +69,7 @@ export interface TextsReader extends SnapshotChecker {
   readonly created: string | undefined;
   /**
    * @param id omit it to get the whole backup, if that is one text
-   * @param as `portable` gives the form of `Adapter.liveText`, for comparing; the others give the exact bytes
+   * @param as `portable` gives the form of `liveText`, for comparing; the others give the exact bytes
    */
   text(id: string | undefined, as: TextForm): string | undefined;
 }

@@ -1,116 +1,12 @@
 import type * as z from 'zod';
 import type { PassphraseRule } from '../config/secrets';
-import type { BackupScope, RestoreChoices } from '../model';
+import type { RestoreChoices } from '../model';
 import type { Adapter } from './adapter';
+import type { Capabilities } from './capabilities';
 import type { Contents, EncryptedTempFile } from './contents';
 import type { RunContext } from './run';
 import type { SnapshotReport, FileKind } from './snapshot';
 import type { SnapshotFormat } from './format';
-
-/** A way in which a system can be backed up. */
-export interface BackupModeInfo {
-  id: string;
-  title: string;
-  description: string;
-  /** The platform stores the backup, so it is made by `HostedBackups.create`, not by `backup`. */
-  hosted?: boolean;
-  /** The platform stores no label, so none is asked for. */
-  unlabelled?: boolean;
-  /** The mode of a safety backup if the cluster refuses this one. It must not disturb the cluster more than this one. */
-  safetyFallback?: string;
-}
-
-/** A part of a backup that can be left out. */
-export interface BackupPartInfo {
-  id: string;
-  title: string;
-  description: string;
-  byDefault: boolean;
-  /** It is only backed up if the backup is encrypted. */
-  encrypted?: boolean;
-}
-
-export interface Capabilities {
-  /** `vault`: we store the bytes. `hosted`: the platform stores the backup. */
-  storage: 'vault' | 'hosted';
-  /** First one is the default. */
-  modes: readonly BackupModeInfo[];
-  /** The name for files in the vault that can't be restored: "Export". */
-  exports?: { title: string; plural: string };
-  /** The parts of a backup, if they can be chosen. */
-  parts?: readonly BackupPartInfo[];
-  /**
-   * Set if the cluster's objects can be listed in the tree (`Adapter.contents`). Kinds in `scopes` can be backed up on
-   * their own. `groups` are the groups of `contents` in order, shown before the cluster is contacted. Kinds in
-   * `compares` can be compared with a backup.
-   */
-  contents?: {
-    scopes: readonly string[];
-    groups: readonly { id: string; title: string }[];
-    compares: readonly string[];
-    /** Names of codicons, by the ID of a group or the kind of an object. */
-    icons?: Readonly<Record<string, string>>;
-  };
-  /**
-   * Set if a backup's objects can be browsed (`SnapshotFormat.reader`). `live` names a backup mode without side effects
-   * that reads the cluster's current contents. `restores`: single objects can be restored.
-   */
-  inside?: { live?: string; restores?: boolean };
-  /**
-   * Set if the changes between two backups can be undone (`Adapter.undoer`), for objects of these kinds. `scope` limits
-   * what is read from the cluster, and what the safety backups contain.
-   */
-  undo?: { kinds: readonly string[]; scope?: BackupScope };
-  /**
-   * Texts that describe given answers, because a plan no longer shows a question that was answered. The key is
-   * `PlanQuestion.answer`, or its beginning up to a colon.
-   */
-  answers?: Readonly<Record<string, string>>;
-  /** Whether there is a guided recovery from a lost quorum (`Adapter.recovery`). */
-  recovery?: boolean;
-  /** Set if the platform stores its own backups (`Adapter.hosted`). It lists what can be done with them. */
-  hosted?: {
-    /** Heading in the tree: "On the managers". */
-    title: string;
-    /** They can be downloaded to the vault (`HostedBackups.fetch`). */
-    fetch: boolean;
-    /** They can be restored on the platform (`planRestore`, `restore`). */
-    restore?: boolean;
-    /** They can be deleted (`remove`). */
-    remove?: boolean;
-    /** A restore can be rehearsed manually in a separate environment (`rehearsal`). */
-    rehearse?: boolean;
-    /** The name for `HostedBackup.group`: "Environment". */
-    group?: string;
-    /** What a restore of such a backup replaces and what it does not touch, in a sentence, for the tree and the pages. */
-    covers?: string;
-  };
-  /** The platform has its own retention settings (`Adapter.retention`). */
-  retention?: boolean;
-  /**
-   * Unspecific file endings that the product uses for its own backups; `''` means no ending. Such files are imported if
-   * their bytes have this format or are an OpenPGP message.
-   */
-  looseEndings?: readonly string[];
-  /** `backup` may return an OpenPGP message (`BackupSource.sealed`). */
-  seals?: boolean;
-  /**
-   * A backup is planned before it starts (`Adapter.planBackup`): in all modes, or in the modes with these IDs. Read it
-   * with `needsBackupPlan`.
-   */
-  announces?: boolean | readonly string[];
-  /**
-   * The server that makes the backup can be chosen (`BackupRequest.on`) from the objects of this kind in `contents`.
-   */
-  takenOn?: {
-    kind: string;
-    title: string;
-    /** The IDs of the modes that offer this choice. Default: those that are not `hosted`. */
-    modes?: readonly string[];
-    /** All servers have the same data, so the choice does not affect what is backed up. */
-    equal?: boolean;
-  };
-}
 
 export type Packing = 'gzip' | 'tar' | 'text';
 

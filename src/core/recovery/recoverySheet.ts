@@ -120,7 +120,7 @@ function rehearsalText(
   definition: SystemDefinition | undefined,
   backups: RecoverySheetFacts['backups'],
 ): string {
-  if (definition?.capabilities.hosted?.rehearse === true) {
+  if (definition?.capabilities.hosted?.rehearse !== undefined) {
     return 'not known, because rehearsals run on the platform';
   }
   if (definition !== undefined && definition.loadRehearsal === undefined) {

@@ -1,7 +1,6 @@
 import { defined } from '../../core/util/defined';
 import type { Inventory } from '../../core/model';
 import type { ConnectedCluster, ItemisedAdapter, RunContext, WholeAdapter } from '../../core/ports';
-import type { Recovery } from '../../core/recovery/quorumRecovery';
 import { truncatedListText } from '../../text/figures';
 import { startBackup } from './backup';
 import { compareRestored } from './restore/checkRestored';
@@ -12,21 +11,21 @@ import {
   type Environment,
 } from './api/connection';
 import { ConsulClient } from './api/client';
+import type { ConsulConnections } from './connections';
 import { countClusterObjects, toInventory } from './inventory';
 import { KeyValueDigests } from './restore/keyValueDigests';
-import { readRecovery } from './recovery';
 import { servicesWithoutAgent, sendRestore } from './restore/restoreSnapshot';
 import { restorePlanItems, readTargetState, tokenForCheck } from './restore/restorePlan';
 import { readStatus } from './status';
 import { testSnapshotAccess } from './testAccess';
 import { ObjectRestore } from './restore/restoreObjects';
-import { createConsulUndoer } from './undo/undoer';
 
 /** Creates the adapter for Consul's HTTP API. It reads the same environment variables as the Consul CLI. */
 export const createConsulAdapter = (cluster: ConnectedCluster, env: Environment): WholeAdapter =>
   new ConsulAdapter(cluster, env);
 
 class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
+  readonly connections: ConsulConnections;
   readonly #clients: Promise<ConsulClient>[] = [];
   #client: Promise<ConsulClient> | undefined;
   /** Services without an agent: the planned restore brings them back for a few minutes only. */
@@ -38,7 +37,9 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
   constructor(
     private readonly cluster: ConnectedCluster,
     private readonly env: Environment,
-  ) {}
+  ) {
+    this.connections = { name: cluster.name, client: () => this.#defaultClient() };
+  }
 
   readonly status: WholeAdapter['status'] = async ({ signal }) => {
     const all = await readStatus(await this.#defaultClient(), signal);
@@ -48,9 +49,6 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
 
   readonly testAccess = async (_mode: unknown, { signal }: RunContext): Promise<void> =>
     testSnapshotAccess(await this.#defaultClient(), signal);
-
-  readonly recovery = async ({ signal }: RunContext): Promise<Recovery> =>
-    readRecovery(await this.#defaultClient(), this.cluster.name, signal);
 
   readonly backup: WholeAdapter['backup'] = async (request, context) =>
     startBackup(await this.#defaultClient(), request, context);
@@ -89,8 +87,6 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
 
   readonly applyChanges: ItemisedAdapter['applyChanges'] = async (request, context) =>
     (await this.#getObjectRestore()).apply(request, context);
-
-  readonly undoer = () => createConsulUndoer(() => this.#defaultClient());
 
   readonly close: WholeAdapter['close'] = async () => {
     const clients = this.#clients.splice(0);

@@ -21,6 +21,7 @@ import {
 } from './api/address';
 import { consulFormatInfo } from './snapshot/format';
 import { shellWord } from '../../text/escape';
+import { consulCapabilities } from './capabilities';
 
 /** The questions of *Add Cluster* for Consul. */
 const consulSetup: readonly SetupQuestion[] = [
@@ -116,25 +117,7 @@ export const consul: SystemDefinition = {
   secretFields: ['token', 'httpAuth'],
   secretVariables: ['CONSUL_HTTP_TOKEN', 'CONSUL_HTTP_AUTH'],
   pathFields: ['tokenFile', ...TLS_PATH_FIELDS],
-  capabilities: {
-    inside: { live: 'consistent', restores: true },
-    undo: { kinds: ['key', 'config', 'intention'] },
-    recovery: true,
-    storage: 'vault',
-    modes: [
-      {
-        id: 'consistent',
-        title: 'Consistent',
-        description: 'From the leader, with everything written so far. Needs a healthy cluster.',
-        safetyFallback: 'stale',
-      },
-      {
-        id: 'stale',
-        title: 'Stale',
-        description: 'From any server, also without a leader. May lack the last writes.',
-      },
-    ],
-  },
+  capabilities: consulCapabilities,
   format: consulFormatInfo,
   countTitles: {
     KVS: 'Keys',

@@ -1,9 +1,10 @@
 import * as z from 'zod';
 import { coreErrors } from '../../core/errors';
+import type { RunContext } from '../../core/ports';
 import type { Recovery, RecoveryStep } from '../../core/recovery/quorumRecovery';
 import { shellWord } from '../../text/escape';
 import { counted, listText } from '../../text/figures';
-import type { ConsulClient } from './api/client';
+import type { ConsulConnections } from './connections';
 import { readSettledStatus } from './status';
 
 const selfSchema = z.looseObject({
@@ -31,14 +32,14 @@ interface RemainingServer {
  * Returns the steps to recover a lost quorum. The user runs them on the servers: `raft/peers.json`, which Consul reads
  * once at startup, makes the remaining servers the only members.
  *
- * @param cluster the name in the configuration
  * @throws `core.unsupported` if the cluster has a leader
  */
 export async function readRecovery(
-  client: ConsulClient,
-  cluster: string,
-  signal: AbortSignal,
+  connections: ConsulConnections,
+  { signal }: RunContext,
 ): Promise<Recovery> {
+  const cluster = connections.name;
+  const client = await connections.client();
   const { health } = await readSettledStatus(client, signal);
   if (health !== 'noLeader') {
     throw coreErrors.unsupported({

@@ -16,6 +16,7 @@ import {
   tlsQuestion,
 } from '../shared/http/questions';
 import { MARATHON_ENDING, MARATHON_FORMAT } from './marathon/layout';
+import { dcosCapabilities } from './capabilities';
 
 /** The questions of *Add Cluster* for DC/OS: the address of a master, and the login. */
 const dcosSetup: readonly SetupQuestion[] = [
@@ -134,45 +135,7 @@ export const dcos: SystemDefinition = {
   },
   secretFields: ['password', 'privateKey', 'token'],
   pathFields: ['caFile', 'privateKeyFile'],
-  capabilities: {
-    inside: { live: 'export' },
-    storage: 'hosted',
-    modes: [
-      {
-        id: 'service',
-        title: 'Backup by the DC/OS backup service',
-        description:
-          'Marathon’s state, stored on the disk of a master. Marathon restarts; running tasks continue.',
-        hosted: true,
-      },
-      {
-        id: 'export',
-        title: 'Marathon export to the vault',
-        description:
-          'Groups, apps and pods as Marathon reports them, to view and compare. It is not a backup. Nothing restarts.',
-      },
-    ],
-    exports: { title: 'Export', plural: 'Exports' },
-    contents: {
-      scopes: [],
-      groups: [{ id: 'marathon', title: 'Marathon' }],
-      compares: ['marathonGroup', 'marathonApp', 'marathonPod'],
-      icons: {
-        marathon: 'server-process',
-        marathonGroup: 'folder',
-        marathonApp: 'server-process',
-        marathonPod: 'package',
-      },
-    },
-    hosted: {
-      title: 'On the Master',
-      fetch: false,
-      restore: true,
-      remove: true,
-      covers: 'Only Marathon’s state: not the tasks’ data, not Mesos, not other services.',
-    },
-    announces: true,
-  },
+  capabilities: dcosCapabilities,
   format: marathonFormatInfo,
   credentialErrors: ['dcos.badLogin', 'dcos.tokenExpired'],
   setup: dcosSetup,

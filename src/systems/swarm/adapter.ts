@@ -20,23 +20,19 @@ import {
   resumeRuns as resumeHere,
 } from '../shared/docker/cluster/resume';
 import { nodesSchema, serviceSchema, swarmSchema } from '../shared/docker/cluster/apiSchemas';
-import { readRecovery, runRecoveryStep } from '../shared/docker/recovery/recovery';
 import { startBackup } from './backup/startBackup';
 import { SwarmConnections } from './connections';
 import { interruptedReplacements, resumeReplacements } from './containers/replace';
-import { readClusterTree } from './clusterTree';
 import { swarm as definition } from './definition';
-import { readLiveText, readDefinitions } from './readDefinitions';
+import { readDefinitions } from './readDefinitions';
 import {
   findAbandonedPauses,
   abandonedPauseText,
   resumeAbandonedPauses,
 } from './pause/pauseRecords';
-import { planBackupNotices } from './backup/planNotices';
 import { applyChanges } from './restore/apply/restoreRun';
 import { planChanges } from './restore/plan/planChanges';
 import { interruptedConfigs, resumeConfigs } from './undo/replaceConfig';
-import { createUndoer } from './undo/undoer';
 
 /** Creates the adapter for Docker Swarm, which uses the Engine API and Docker's own environment variables. */
 export function createSwarmAdapter(
@@ -48,11 +44,9 @@ export function createSwarmAdapter(
   const { state, vault, openTempFile } = folders;
   const swarm = new SwarmConnections(cluster, env, state, retryDelaysMs, vault, openTempFile);
   return {
+    connections: swarm,
     status: (context) => readStatus(swarm, context),
     inventory: (context) => countDefinitions(swarm, context),
-    contents: (context) => readClusterTree(swarm, context),
-    liveText: (id, context) => readLiveText(swarm, id, context),
-    planBackup: (request, context) => planBackupNotices(swarm, request, context),
     backup: (request, context) => startBackup(swarm, request, context),
     interrupted: async () => [
       ...(await interruptedRuns(swarm)),
@@ -67,9 +61,6 @@ export function createSwarmAdapter(
     planChanges: (request, context) => planChanges(swarm, request, context),
     comparesContent: true,
     applyChanges: (request, context) => applyChanges(swarm, request, context),
-    undoer: () => createUndoer(swarm),
-    recovery: (context) => readRecovery(swarm, context),
-    recover: (step, answers, context) => runRecoveryStep(swarm, step, answers, context),
     close: () => swarm.close(),
   };
 }

@@ -6,16 +6,13 @@ import { capitalised } from '../../text/figures';
 import type { Environment } from '../shared/docker/cluster/engines';
 import { swarmHealth } from '../shared/docker/cluster/nodes';
 import { startUcpBackup } from './startBackup';
-import { planUcpBackup } from './planBackup';
 import { checkRestored } from './restore/checkRestored';
 import { UcpConnections } from './api/connections';
-import { readUcpContents } from './contents';
 import { ucp } from './definition';
-import { ucpHostedBackups } from './hosted/hostedBackups';
+import { listOnManagers } from './hosted/hostedBackups';
 import { volumesSchema } from './installed';
 import { describeInterruptedRuns, cleanUpInterruptedRuns } from './container/leftovers';
 import { backupCandidates, findManagerProblem, readManagers, type UcpManagers } from './managers';
-import { readUcpRecovery, takeUcpRecoveryStep } from './recovery';
 import { planUcpRestore, restoreUcp } from './restore/restore';
 import { resolveUcpVersion } from './versions';
 
@@ -30,20 +27,16 @@ export function createUcpAdapter(
 ): WholeAdapter {
   const ucp = new UcpConnections(cluster, env, folders.state);
   return {
+    connections: ucp,
     status: (context) => readUcpStatus(ucp, context),
     testAccess: (mode, context) => testUcpAccess(ucp, mode, context),
     inventory: (context) => countInventory(ucp, context),
-    contents: (context) => readUcpContents(ucp, context),
-    planBackup: (request, context) => planUcpBackup(ucp, request, context),
     backup: (request, context) => startUcpBackup(ucp, request, context),
-    hosted: () => ucpHostedBackups(ucp),
     interrupted: () => describeInterruptedRuns(ucp),
     resume: (context) => cleanUpInterruptedRuns(ucp, context),
     planRestore: (request, context) => planUcpRestore(ucp, request, context),
     restore: (request, context) => restoreUcp(ucp, request, context),
     checkRestored: (request, _, context) => checkRestored(ucp, request, context),
-    recovery: (context) => readUcpRecovery(ucp, context),
-    recover: (step, answers, context) => takeUcpRecoveryStep(ucp, step, answers, context),
     close: () => ucp.close(),
   };
 }
@@ -102,11 +95,9 @@ async function testUcpAccess(
   context: RunContext,
 ): Promise<void> {
   if (mode === 'container' || connections.connection.apiFolder === undefined) return;
-  await ucpHostedBackups(connections)
-    .list(context)
-    .catch((error: unknown) => {
-      if (isCancellation(error) || hasCode(error, /^ucp\.api(Login|Denied)$/)) throw error;
-    });
+  await listOnManagers(connections, context).catch((error: unknown) => {
+    if (isCancellation(error) || hasCode(error, /^ucp\.api(Login|Denied)$/)) throw error;
+  });
 }
 
 /** Counts the volumes that a backup would contain, under the same key as the archive's checker. */

@@ -24,6 +24,7 @@ import { TAR_BLOCK_BYTES, isTar } from '../shared/tar/tarHeaders';
 import { TarReader } from '../shared/tar/tarReader';
 import { UCP_ENDING, UCP_FOLDER, volumeOf } from './archive/layout';
 import { vendorRepository, parseVersion } from './images';
+import { ucpCapabilities } from './capabilities';
 
 /**
  * Returns the steps for a manual restore with the image of UCP or MKE. They run on the manager itself, so they use the
@@ -197,42 +198,7 @@ export const ucp: SystemDefinition = {
     ...dockerPathFields.map((field) => `engines[].${field}`),
     'apiCaFile',
   ],
-  capabilities: {
-    answers: {
-      hostAddress: 'Address of the new swarm',
-      uninstall: 'Uninstall first',
-      san: 'Additional names in the certificate',
-      image: 'Restored with',
-      version: 'Made by version',
-    },
-    inside: {},
-    storage: 'vault',
-    modes: [
-      {
-        id: 'container',
-        title: 'Backup by the UCP container',
-        description: 'The backup runs on a manager and is sent to the vault.',
-      },
-      {
-        id: 'api',
-        title: 'Backup over the HTTP API (3.2 and later)',
-        description: 'UCP writes the backup to a manager’s disk, where it stays.',
-        hosted: true,
-      },
-    ],
-    looseEndings: ['.tar', ''],
-    contents: {
-      scopes: [],
-      groups: [{ id: 'managers', title: 'Managers' }],
-      compares: [],
-      icons: { managers: 'server', manager: 'server' },
-    },
-    recovery: true,
-    hosted: { title: 'On the Managers', fetch: true },
-    seals: true,
-    announces: true,
-    takenOn: { kind: 'manager', title: 'Manager', equal: true },
-  },
+  capabilities: ucpCapabilities,
   format: ucpFormatInfo,
   countTitles: { Volume: 'Volumes' },
   credentialErrors: ['ucp.apiLogin'],

@@ -163,7 +163,7 @@ export async function startUcpBackup(
     systemVersion: version.text,
     notes,
     origin: originOf(version, on, found),
-    ...(passphrase !== undefined && { sealed: true }),
+    ...(passphrase !== undefined && { preEncrypted: true }),
     validate: (report) => void notes.push(...archiveWarnings(version, report)),
   };
 }

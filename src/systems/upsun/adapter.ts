@@ -1,16 +1,7 @@
 import { defined } from '../../core/util/defined';
 import type { ClusterStatus, Inventory } from '../../core/model';
-import type {
-  AdapterFolders,
-  ConnectedCluster,
-  HostedAdapter,
-  HostedBackups,
-  RunContext,
-} from '../../core/ports';
-import { planUpsunBackup } from './hosted/createBackup';
+import type { AdapterFolders, ConnectedCluster, Adapter, RunContext } from '../../core/ports';
 import { UpsunConnections } from './api/connections';
-import { readUpsunContents } from './contents';
-import { createUpsunBackup } from './hosted/createBackup';
 import {
   isActive,
   lacksBackupLink,
@@ -20,12 +11,7 @@ import {
 } from './environments/environments';
 import { upsunErrors } from './errors';
 import { listSetupOptions } from './setupOptions';
-import { listUpsunBackups, readEnvironmentBackups } from './hosted/listBackups';
-import { planUpsunRemove, removeUpsunBackup } from './hosted/deleteBackup';
-import { restoreUpsunBackup } from './restore/restore';
-import { planUpsunRestore } from './restore/restore';
-import { UpsunRetention } from './retention/retention';
-import { removeUpsunRehearsal, prepareUpsunRehearsal } from './restore/rehearsal';
+import { readEnvironmentBackups } from './hosted/listBackups';
 import type { Project } from './api/apiSchemas';
 
 /** Creates the adapter for Upsun and Platform.sh: backups of a project's environments, over the REST API. */
@@ -33,34 +19,17 @@ export const createUpsunAdapter = (
   cluster: ConnectedCluster,
   env: Readonly<Record<string, string | undefined>>,
   _folders: AdapterFolders,
-): HostedAdapter => {
+): Adapter => {
   const upsun = new UpsunConnections(cluster, env);
   return {
+    connections: upsun,
     status: (context) => readUpsunStatus(upsun, context),
     testAccess: (_mode, context) => testUpsunAccess(upsun, context),
     inventory: (context) => readUpsunInventory(upsun, context),
-    contents: (context) => readUpsunContents(upsun, context),
-    planBackup: (request, context) => planUpsunBackup(upsun, request, context),
-    hosted: () => upsunHostedBackups(upsun),
-    retention: () => new UpsunRetention(upsun),
     setupOptions: (field, context) => listSetupOptions(upsun, field, context),
     close: () => upsun.close(),
   };
 };
-
-/** The backups of a project's environments, which are stored on the platform. */
-function upsunHostedBackups(upsun: UpsunConnections): HostedBackups {
-  return {
-    list: (context) => listUpsunBackups(upsun, context),
-    create: (request, context) => createUpsunBackup(upsun, request, context),
-    planRestore: (request, context) => planUpsunRestore(upsun, request, context),
-    restore: (request, context) => restoreUpsunBackup(upsun, request, context),
-    rehearsal: (ref, context) => prepareUpsunRehearsal(upsun, ref, context),
-    removeRehearsal: (environment, context) => removeUpsunRehearsal(upsun, environment, context),
-    planRemove: (ref, context) => planUpsunRemove(upsun, ref, context),
-    remove: (ref, context) => removeUpsunBackup(upsun, ref, context),
-  };
-}
 
 /**
  * Status codes of an unusable project (`Project.status.code`). The API specification lists codes only for

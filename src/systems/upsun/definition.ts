@@ -10,6 +10,7 @@ import {
   unencryptedWarnings,
 } from '../shared/http/fields';
 import { addressQuestion, tokenChoices } from '../shared/http/questions';
+import { upsunCapabilities } from './capabilities';
 
 /** The questions of *Add Cluster* for Upsun: a token, then the project and environments from lists. */
 const upsunSetup: readonly SetupQuestion[] = [
@@ -116,44 +117,7 @@ export const upsun: SystemDefinition = {
   },
   secretFields: ['token'],
   pathFields: ['caFile'],
-  capabilities: {
-    storage: 'hosted',
-    modes: [
-      {
-        id: 'consistent',
-        title: 'Consistent',
-        description: 'The site is paused for 15 to 30 seconds. Requests wait, and none is lost.',
-        hosted: true,
-        unlabelled: true,
-      },
-      {
-        id: 'live',
-        title: 'Live',
-        description: 'The site is not paused. Files written during the backup may be incomplete.',
-        hosted: true,
-        unlabelled: true,
-      },
-    ],
-    contents: {
-      scopes: [],
-      groups: [{ id: 'environments', title: 'Environments' }],
-      compares: [],
-      icons: { environments: 'layers', environment: 'cloud' },
-    },
-    hosted: {
-      title: 'On the Platform',
-      fetch: false,
-      restore: true,
-      remove: true,
-      rehearse: true,
-      group: 'Environment',
-      covers:
-        'Code and data of one environment, and its resources unless you leave them out. Git does not change.',
-    },
-    retention: true,
-    announces: true,
-    takenOn: { kind: 'environment', title: 'Environment', modes: ['consistent', 'live'] },
-  },
+  capabilities: upsunCapabilities,
   credentialErrors: ['upsun.badToken', 'upsun.notOffered'],
   setup: upsunSetup,
   // The auth server gets the API token. The API gets only the access tokens from that server.

@@ -20,7 +20,7 @@ export async function compareDefinition(
   const chosen = await chooseItem(
     services,
     argument,
-    ({ contents }) => contents?.compares ?? [],
+    ({ contents }) => contents?.compare?.kinds ?? [],
     'Select an object to compare',
   );
   if (chosen === undefined) return;
@@ -104,7 +104,7 @@ async function chooseComparable(
   { definition }: ClusterEntry,
   item: ContentsItem,
 ): Promise<ContentsItem | undefined> {
-  const kinds = definition.capabilities.contents?.compares ?? [];
+  const kinds = definition.capabilities.contents?.compare?.kinds ?? [];
   if (kinds.includes(item.kind)) return item;
   const inside = (item.children ?? []).filter(({ kind }) => kinds.includes(kind));
   if (inside.length < 2) return inside[0];

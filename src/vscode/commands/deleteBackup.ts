@@ -71,7 +71,7 @@ function chooseBackupToDelete(
   argument: BackupArgument | undefined,
 ): Promise<ChosenBackup | undefined> {
   return chooseAnyBackup(services, argument, 'Select a backup to delete', {
-    cluster: ({ hosted }) => hosted?.remove === true,
+    cluster: ({ hosted }) => hosted?.remove !== undefined,
     backup: ({ state }) => state !== 'deleting',
   });
 }

@@ -28,7 +28,7 @@ import { chooseBackup, chooseCluster } from './choose';
 import type { BackupArgument, ClusterArgument } from './choose';
 
 const rehearsesOnPlatform = ({ definition }: ClusterEntry): boolean =>
-  definition.capabilities.hosted?.rehearse === true;
+  definition.capabilities.hosted?.rehearse !== undefined;
 const canRehearse = (entry: ClusterEntry): boolean =>
   entry.definition.loadRehearsal !== undefined || rehearsesOnPlatform(entry);
 const hasCopies = (entry: ClusterEntry): boolean => copyTargets(entry).length > 0;

@@ -156,7 +156,7 @@ export async function downloadHosted(services: Services, argument?: BackupArgume
     argument,
     'Select a backup to download to the vault',
     {
-      cluster: ({ hosted }) => hosted?.fetch === true,
+      cluster: ({ hosted }) => hosted?.download !== undefined,
     },
   );
   if (chosen === undefined) return;

@@ -58,7 +58,7 @@ export async function editRetention(services: Services, argument?: ClusterArgume
 }
 
 function hasRetention({ definition }: ClusterEntry): boolean {
-  return definition.capabilities.retention === true;
+  return definition.capabilities.retention !== undefined;
 }
 
 /** *Recover Cluster…*: opens the guided recovery from a lost quorum, if the system has one. */
@@ -67,7 +67,7 @@ export async function recoverCluster(
   argument?: ClusterArgument,
 ): Promise<void> {
   const recoverable = services.store.entries.filter(
-    (e) => e.definition.capabilities.recovery === true,
+    (e) => e.definition.capabilities.recovery !== undefined,
   );
   const [only] = recoverable;
   const entry =
@@ -75,7 +75,7 @@ export async function recoverCluster(
       ? only
       : await chooseCluster(services, argument, 'Select a cluster to recover');
   if (entry === undefined) return;
-  if (entry.definition.capabilities.recovery !== true) {
+  if (entry.definition.capabilities.recovery === undefined) {
     throw coreErrors.unsupported({
       message: `${entry.definition.title} has no guided recovery.`,
       next: 'Restore a backup into the cluster instead.',

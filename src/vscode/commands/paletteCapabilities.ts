@@ -17,11 +17,11 @@ export const PALETTE_CAPABILITIES = {
   secret: ({ config: { connection, encryption }, definition }) =>
     definition.secretFields.some((field) => isSecret(connection[field])) ||
     (typeof encryption === 'object' && Object.values(encryption).some(isSecret)),
-  recover: ({ definition }) => definition.capabilities.recovery === true,
-  retention: ({ definition }) => definition.capabilities.retention === true,
+  recover: ({ definition }) => definition.capabilities.recovery !== undefined,
+  retention: ({ definition }) => definition.capabilities.retention !== undefined,
   prune: canPrune,
   restore: ({ definition }) =>
-    restoresFromVault(definition) || definition.capabilities.hosted?.restore === true,
+    restoresFromVault(definition) || definition.capabilities.hosted?.restore !== undefined,
   copies: (entry) => copyTargets(entry).length > 0,
   inside: ({ definition, backups }) =>
     definition.capabilities.inside !== undefined && backups.length > 0,

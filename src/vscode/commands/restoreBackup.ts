@@ -99,7 +99,7 @@ function targetFilterFor({ store }: Services, path: string): (entry: ClusterEntr
 }
 
 function canRestore({ definition }: ClusterEntry): boolean {
-  return restoresFromVault(definition) || definition.capabilities.hosted?.restore === true;
+  return restoresFromVault(definition) || definition.capabilities.hosted?.restore !== undefined;
 }
 
 function runInBackground(services: Services, run: () => Promise<void>): void {

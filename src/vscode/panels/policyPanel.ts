@@ -8,6 +8,7 @@ import { coreErrors, toErrorInfo } from '../../core/errors';
 import { policyKey } from '../../core/policy/effectivePolicy';
 import { toPolicyBackup } from '../../core/policy/policyBackup';
 import { planPolicy } from '../../core/policy/policyPlan';
+import { isHostedByDefault } from '../../core/policy/hostedPolicy';
 import { commands, settings } from '../../ids';
 import { fileSettingsOf } from '../../sheets/policy';
 import { counted } from '../../text/figures';
@@ -33,7 +34,8 @@ export class PolicyPanel extends FormPanel {
   #timer: NodeJS.Timeout | undefined;
 
   constructor(services: Services, entry: ClusterEntry, onClose: () => void) {
-    const { storage, retention = false, modes } = entry.definition.capabilities;
+    const { retention, modes } = entry.definition.capabilities;
+    const settings = retention !== undefined;
     const close = () => {
       subscription.dispose();
       onClose();
@@ -42,7 +44,7 @@ export class PolicyPanel extends FormPanel {
       file: entry.config.file,
       key: policyKey(entry.config),
       modes: modes.map(({ id, title }) => ({ id, title })),
-      ...((storage === 'hosted' || retention) && { platform: { settings: retention } }),
+      ...((isHostedByDefault(entry.definition) || settings) && { platform: { settings } }),
       ...defined({ draft: services.context.workspaceState.get<string>(draftKey(entry)) }),
     });
     const subscription = services.store.onDidChange((changed) => this.#onExternalChange(changed));

@@ -1,6 +1,7 @@
 import * as vscode from 'vscode';
 import { defined } from '../../core/util/defined';
 import { applicableEntries } from '../../core/sheet';
+import { isHostedByDefault } from '../../core/policy/hostedPolicy';
 import {
   backupCountText,
   isBackupCountUnknown,
@@ -48,7 +49,7 @@ export class ClusterTree extends Observable<Node | undefined> {
       contents.onDidChange((entry) => redraw(entry, 'group')),
       hosted.onDidChange((entry) => {
         // Without backups in a vault, the cluster's row shows the newest backup on the platform.
-        const isInRow = entry.definition.capabilities.storage === 'hosted';
+        const isInRow = isHostedByDefault(entry.definition);
         redraw(entry, isInRow ? undefined : 'hostedGroup');
       }),
     );

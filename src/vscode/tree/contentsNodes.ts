@@ -79,7 +79,7 @@ export function itemNode(entry: ClusterEntry, parent: string, item: ContentsItem
   const { kind, name: title, facts, outOfReach, children = [] } = item;
   const { contents, takenOn } = entry.definition.capabilities;
   const { tone, word, icon = iconOf(entry, kind) ?? 'circle-outline' } = STATES[item.state];
-  const compares = (one: ContentsItem) => contents?.compares.includes(one.kind) === true;
+  const compares = (one: ContentsItem) => contents?.compare?.kinds.includes(one.kind) === true;
   const id = `${parent}>${item.id}`;
   const words = applicableEntries([item.description, word]);
   const subtitle = [kindText(kind), ...words].join(', ');

@@ -22,7 +22,7 @@ export function hostedGroupNode(entry: ClusterEntry, listings: Listings): SheetN
     kind: 'hostedGroup',
     id,
     entry,
-    menu: contextValue('backups', { platform: true, restores: restore }),
+    menu: contextValue('backups', { platform: true, restores: restore !== undefined }),
     sheet: () => ({
       title,
       icon: 'server',
@@ -116,7 +116,7 @@ function backupNode(
       platform: true,
       [hosted.state]: true,
       encrypted: hosted.encrypted,
-      fetch: capabilities?.fetch && hosted.fetch === true,
+      fetch: capabilities?.download && hosted.fetch === true,
       restorable: capabilities?.restore && hosted.restore === true,
       rehearsable: capabilities?.rehearse && hosted.restore === true,
       removable: capabilities?.remove && hosted.state !== 'deleting',

@@ -1,5 +1,6 @@
 import { locationText } from '../../core/copies/copyAddress';
 import { applicableEntries } from '../../core/sheet';
+import { isHostedByDefault } from '../../core/policy/hostedPolicy';
 import { commands } from '../../ids';
 import type { CommandId } from '../../ids';
 import { clusterWarnings, isCredentialError } from '../../sheets/cluster';
@@ -93,8 +94,8 @@ function remedyNodes(entry: ClusterEntry, problems: readonly ClusterProblem[]): 
   return [...rows.values()];
 }
 
-function needsRow({ backups, definition: { capabilities } }: ClusterEntry, code: string): boolean {
-  if (code === 'noLeader') return capabilities.recovery === true;
+function needsRow({ backups, definition }: ClusterEntry, code: string): boolean {
+  if (code === 'noLeader') return definition.capabilities.recovery !== undefined;
   // An empty vault has its own row.
-  return code !== 'noBackup' || backups.length > 0 || capabilities.storage === 'hosted';
+  return code !== 'noBackup' || backups.length > 0 || isHostedByDefault(definition);
 }

@@ -66,6 +66,12 @@ describe('A sixth system', function () {
     assert.equal(await readFile(book, 'utf8'), 'milk\nbread\n');
   });
 
+  it('has the optional features that it implements, and no others', async () => {
+    assert.match(await well('contents', 'book'), /milk[^]*bread/);
+    const { err } = await at.run(['recover', 'book']);
+    assert.match(err, /A notebook has no guided recovery/);
+  });
+
   it('is not asked to explain unknown files, although it is first in the registry', async () => {
     await writeFile(join(at.folder, 'unknown.bin'), 'Neither a notebook nor a snapshot.');
     const { code, out, err } = await at.run(['verify', './unknown.bin']);

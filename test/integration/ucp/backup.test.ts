@@ -8,6 +8,8 @@ import type { UcpFault } from '../../mocks/ucp/image';
 import { testContext } from '../../unit/systems/shared/context';
 import { UcpFixture, listByGnuPg, expectError, words } from './fixture';
 import { expectStored } from '../../support/expectResult';
+import { ucp as ucpDefinition } from '../../../src/systems/ucp/definition';
+import { planBackupOf } from '../../support/capabilities';
 
 const PASSPHRASE = 'correct horse battery';
 const KEY = './ucp-controller-server-certs/key.pem';
@@ -98,11 +100,12 @@ describe('Backing up UCP and MKE by their own container', function () {
       });
 
       it('says before it starts what happens', async () => {
-        const { items, on } =
-          (await site
-            .adapter()
-            .planBackup?.({ mode: 'container', encryption: us }, testContext())) ??
-          assert.fail('there is no plan');
+        const { items, on } = await planBackupOf(
+          ucpDefinition,
+          site.adapter(),
+          { mode: 'container', encryption: us },
+          testContext(),
+        );
         assert.equal(on, 'manager1');
         const codes = items.map(({ code }) => code);
         assert.equal(codes.includes('ucp.stops'), stops);
@@ -138,7 +141,12 @@ describe('Backing up UCP and MKE by their own container', function () {
         // Up to 3.1, the controller is stopped by now, but its label still exists.
         const { message } = await expectError(second, 'ucp.busy');
         assert.match(message, /backup of .*ucp:.* runs since .*another run of Cluster Backup/);
-        const plan = await other.adapter().planBackup?.({ mode: 'container' }, testContext());
+        const plan = await planBackupOf(
+          ucpDefinition,
+          other.adapter(),
+          { mode: 'container' },
+          testContext(),
+        );
         assert.deepEqual(
           plan?.items.filter(({ severity }) => severity === 'blocker').map(({ code }) => code),
           ['ucp.busy'],
@@ -183,9 +191,12 @@ describe('Backing up UCP and MKE by their own container', function () {
       await site.install('3.8.1');
       const fields = { encryptedBy: 'product' };
       const plan = (encryption: object) =>
-        site
-          .adapter(fields)
-          .planBackup?.({ mode: 'container', encryption: encryption as typeof us }, testContext());
+        planBackupOf(
+          ucpDefinition,
+          site.adapter(fields),
+          { mode: 'container', encryption: encryption as typeof us },
+          testContext(),
+        );
       const codes = async (encryption: object) =>
         (await plan(encryption))?.items.map(({ code, severity }) => `${severity} ${code}`) ?? [];
       assert.ok((await codes(us)).includes('warning ucp.passphraseShown'));
@@ -211,9 +222,12 @@ describe('Backing up UCP and MKE by their own container', function () {
       );
       assert.equal(manifest.encryption.kind, 'none');
       assert.ok(words(await run('tar', ['--list', '--file', path])).includes(KEY));
-      const plan = await site
-        .adapter()
-        .planBackup?.({ mode: 'container', encryption: { kind: 'none' } }, testContext());
+      const plan = await planBackupOf(
+        ucpDefinition,
+        site.adapter(),
+        { mode: 'container', encryption: { kind: 'none' } },
+        testContext(),
+      );
       assert.ok(plan?.items.some(({ code }) => code === 'ucp.notEncrypted'));
     });
 

@@ -6,6 +6,8 @@ import { installUcp, setFault } from '../../mocks/ucp/image';
 import { testContext } from '../../unit/systems/shared/context';
 import { UcpFixture, expectError } from './fixture';
 import { expectStored } from '../../support/expectResult';
+import { ucp as ucpDefinition } from '../../../src/systems/ucp/definition';
+import { listContents, planBackupOf } from '../../support/capabilities';
 
 const VERSION = '3.1.16';
 
@@ -30,7 +32,7 @@ describe('UCP on three managers', function () {
   });
 
   it('lists them, with the leader and who takes the backup', async () => {
-    const [group] = (await site.adapter(engines()).contents?.(testContext())) ?? [];
+    const [group] = await listContents(ucpDefinition, site.adapter(engines()), testContext());
     const items = group?.items ?? [];
     assert.deepEqual(
       items.map(({ id, kind, state }) => ({ id, kind, state })),
@@ -53,7 +55,7 @@ describe('UCP on three managers', function () {
   });
 
   it('knows those of whom the entry has no engine, and refuses them', async () => {
-    const [group] = (await site.adapter().contents?.(testContext())) ?? [];
+    const [group] = await listContents(ucpDefinition, site.adapter(), testContext());
     assert.equal(group?.items.filter(({ outOfReach }) => outOfReach === true).length, 2);
     const attempt = site.operations.backup(
       { cluster: site.cluster(), on: names[2] ?? '', origin: { kind: 'manual' } },
@@ -64,7 +66,7 @@ describe('UCP on three managers', function () {
 
   it('takes the backup where it was asked for, or says where', async () => {
     const adapter = site.adapter(engines());
-    const plan = await adapter.planBackup?.({ mode: 'container' }, testContext());
+    const plan = await planBackupOf(ucpDefinition, adapter, { mode: 'container' }, testContext());
     assert.equal(plan?.candidates?.length, 3);
     assert.ok(!plan.items.some(({ code }) => code === 'ucp.singleManager'));
     assert.ok(plan.items.some(({ code }) => code === 'ucp.stops'));
@@ -104,9 +106,12 @@ describe('UCP on three managers', function () {
         'ucp.busy',
       );
       assert.match(message, new RegExp(`On ${names[1] ?? ''} a container "ucp" with backup`));
-      const plan = await other
-        .adapter(engines())
-        .planBackup?.({ mode: 'container', on: names[2] }, testContext());
+      const plan = await planBackupOf(
+        ucpDefinition,
+        other.adapter(engines()),
+        { mode: 'container', on: names[2] },
+        testContext(),
+      );
       assert.ok(plan?.items.some(({ code }) => code === 'ucp.busy'));
     } finally {
       stop.abort();
@@ -124,7 +129,7 @@ describe('UCP on three managers', function () {
 
   it('is degraded, and avoids the one whose controller is down', async () => {
     const adapter = site.adapter(engines());
-    const plan = await adapter.planBackup?.({ mode: 'container' }, testContext());
+    const plan = await planBackupOf(ucpDefinition, adapter, { mode: 'container' }, testContext());
     const ill = swarm.engines.find(({ hostname }) => hostname === plan?.on);
     assert.ok(ill !== undefined);
     await ill.docker('stop', '--time', '1', 'ucp-controller');
@@ -135,7 +140,7 @@ describe('UCP on three managers', function () {
         reason ?? '',
         new RegExp(`ucp-controller on ${ill.hostname} is not running`, 'i'),
       );
-      const next = await adapter.planBackup?.({ mode: 'container' }, testContext());
+      const next = await planBackupOf(ucpDefinition, adapter, { mode: 'container' }, testContext());
       assert.ok(next?.on !== undefined && next.on !== ill.hostname);
     } finally {
       await ill.docker('start', 'ucp-controller');
@@ -160,7 +165,7 @@ describe('UCP on three managers', function () {
         ),
       );
       assert.equal(manifest.system.version, '3.1.15');
-      const plan = await adapter.planBackup?.({ mode: 'container' }, testContext());
+      const plan = await planBackupOf(ucpDefinition, adapter, { mode: 'container' }, testContext());
       const line = plan?.items.find(({ code }) => code === 'ucp.versionsDiffer');
       assert.match(line?.detail ?? '', new RegExp(`${names[2] ?? ''}: 3\\.1\\.15`));
     } finally {

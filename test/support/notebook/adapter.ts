@@ -1,12 +1,14 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import type { ContentsGroup } from '../../../src/core/model';
 import type { AdapterFactory, WholeAdapter } from '../../../src/core/ports';
 
 export const createNotebookAdapter: AdapterFactory<WholeAdapter> = ({ connection }) => {
   const { path } = connection as { path: string };
   const notes = async () => (await readFile(path, 'utf8')).trimEnd().split('\n');
   return {
+    connections: { notes },
     status: async () => {
       await notes();
       return { health: 'healthy', version: '1', servers: [], warnings: [] };
@@ -32,3 +34,18 @@ export const createNotebookAdapter: AdapterFactory<WholeAdapter> = ({ connection
     close: () => Promise.resolve(),
   };
 };
+
+export async function listNotes({
+  notes,
+}: {
+  notes: () => Promise<string[]>;
+}): Promise<ContentsGroup[]> {
+  const items = (await notes()).map((name) => ({
+    id: `note/${name}`,
+    kind: 'note',
+    name,
+    state: 'good' as const,
+    facts: [],
+  }));
+  return [{ id: 'notes', title: 'Notes', items }];
+}

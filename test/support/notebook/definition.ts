@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { SystemDefinition } from '../../../src/core/ports';
+import { lazy } from '../../../src/systems/shared/lazy';
 
 /** A minimal example system, laid out as in src/systems. Its cluster is a text file with one note per line. */
 export const notebook: SystemDefinition = {
@@ -9,8 +10,13 @@ export const notebook: SystemDefinition = {
   secretFields: [],
   pathFields: ['path'],
   capabilities: {
-    storage: 'vault',
     modes: [{ id: 'copy', title: 'Copy', description: 'All notes as they are.' }],
+    // An example of an optional feature.
+    contents: {
+      groups: [{ id: 'notes', title: 'Notes' }],
+      scopes: [],
+      list: lazy(async () => (await import('./adapter')).listNotes),
+    },
   },
   format: {
     id: 'notebook',

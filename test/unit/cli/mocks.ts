@@ -18,6 +18,7 @@ import type { EncryptionKind, Services } from '../../../src/cli/services';
 import type { Terminal } from '../../../src/cli/terminal/terminal';
 import { consulFormatInfo } from '../../../src/systems/consul/snapshot/format';
 import { z } from 'zod';
+import { notCalled } from '../../support/capabilities';
 
 const CONTENT = Buffer.alloc(36_434);
 const SUM = createHash('sha256').update(CONTENT).digest('hex');
@@ -101,7 +102,7 @@ const consul: SystemDefinition = {
   schema: z.object({}),
   secretFields: ['token'],
   pathFields: [],
-  capabilities: { storage: 'vault', modes: [] },
+  capabilities: { modes: [] },
   format: consulFormatInfo,
   secretBinding: (connection) => (connection as { address?: string }).address ?? '127.0.0.1:8500',
   warnings: () => [],
@@ -121,8 +122,13 @@ const itemisedSystem: SystemDefinition = {
       description: id,
       byDefault: id !== 'raft',
     })),
-    contents: { scopes: ['stack'], groups: [], compares: ['service'] },
-    recovery: true,
+    contents: {
+      scopes: ['stack'],
+      groups: [],
+      list: notCalled,
+      compare: { kinds: ['service'], liveText: notCalled },
+    },
+    recovery: { read: notCalled },
   },
 };
 
@@ -138,8 +144,13 @@ const hostingSystem: SystemDefinition = {
       { id: 'stream', title: '', description: '' },
       { id: 'kept', title: '', description: '', hosted: true },
     ],
-    hosted: { title: 'Over There', fetch: true },
-    seals: true,
+    hosted: {
+      title: 'Over There',
+      list: notCalled,
+      create: notCalled,
+      download: { open: notCalled },
+    },
+    mayEncryptItself: true,
   },
 };
 
@@ -150,7 +161,7 @@ const planningSystem: SystemDefinition = {
   title: 'A system that announces',
   capabilities: {
     ...consul.capabilities,
-    announces: true,
+    backupPlan: { plan: notCalled },
     takenOn: { kind: 'manager', title: 'Manager' },
   },
 };
@@ -162,8 +173,7 @@ export const platform: SystemDefinition = {
   title: 'A platform',
   secretFields: [],
   capabilities: {
-    storage: 'hosted',
-    retention: true,
+    retention: { open: notCalled },
     modes: ['consistent', 'live'].map((id) => ({
       id,
       title: id,
@@ -172,13 +182,14 @@ export const platform: SystemDefinition = {
     })),
     hosted: {
       title: 'On the platform',
-      fetch: false,
-      restore: true,
-      remove: true,
+      list: notCalled,
+      create: notCalled,
+      restore: { plan: notCalled, run: notCalled },
+      remove: { plan: notCalled, run: notCalled },
       group: 'Environment',
       covers: 'One environment.',
     },
-    announces: true,
+    backupPlan: { plan: notCalled },
     takenOn: { kind: 'environment', title: 'Environment', modes: ['consistent', 'live'] },
   },
 };
@@ -189,13 +200,12 @@ const exportingPlatform: SystemDefinition = {
   id: 'exporting',
   title: 'An exporting platform',
   capabilities: {
-    storage: 'hosted',
     modes: [
       { id: 'service', title: '', description: '', hosted: true },
       { id: 'export', title: '', description: '' },
     ],
     exports: { title: 'Export', plural: 'Exports' },
-    hosted: { title: 'Over there', fetch: false },
+    hosted: { title: 'Over there', list: notCalled, create: notCalled },
     takenOn: { kind: 'place', title: 'Place', modes: ['service'] },
   },
 };

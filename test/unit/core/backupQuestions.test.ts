@@ -9,7 +9,6 @@ import type { Capabilities } from '../../../src/core/ports';
 const mode = (id: string, more = {}) => ({ id, title: id, description: `in ${id}`, ...more });
 const part = (id: string, byDefault = true) => ({ id, title: id, description: '', byDefault });
 const capabilities: Capabilities = {
-  storage: 'vault',
   modes: [mode('live'), mode('kept', { hosted: true, unlabelled: true })],
   parts: [part('definitions'), part('volumes'), part('raft', false)],
   takenOn: { kind: 'server', title: 'Server' },

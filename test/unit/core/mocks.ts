@@ -67,7 +67,6 @@ export function lettersSystem(capabilities: Partial<Capabilities> = {}): SystemD
     secretFields: [],
     pathFields: [],
     capabilities: {
-      storage: 'vault',
       modes: [{ id: 'live', title: 'Live', description: '' }],
       ...capabilities,
     },

@@ -61,9 +61,13 @@ describe('What a policy says of backups on a platform', () => {
       // The newest backup is in progress, so nothing is deleted either.
       [one(auto(0), 'inProgress'), ...backups.slice(1)],
     ]) {
-      const { definition } = entry('dcos');
-      const hosted = () => ({ list: () => Promise.resolve({ backups: listing, warnings: [] }) });
-      const parts = { name: 'prod', definition, adapter: { hosted } } as unknown as ClusterParts;
+      const { capabilities, ...dcos } = entry('dcos').definition;
+      const list = () => Promise.resolve({ backups: listing, warnings: [] });
+      const definition = {
+        ...dcos,
+        capabilities: { ...capabilities, hosted: { ...capabilities.hosted, list } },
+      };
+      const parts = { name: 'prod', definition, adapter: {} } as unknown as ClusterParts;
       const context = { ...coreContext(), clock: { now: () => NOW } };
       const { items } = await planPrune(
         { vault: parts.vault, cluster: parts.name, platform: parts, policy },

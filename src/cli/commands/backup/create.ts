@@ -184,7 +184,8 @@ export async function backUpCluster(
     context,
   );
   if (backup === undefined) {
-    const { fetch: downloads, covers } = system?.capabilities.hosted ?? {};
+    const { download, covers } = system?.capabilities.hosted ?? {};
+    const downloads = download !== undefined;
     const title = backedUpTitle(`"${name}"`);
     cli.out.document({ hosted });
     if (cli.out.options.quiet) cli.out.text(`${hosted.id}\n`);

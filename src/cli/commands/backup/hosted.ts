@@ -4,6 +4,7 @@ import { defined } from '../../../core/util/defined';
 import { coreErrors } from '../../../core/errors';
 import { labelProblem } from '../../../core/model';
 import type { HostedBackup, HostedState } from '../../../core/model';
+import { isHostedByDefault } from '../../../core/policy/hostedPolicy';
 import { collectPairs, collectValues } from '../../options/restoreChoices';
 import type { Cli, WithCli } from '../../cli';
 import { assertCanConfirm, promptLine } from '../../terminal/prompt';
@@ -118,7 +119,7 @@ async function printHostedBackups(
   if (out.options.quiet) out.text(backups.map(({ id }) => `${id}\n`).join(''));
   else if (backups.length > 0) {
     out.sheet({
-      tables: [hostedTable(backups, { ...capabilities, wide }, cli.services.clock.now())],
+      tables: [hostedTable(backups, { group: capabilities.group, wide }, cli.services.clock.now())],
     });
   } else out.note(all.length > 0 ? `None of the ${all.length} backups matches.` : 'No backups.');
   for (const warning of warnings) out.warn(warning);
@@ -144,7 +145,7 @@ export function printHostedBackup(cli: Cli, { config, system, hosted }: FoundHos
   cli.out.document({ cluster: config.name, hosted });
   const sheet = hostedSheet({ entry: { definition: system, config }, hosted }, now);
   cli.out.sheet({ ...sheet, title: hosted.name }, now);
-  if (noRehearsalAdvice !== undefined && system.capabilities.storage === 'hosted') {
+  if (noRehearsalAdvice !== undefined && isHostedByDefault(system)) {
     cli.out.note(`A restore of ${title} can't be rehearsed. ${noRehearsalAdvice}`);
   }
 }
@@ -162,7 +163,13 @@ async function downloadHostedBackup(
   }
   const givenPassphrase =
     variable === undefined ? undefined : readSecretVariable(cli, variable, '--passphrase-env');
-  const { config, cluster, hosted } = await findHostedInCluster(cli, name, text, 'fetch', options);
+  const { config, cluster, hosted } = await findHostedInCluster(
+    cli,
+    name,
+    text,
+    'download',
+    options,
+  );
   const isMissing =
     hosted.encrypted && (givenPassphrase ?? cluster.decryption.passphrase) === undefined;
   const passphrase = isMissing ? await askPassphrase(cli, hosted.name) : givenPassphrase;

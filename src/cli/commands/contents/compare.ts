@@ -76,7 +76,7 @@ export function compareCommand(program: Command, withCli: WithCli): void {
 async function assertComparable(cli: Cli, systemId: string, id: string): Promise<void> {
   const system = (await cli.services.systems()).find((known) => known.id === systemId);
   if (system === undefined) return;
-  const kinds = system.capabilities.contents?.compares ?? [];
+  const kinds = system.capabilities.contents?.compare?.kinds ?? [];
   if (kinds.length === 0) {
     throw coreErrors.unsupported({
       message: `Objects of ${system.title} can't be compared.`,

@@ -55,15 +55,12 @@ export async function findInAllBackups(
   const configs =
     only === undefined ? configuration.clusters : [requireCluster(configuration, only)];
   const text = await readSearchText(cli, argument);
-  const systems = await cli.services.systems();
   const results: ClusterResult[] = [];
   const clusters: SearchedCluster[] = [];
   for (const config of configs) {
     const { name, vault, system } = config;
-    const { capabilities = { storage: 'vault' as const } } =
-      systems.find(({ id }) => id === system) ?? {};
     const { decryption, ...locked } = await findDecryption(cli, config, options);
-    clusters.push({ vault, cluster: name, capabilities, decryption });
+    clusters.push({ vault, cluster: name, system, decryption });
     results.push({ ...emptyResult(name), ...locked });
   }
   for (const problem of only === undefined ? configuration.problems : []) {

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import type { ResolvedCluster } from '../../../app/config/resolvedCluster';
 import { coreErrors, isCancellation, toErrorInfo } from '../../../core/errors';
 import type { HostedRef } from '../../../core/model';
+import { isHostedByDefault } from '../../../core/policy/hostedPolicy';
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { listBackups } from '../../lookup/vaultBackups';
@@ -84,7 +85,7 @@ async function findRehearsalSource(cli: Cli, text: string): Promise<ResolvedSour
   if (config !== undefined) {
     const systems = await cli.services.systems();
     const system = systems.find(({ id }) => id === config.system);
-    if (system?.capabilities.storage !== 'hosted') return findNewestBackup(cli, text);
+    if (!isHostedByDefault(system)) return findNewestBackup(cli, text);
     return { name: text, cluster: (await resolveHostedCluster(cli, text, {})).cluster };
   }
   try {

@@ -9,6 +9,7 @@ import { defined } from '../../../core/util/defined';
 import type { AnyPlan } from '../../../core/plan';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { countActions } from '../../../core/restoreChoices';
+import { isHostedByDefault } from '../../../core/policy/hostedPolicy';
 import { statusCountsText } from '../../../sheets/restoreChanges';
 import {
   isAlreadyRestored,
@@ -98,7 +99,7 @@ export function restoreCommand(program: Command, withCli: WithCli): void {
         to,
       );
       const system = (await cli.services.systems()).find(({ id }) => id === config.system);
-      if (system?.capabilities.storage === 'hosted') {
+      if (system !== undefined && isHostedByDefault(system)) {
         assertNoVaultOptions(system.title, options);
         await restoreHostedBackup(
           cli,

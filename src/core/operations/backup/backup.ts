@@ -16,7 +16,7 @@ import type {
 import { maskSharePasswords } from '../../util/redact';
 import { VERSION } from '../../version';
 import type { ClusterParts } from '../clusterParts';
-import { hostedBackupsOf } from '../clusterParts';
+import { hostedAction, hostedBackupsOf } from '../clusterParts';
 import { assertPassphraseFollowsRule, assertPassphraseOpensNewest } from './passphraseCheck';
 import { cleanUpKilledBackup, finishInterrupted, withClusterLock } from '../interruptedRuns';
 import { runWithLock, lockIfPossible } from '../optionalWrite';
@@ -66,7 +66,9 @@ export async function backUpLocked(
   const request = toBackupRequest(parts, options);
   const { mode } = request;
   if (isHostedMode(parts, mode))
-    return { hosted: await hostedBackupsOf(parts).create(request, context) };
+    return {
+      hosted: await hostedBackupsOf(parts).create(parts.adapter.connections, request, context),
+    };
   const openSource = () => parts.adapter.backup?.(request, context);
   return { backup: await streamToVault(parts, { ...options, mode }, openSource, context) };
 }
@@ -112,9 +114,10 @@ async function writeAndCommit(
   const { vault, encryption, definition } = parts;
   const { capabilities, format } = definition;
   // Wait for the source only if the system may encrypt the backup itself.
-  const sealed = capabilities.seals === true && (await pendingSource).sealed === true;
+  const isPreEncrypted =
+    capabilities.mayEncryptItself === true && (await pendingSource).preEncrypted === true;
   const index = prepareIndexUpdate(parts, context.log);
-  const kind = sealed ? 'passphrase' : encryption.kind;
+  const kind = isPreEncrypted ? 'passphrase' : encryption.kind;
   const writer = await vault.create({
     id: options.id,
     cluster: parts.name,
@@ -123,7 +126,7 @@ async function writeAndCommit(
     ending: (format?.ending ?? '') + (kind === 'none' ? '' : '.gpg'),
   });
   try {
-    const { report, content, keyIds, lister } = sealed
+    const { report, content, keyIds, lister } = isPreEncrypted
       ? await writePreEncrypted(parts, await pendingSource, writer, index, context)
       : await writePlain(parts, pendingSource, writer, index, context);
     const source = await pendingSource;
@@ -242,7 +245,8 @@ export async function planBackup(
 ): Promise<BackupPlan> {
   const request = toBackupRequest(parts, options);
   context.progress({ phase: 'Asking the cluster' });
-  return (await parts.adapter.planBackup?.(request, context)) ?? { items: [] };
+  const { backupPlan } = parts.definition.capabilities;
+  return (await backupPlan?.plan(parts.adapter.connections, request, context)) ?? { items: [] };
 }
 
 /** Returns the error text for a plan's blockers, or undefined if it has none. */
@@ -270,9 +274,14 @@ export async function downloadHosted(
   { id, ...options }: Pick<BackupOptions, 'label' | 'origin'> & { id: string },
   context: RunContext,
 ): Promise<Backup> {
-  const hosted = hostedBackupsOf(parts, 'fetch');
+  const download = hostedAction(parts, 'download');
   return withClusterLock(parts, 'backup', context, (c) =>
-    streamToVault(parts, { ...options, mode: hostedMode(parts) }, () => hosted.fetch(id, c), c),
+    streamToVault(
+      parts,
+      { ...options, mode: hostedMode(parts) },
+      () => download.open(parts.adapter.connections, id, c),
+      c,
+    ),
   );
 }
 

@@ -7,7 +7,7 @@ import { toPolicyBackup } from '../../policy/policyBackup';
 import type { RunContext, VaultLock } from '../../ports';
 import { deletionWarnings } from '../../retention/guards';
 import type { ClusterParts, BackupStorage } from '../clusterParts';
-import { hostedBackupsOf } from '../clusterParts';
+import { hostedAction } from '../clusterParts';
 import { assertPlanUnchanged } from '../planGuards';
 import { withClusterLock } from '../interruptedRuns';
 
@@ -87,11 +87,13 @@ export async function removeOnPlatform(
   context: RunContext,
   confirmed?: readonly PlanLine[],
 ): Promise<void> {
-  const now = await hostedBackupsOf(parts, 'planRemove').planRemove({ id, group }, context);
+  const remove = hostedAction(parts, 'remove');
+  const { connections } = parts.adapter;
+  const now = await remove.plan(connections, { id, group }, context);
   if (confirmed !== undefined)
     assertPlanUnchanged({ cluster: parts.name, items: confirmed }, now.items);
   assertRemovable(now);
-  await hostedBackupsOf(parts, 'remove').remove({ id, group }, context);
+  await remove.run(connections, { id, group }, context);
 }
 
 /** @throws `core.notRemovable` if the plan has blockers */

@@ -18,7 +18,7 @@ export function writeRetention(
 ): Promise<RetentionSettings> {
   return withClusterLock(parts, 'retention', context, async (c) => {
     c.progress({ phase: 'Checking the plan' });
-    const retention = hostedRetentionOf(parts);
+    const retention = await hostedRetentionOf(parts);
     const now = await retention.plan(plan.change, c);
     assertPlanUnchanged({ cluster: parts.name, items: plan.items }, now.items);
     assertValidRetention(now);
@@ -46,8 +46,12 @@ export function assertValidRetention({ change, items }: RetentionPlan): void {
  * Returns the platform's retention settings.
  * @throws `core.unsupported`
  */
-export function hostedRetentionOf({ adapter, definition }: ClusterParts): HostedRetention {
-  if (adapter.retention !== undefined) return adapter.retention();
+export async function hostedRetentionOf({
+  adapter,
+  definition,
+}: ClusterParts): Promise<HostedRetention> {
+  const { retention } = definition.capabilities;
+  if (retention !== undefined) return retention.open(adapter.connections);
   throw coreErrors.unsupported({
     message: `${definition.title} has no retention settings that can be read or changed.`,
   });

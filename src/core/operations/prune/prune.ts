@@ -17,7 +17,7 @@ import { decideRetention } from '../../retention/decide';
 import type { RetentionStop } from '../../retention/guards';
 import { isVerified, isCompleteBackup } from '../../retention/guards';
 import type { ClusterParts, BackupStorage } from '../clusterParts';
-import { hostedBackupsOf } from '../clusterParts';
+import { listHosted } from '../clusterParts';
 import { withStorageLock, removeOnPlatform } from './deleteBackup';
 import { matchesManifest, needsVerification, requiredBackups } from '../verify/requiredBackups';
 
@@ -165,7 +165,7 @@ async function decideOnPlatform(
   policy: VaultRetention,
   context: RunContext,
 ): Promise<PolicyDecisions> {
-  const { backups } = await hostedBackupsOf(parts).list(context);
+  const { backups } = await listHosted(parts, context);
   throwIfCancelled(context.signal);
   const now = context.clock.now();
   const { decisions, stopped } = decideHosted(parts.definition, policy, backups, now);

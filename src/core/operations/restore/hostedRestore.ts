@@ -6,7 +6,7 @@ import type { HostedRestorePlan } from '../../plan';
 import type { HostedRestoreRequest, RunContext } from '../../ports';
 import { hostedMode } from '../backup/backup';
 import type { ClusterParts } from '../clusterParts';
-import { hostedBackupsOf } from '../clusterParts';
+import { hostedAction } from '../clusterParts';
 import { assertRestorable, assertPlanUnchanged } from '../planGuards';
 
 /** Returns the platform's part of a restore plan, and the choices for the safety backup. */
@@ -15,7 +15,11 @@ export async function planOnPlatform(
   request: HostedRestoreRequest,
   context: RunContext,
 ) {
-  const lines = await hostedBackupsOf(parts, 'planRestore').planRestore(request, context);
+  const lines = await hostedAction(parts, 'restore').plan(
+    parts.adapter.connections,
+    request,
+    context,
+  );
   const { backup, items, noSafetyBackup, safety } = lines;
   const { choices } = request;
   const fingerprint = fingerprintOf(parts.name, backup, choices);
@@ -55,11 +59,11 @@ export async function prepareHostedRestore(
       message: `The safety backup in the plan can't be made any more: ${now.noSafetyBackup} Nothing was changed.`,
     });
   }
-  const hosted = hostedBackupsOf(parts, 'restore');
+  const restore = hostedAction(parts, 'restore');
   const run = async (safetyHint: string | undefined) => {
     if (safetyHint !== undefined) throwIfCancelled(context.signal);
     try {
-      return { checks: [], hosted: await hosted.restore(request, context) };
+      return { checks: [], hosted: await restore.run(parts.adapter.connections, request, context) };
     } catch (error) {
       if (safetyHint === undefined) throw error;
       throw rewordError(error, ({ next }) => ({ next: `${next} ${safetyHint}`.trim() }));

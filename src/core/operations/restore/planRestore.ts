@@ -255,9 +255,9 @@ async function planBySystem(
   context: RunContext,
 ): Promise<Partial<ItemisedPlan> & WholeRestorePlan> {
   const { adapter } = parts;
+  if (!restoresFromVault(adapter)) throw notRestorableFromVaultError(parts);
   const request = { content, choices: choices ?? {}, payloads: payloads ?? {} };
   if (!isItemised(adapter, choices)) {
-    if (!restoresFromVault(adapter)) throw notRestorableFromVaultError(parts);
     const manifest = source.backup?.manifest ?? source.manifest;
     return adapter.planRestore({ ...request, manifest }, context);
   }

@@ -87,9 +87,9 @@ export async function planUndo(
 }
 
 /** @throws `core.unsupported` */
-export function undoerOf({ adapter, definition }: ClusterParts): Undoer {
-  if (adapter.undoer !== undefined && definition.capabilities.undo !== undefined)
-    return adapter.undoer();
+export async function undoerOf({ adapter, definition }: ClusterParts): Promise<Undoer> {
+  const { undo } = definition.capabilities;
+  if (undo !== undefined) return undo.undoer(adapter.connections);
   throw coreErrors.unsupported({
     message: `Single changes can't be undone in ${definition.title}.`,
     next: 'Restore the earlier backup instead.',
@@ -101,7 +101,7 @@ export async function compareWithCluster(
   parts: ClusterParts,
   context: RunContext,
 ): Promise<Comparison> {
-  const undoer = undoerOf(parts);
+  const undoer = await undoerOf(parts);
   const [from, to] = inTimeOrder(sources.backups);
   const foreign = [from, to].find(({ report }) => report.format !== parts.format.id);
   if (foreign !== undefined) {

@@ -12,6 +12,7 @@ import type {
   UndoWrite,
 } from '../../../core/ports';
 import type { ConsulClient } from '../api/client';
+import type { ConsulConnections } from '../connections';
 import { IntentionRestore, writableFields } from '../restore/intentions';
 import { withoutEmptyValues } from '../restore/differences';
 import { ObjectWriter, writableConfig } from '../restore/objectWriter';
@@ -40,7 +41,7 @@ const CONFIG_ORDER = [
 ];
 
 /** Undoes changes to keys, configuration entries and intentions. */
-export function createConsulUndoer(openClient: () => Promise<ConsulClient>): Undoer {
+export function createConsulUndoer({ client: openClient }: ConsulConnections): Undoer {
   return {
     version: (now) => String(indexOf(now)),
     same: async (one, other) =>

@@ -1,7 +1,7 @@
 import { isCancellation, messageOf, rewordError } from '../../../core/errors';
 import type { ErrorOccurrence } from '../../../core/errors';
-import type { HostedRestore } from '../../../core/model';
-import type { HostedBackups, RunContext } from '../../../core/ports';
+import type { HostedBackup, HostedListing, HostedRef, HostedRestore } from '../../../core/model';
+import type { BackupRequest, HostedRestoreRequest, RunContext } from '../../../core/ports';
 import type { DcosApi } from '../api/dcosApi';
 import type { DcosConnections } from '../api/connections';
 import { dcosErrors } from '../errors';
@@ -17,46 +17,36 @@ import {
   backupStatusText,
 } from './backupState';
 import { SeenBackups } from './seenBackups';
-import { requireBackup, busyText, planDcosDeletion, planDcosRestore } from './plans';
+import { requireBackup, busyText } from './plans';
 import type { ApiBackup } from '../api/apiSchemas';
 
-/** The backups that the service of DC/OS Enterprise creates and stores on the disk of a master. */
-export function dcosHostedBackups(dcos: DcosConnections): HostedBackups {
-  const { connection, cluster, state } = dcos;
-  const seenBackups = new SeenBackups(state, cluster.name, new URL(connection.address).origin);
+/** Lists the backups that the service of DC/OS Enterprise stores on the disk of a master. */
+export async function listDcosBackups(
+  dcos: DcosConnections,
+  context: RunContext,
+): Promise<HostedListing> {
+  const list = await (await dcos.api()).list(context.signal);
   return {
-    async list(context) {
-      const list = await (await dcos.api()).list(context.signal);
-      return {
-        backups: newestFirst(list).map(toHostedBackup),
-        warnings: await seenBackups.warnings(list, context),
-      };
-    },
-
-    create: async ({ label }, context) => createDcosBackup(await dcos.api(), label, context),
-
-    planRestore: async (request, context) => planDcosRestore(await dcos.api(), request, context),
-
-    restore: async ({ ref }, context) => restoreDcosBackup(await dcos.api(), ref.id, context),
-
-    planRemove: async ({ id }, context) => planDcosDeletion(await dcos.api(), id, context),
-
-    async remove({ id }, context) {
-      await deleteDcosBackup(await dcos.api(), id, context);
-      await seenBackups.forget(id);
-    },
+    backups: newestFirst(list).map(toHostedBackup),
+    warnings: await seenBackupsOf(dcos).warnings(list, context),
   };
 }
 
+function seenBackupsOf({ connection, cluster, state }: DcosConnections): SeenBackups {
+  return new SeenBackups(state, cluster.name, new URL(connection.address).origin);
+}
+
 /**
- * @param requestedLabel the service needs a label; the default is made from the time
+ * The service needs a label. The default is made from the time.
+ *
  * @throws `dcos.busy`, `dcos.backupFailed` with the service's own reason, `dcos.silent`, `dcos.vanished`
  */
-async function createDcosBackup(
-  api: DcosApi,
-  requestedLabel: string | undefined,
+export async function createDcosBackup(
+  dcos: DcosConnections,
+  { label: requestedLabel }: BackupRequest,
   context: RunContext,
-) {
+): Promise<HostedBackup> {
+  const api = await dcos.api();
   const { signal, clock } = context;
   context.progress({ phase: 'Listing the backups of DC/OS' });
   const existingIds = new Set((await listIfIdle(api, signal)).map(({ id }) => id));
@@ -89,7 +79,12 @@ async function createDcosBackup(
  * @throws `dcos.notRestorable`, `dcos.busy`, `dcos.restoreFailed` with the service's own reason,
  *   `dcos.restoreUnconfirmed`, `dcos.silent`, `dcos.vanished`
  */
-async function restoreDcosBackup(api: DcosApi, id: string, context: RunContext) {
+export async function restoreDcosBackup(
+  dcos: DcosConnections,
+  { ref: { id } }: HostedRestoreRequest,
+  context: RunContext,
+): Promise<HostedBackup> {
+  const api = await dcos.api();
   const { signal } = context;
   const backup = pollOptions(api, id, signal);
   // A safety backup may have restarted Marathon just now: wait until DC/OS responds.
@@ -136,7 +131,16 @@ async function restoreDcosBackup(api: DcosApi, id: string, context: RunContext) 
 }
 
 /** @throws `dcos.unknownBackup`, `dcos.removeUnconfirmed` */
-async function deleteDcosBackup(api: DcosApi, id: string, context: RunContext): Promise<void> {
+export async function deleteDcosBackup(
+  dcos: DcosConnections,
+  { id }: HostedRef,
+  context: RunContext,
+): Promise<void> {
+  await deleteAndWait(await dcos.api(), id, context);
+  await seenBackupsOf(dcos).forget(id);
+}
+
+async function deleteAndWait(api: DcosApi, id: string, context: RunContext): Promise<void> {
   const { signal } = context;
   requireBackup(api, await api.list(signal, id), id);
   const task = api.task(`the deletion of ${id}`, context);

@@ -1,5 +1,5 @@
 import { toErrorInfo } from '../../../core/errors';
-import type { HostedBackup } from '../../../core/model';
+import type { HostedBackup, HostedRef } from '../../../core/model';
 import type { PlanLine, RemovePlan } from '../../../core/plan';
 import { warning, info, applicableLines, blocker, blockerOf } from '../../../core/planLines';
 import type {
@@ -102,10 +102,11 @@ const EXPORT_LINES: PlanLine[] = [
  * @throws `dcos.unknownBackup`, `dcos.*`, `http.*`
  */
 export async function planDcosRestore(
-  api: DcosApi,
+  dcos: DcosConnections,
   { ref }: Pick<HostedRestoreRequest, 'ref'>,
   context: RunContext,
 ): Promise<HostedRestoreLines> {
+  const api = await dcos.api();
   context.progress({ phase: 'Listing the backups of DC/OS' });
   const [list, release, deploying] = await Promise.all([
     api.list(context.signal),
@@ -170,10 +171,11 @@ function killedTasksLine({ created }: HostedBackup): PlanLine {
 
 /** Plans the deletion of a backup. @throws `dcos.unknownBackup`, `dcos.*`, `http.*` */
 export async function planDcosDeletion(
-  api: DcosApi,
-  id: string,
+  dcos: DcosConnections,
+  { id }: HostedRef,
   context: RunContext,
 ): Promise<RemovePlan<HostedBackup>> {
+  const api = await dcos.api();
   const list = await api.list(context.signal);
   const backup = requireBackup(api, list, id);
   const items: PlanLine[] = [];

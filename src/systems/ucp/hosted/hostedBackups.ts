@@ -1,6 +1,7 @@
 import { defined } from '../../../core/util/defined';
 import { isCancellation, messageOf } from '../../../core/errors';
-import type { BackupSource, HostedBackups, RunContext } from '../../../core/ports';
+import type { HostedBackup, HostedListing } from '../../../core/model';
+import type { BackupRequest, BackupSource, RunContext } from '../../../core/ports';
 import type { NodeEngine } from '../../shared/docker/cluster/engines';
 import { RunHelpers } from '../../shared/docker/cluster/helperContainers';
 import { isStatus } from '../../shared/docker/engine/errors';
@@ -67,7 +68,7 @@ async function openBackupFile(
   { folder, name }: { folder: string; name: string },
   where: string,
   { signal, log }: RunContext,
-): Promise<Pick<BackupSource, 'stream' | 'size' | 'sealed'>> {
+): Promise<Pick<BackupSource, 'stream' | 'size' | 'preEncrypted'>> {
   const helpers = new RunHelpers(ucp.engines.journals, 'backup', log);
   try {
     const on = await helpers.on(engine);
@@ -76,7 +77,7 @@ async function openBackupFile(
     const { size, head, stream } = await extractSingleFile(tar, `The tar of ${where}`);
     const closed = new Promise<void>((resolve) => stream.once('close', resolve));
     ucp.engines.keepOpenUntil(closed.then(() => helpers.close()));
-    return { stream, size, sealed: isEncrypted(head) };
+    return { stream, size, preEncrypted: isEncrypted(head) };
   } catch (error) {
     await helpers.close();
     if (isMissingFile(error)) {
@@ -158,28 +159,37 @@ function originOf(
   return Object.fromEntries(known);
 }
 
-/** The backups that UCP 3.2 and later create over the HTTP API and store on the managers. */
-export function ucpHostedBackups(ucp: UcpConnections): HostedBackups {
-  const withApi = async <T>(run: (api: UcpApi) => Promise<T>): Promise<T> => {
-    const api = new UcpApi(await resolveApiTarget(ucp));
-    return run(api).finally(() => api.close());
-  };
-  return {
-    list: (context) =>
-      withApi(async (api) => {
-        const [list, reached] = await Promise.all([
-          api.list(context.signal),
-          tryReachEngines(ucp, context),
-        ]);
-        const backups = newestFirst(list).map((backup) =>
-          toHostedBackup(backup, checkDownloadable(backup, reached)),
-        );
-        return { backups, warnings: [] };
-      }),
+/** Opens the HTTP API for one action. */
+async function withApi<T>(ucp: UcpConnections, run: (api: UcpApi) => Promise<T>): Promise<T> {
+  const api = new UcpApi(await resolveApiTarget(ucp));
+  return run(api).finally(() => api.close());
+}
 
-    create: (request, context) =>
-      withApi((api) => createUcpHostedBackup(ucp, api, request, context)),
+export function listOnManagers(ucp: UcpConnections, context: RunContext): Promise<HostedListing> {
+  return withApi(ucp, async (api) => {
+    const [list, reached] = await Promise.all([
+      api.list(context.signal),
+      tryReachEngines(ucp, context),
+    ]);
+    const backups = newestFirst(list).map((backup) =>
+      toHostedBackup(backup, checkDownloadable(backup, reached)),
+    );
+    return { backups, warnings: [] };
+  });
+}
 
-    fetch: (id, context) => withApi((api) => downloadHostedBackup(ucp, api, id, context)),
-  };
+export function createOnManager(
+  ucp: UcpConnections,
+  request: BackupRequest,
+  context: RunContext,
+): Promise<HostedBackup> {
+  return withApi(ucp, (api) => createUcpHostedBackup(ucp, api, request, context));
+}
+
+export function downloadFromManager(
+  ucp: UcpConnections,
+  id: string,
+  context: RunContext,
+): Promise<BackupSource> {
+  return withApi(ucp, (api) => downloadHostedBackup(ucp, api, id, context));
 }

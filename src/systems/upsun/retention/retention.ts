@@ -38,6 +38,10 @@ const READ_BACK: ReadBack = { limit: 15_000, pause: 1000 };
 const REFUSAL_STATUSES = [400, 401, 403, 404, 409, 422, 429];
 const LOCKED_MESSAGE = 'The platform does not allow changes to the backup policy of this project';
 
+export function openUpsunRetention(upsun: UpsunConnections): HostedRetention {
+  return new UpsunRetention(upsun);
+}
+
 /** The retention of a project's backups: `data_retention` in its settings, by environment type. */
 export class UpsunRetention implements HostedRetention {
   constructor(

@@ -90,7 +90,7 @@ function notifyHostedBackupDone(
   hosted: HostedBackup,
   took: string,
 ): void {
-  const downloads = entry.definition.capabilities.hosted?.fetch;
+  const downloads = entry.definition.capabilities.hosted?.download !== undefined;
   const context = { cluster: entry.config.name, downloads, took };
   const sheet = newHostedSheet(backedUpTitle(`${subject} as ${hosted.name}`), hosted, context);
   const buttons = applicableEntries(sheet.actions).map(({ title }) => title);

@@ -100,7 +100,7 @@ async function runSearch(
         clusters: clusters.map(({ entry: { config, definition }, decryption }) => ({
           vault: config.vault,
           cluster: config.name,
-          capabilities: definition.capabilities,
+          system: definition.id,
           decryption,
         })),
         onFound: (at, found) => update(() => results.addMatches(at, found)),

@@ -22,6 +22,8 @@ import {
   AdapterFixture,
   leftoverIds,
 } from '../support/adapterFixture';
+import { swarm as swarmDefinition } from '../../../../src/systems/swarm/definition';
+import { listContents } from '../../../support/capabilities';
 
 const run = promisify(execFile);
 
@@ -166,7 +168,7 @@ describe('Docker Swarm: volumes on several nodes', function () {
         ['node', third.hostname, undefined, 'notReached'],
       ],
     );
-    const groups = (await adapter.contents?.(context())) ?? [];
+    const groups = await listContents(swarmDefinition, adapter, context());
     const volumes = groups.find(({ id }) => id === 'volumes');
     assert.match(volumes?.warning ?? '', new RegExp(third.hostname));
     assert.equal(volumes?.items.length, 3);

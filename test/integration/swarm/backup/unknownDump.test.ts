@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { startEngine } from '../../../programs/docker/engine';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { context, save, AdapterFixture } from '../support/adapterFixture';
+import { swarm as swarmDefinition } from '../../../../src/systems/swarm/definition';
+import { planBackupOf } from '../../../support/capabilities';
 
 describe('A dump that can’t be made', function () {
   this.timeout(120_000);
@@ -23,7 +25,7 @@ describe('A dump that can’t be made', function () {
     const options = ['--detach', '--no-resolve-image', '--replicas', '0', '--name', 'db'];
     await engine.docker('service', 'create', ...options, '--label', label, 'none:1');
     const adapter = station.adapter({ host: engine.host });
-    const plan = await adapter.planBackup?.({ mode: 'live' }, context());
+    const plan = await planBackupOf(swarmDefinition, adapter, { mode: 'live' }, context());
     const [line] = plan?.items ?? [];
     assert.equal(line?.title, 'The dump db/a/b will not be in the backup');
     assert.match(line.detail ?? '', /e\.g\. to cluster-backup\.dump\.a-b\.$/);

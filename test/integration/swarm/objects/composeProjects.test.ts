@@ -9,6 +9,8 @@ import { noLog } from '../../../programs/log';
 import { run } from '../../../programs/processes';
 import { changeOf, SwarmFixture } from '../support/swarmFixture';
 import { context, AdapterFixture } from '../support/adapterFixture';
+import { swarm as swarmDefinition } from '../../../../src/systems/swarm/definition';
+import { listContents, planBackupOf } from '../../../support/capabilities';
 
 const PROJECT = `
 name: shop
@@ -81,7 +83,11 @@ describe('Compose projects on an engine in no swarm', function () {
   it('shows a project as a stack with its containers and networks', async () => {
     const station = await AdapterFixture.make();
     try {
-      const groups = (await station.adapter({ host: source.host }).contents?.(context())) ?? [];
+      const groups = await listContents(
+        swarmDefinition,
+        station.adapter({ host: source.host }),
+        context(),
+      );
       const stack = groups.flatMap(({ items }) => items).find(({ id }) => id === 'stack/shop');
       assert.deepEqual(
         stack?.children?.map(({ id }) => id),
@@ -97,9 +103,12 @@ describe('Compose projects on an engine in no swarm', function () {
       assert.deepEqual([stack.description, stack.state], ['2 containers', 'good']);
       const plan = async (encryption: BackupRequest['encryption']) =>
         (
-          await station
-            .adapter({ host: source.host })
-            .planBackup?.({ mode: 'live', encryption }, context())
+          await planBackupOf(
+            swarmDefinition,
+            station.adapter({ host: source.host }),
+            { mode: 'live', encryption },
+            context(),
+          )
         )?.items;
       const [line] = (await plan({ kind: 'none' })) ?? [];
       assert.equal(line?.code, 'swarm.plainFiles');

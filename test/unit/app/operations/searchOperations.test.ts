@@ -69,7 +69,7 @@ describe('Searching all backups', () => {
           ...query,
           clusters: clusters.map((one) => ({
             vault,
-            capabilities: { storage: 'vault', inside: {} },
+            system: 'consul',
             decryption: {},
             ...(typeof one === 'string' ? { cluster: one } : one),
           })),
@@ -247,12 +247,11 @@ describe('Searching all backups', () => {
     const missing = await writeKeys('prod', 2, {});
     await fs.rm(missing.path);
     await fs.writeFile(`${(await writeKeys('prod', 3, {})).path}.manifest.json`, '{');
-    const hosted = { title: 'On the platform', fetch: false };
     const { lines, notSearched } = await search([
       'locked',
       { cluster: 'wrong', decryption: { passphrase: 'not this one' } },
-      { cluster: 'hosted', capabilities: { storage: 'hosted', hosted } },
-      { cluster: 'opaque', capabilities: { storage: 'vault' } },
+      { cluster: 'hosted', system: 'upsun' },
+      { cluster: 'opaque', system: 'unknown' },
       'empty',
       'prod',
     ]);

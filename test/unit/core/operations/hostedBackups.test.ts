@@ -8,7 +8,11 @@ import type { HostedBackup } from '../../../../src/core/model';
 import { recordActivity } from '../../../../src/core/operations/activity';
 import { backUp, planBackup, downloadHosted } from '../../../../src/core/operations/backup/backup';
 import type { ClusterParts } from '../../../../src/core/operations/clusterParts';
-import { hostedBackupsOf, backupStorageOf } from '../../../../src/core/operations/clusterParts';
+import {
+  backupStorageOf,
+  hostedAction,
+  listHosted,
+} from '../../../../src/core/operations/clusterParts';
 import { planRestore } from '../../../../src/core/operations/restore/planRestore';
 import { deleteBackup } from '../../../../src/core/operations/prune/deleteBackup';
 import { restore } from '../../../../src/core/operations/restore/restore';
@@ -23,7 +27,8 @@ import type {
   RestorePlan,
 } from '../../../../src/core/plan';
 import type {
-  HostedAdapter,
+  Adapter,
+  Capabilities,
   HostedBackups,
   HostedRestoreLines,
   HostedRetention,
@@ -63,7 +68,7 @@ const retentionPlan: RetentionPlan = {
 };
 
 /** A mock platform that stores its own backups. */
-class MockPlatform implements HostedAdapter {
+class MockPlatform implements Adapter {
   held: HostedBackup = kept;
   lines: Partial<HostedRestoreLines> = { items: [told] };
   removal: PlanLine[] = [];
@@ -74,7 +79,6 @@ class MockPlatform implements HostedAdapter {
   readonly asked: unknown[] = [];
   /** Runs in the middle of a restore. */
   during: () => Promise<void> | void = () => undefined;
-  missing: readonly (keyof HostedBackups)[] = [];
 
   status = () => Promise.reject(new Error('Not asked here.'));
   inventory = () => Promise.resolve({ counts: {} });
@@ -85,47 +89,49 @@ class MockPlatform implements HostedAdapter {
     this.left = [];
     return Promise.resolve(['Looked after.']);
   };
-  planBackup: NonNullable<HostedAdapter['planBackup']> = (request) => {
-    this.note('planBackup', request);
-    return Promise.resolve({ items: [told] });
+  readonly backupPlan: NonNullable<Capabilities['backupPlan']> = {
+    plan: (_, request) => {
+      this.note('planBackup', request);
+      return Promise.resolve({ items: [told] });
+    },
   };
-  retention = (): HostedRetention => ({
+  readonly retention: HostedRetention = {
     read: () => Promise.resolve(settings),
     plan: (change) => Promise.resolve({ ...retentionPlan, change, ...this.policy }),
     write: (plan) => {
       this.note('write', plan);
       return Promise.resolve(settings);
     },
-  });
-  hosted = (): HostedBackups => {
-    const all: HostedBackups = {
-      list: () => Promise.resolve({ backups: [this.held], warnings: ['One was not reached.'] }),
-      create: (request, { progress }) => {
-        this.note('create', request);
-        progress({ phase: 'Making it', done: 50, unit: 'percent' });
-        return Promise.resolve({ ...kept, id: 'made', name: 'made' });
-      },
-      planRestore: (request) => {
+  };
+  readonly hosted: HostedBackups = {
+    title: 'On the Platform',
+    list: () => Promise.resolve({ backups: [this.held], warnings: ['One was not reached.'] }),
+    create: (_, request, { progress }) => {
+      this.note('create', request);
+      progress({ phase: 'Making it', done: 50, unit: 'percent' });
+      return Promise.resolve({ ...kept, id: 'made', name: 'made' });
+    },
+    restore: {
+      plan: (_, request) => {
         this.note('planRestore', request);
         return Promise.resolve({ backup: this.held, items: [], ...this.lines });
       },
-      restore: async (request) => {
+      run: async (_, request) => {
         this.note('restore', request);
         await this.during();
         return { ...this.held, stateText: 'RESTORED' };
       },
-      planRemove: (ref) => {
+    },
+    remove: {
+      plan: (_, ref) => {
         this.note('planRemove', ref);
         return Promise.resolve({ backup: this.held, items: this.removal });
       },
-      remove: (ref) => {
+      run: (_, ref) => {
         this.note('remove', ref);
         return Promise.resolve();
       },
-    };
-    return Object.fromEntries(
-      Object.entries(all).filter(([name]) => !this.missing.includes(name as keyof HostedBackups)),
-    ) as unknown as HostedBackups;
+    },
   };
 
   private note(name: string, request: unknown): void {
@@ -148,7 +154,9 @@ describe('backups that a platform keeps', () => {
     parts = {
       name: 'prod',
       definition: lettersSystem({
-        storage: 'hosted',
+        hosted: platform.hosted,
+        backupPlan: platform.backupPlan,
+        retention: { open: () => Promise.resolve(platform.retention) },
         modes: [
           { id: 'consistent', title: '', description: '', hosted: true },
           { id: 'live', title: '', description: '', hosted: true },
@@ -169,7 +177,7 @@ describe('backups that a platform keeps', () => {
   const plan = (safetyBackup = true) =>
     planRestore(ref, parts, { choices: { answers: { a: 'b' } }, safetyBackup }, context);
   const run = (made: HostedRestorePlan) => restore(ref, parts, { plan: made }, context);
-  const planDeletion = async () => hostedBackupsOf(parts, 'planRemove').planRemove(ref, context);
+  const planDeletion = async () => hostedAction(parts, 'remove').plan(undefined, ref, context);
   const deleteAs = (made: RemovePlan) =>
     deleteBackup(backupStorageOf(parts, undefined), made, context);
   const isFree = async () => (await parts.vault.lock('prod', 'test')).release();
@@ -231,7 +239,7 @@ describe('backups that a platform keeps', () => {
   });
 
   it('are listed with what may be missing', async () => {
-    const { backups, warnings } = await hostedBackupsOf(parts).list(context);
+    const { backups, warnings } = await listHosted(parts, context);
     assert.deepEqual(backups, [kept]);
     assert.deepEqual(warnings, ['One was not reached.']);
   });
@@ -296,11 +304,8 @@ describe('backups that a platform keeps', () => {
 
     it('not once the safety backup failed', async () => {
       const made = await plan();
-      const hosted = platform.hosted;
-      platform.hosted = () => ({
-        ...hosted(),
-        create: () => Promise.reject(coreErrors.unsupported({ message: 'No room.' })),
-      });
+      platform.hosted.create = () =>
+        Promise.reject(coreErrors.unsupported({ message: 'No room.' }));
       await assertFails(run(made), 'core.unsupported', /No room/);
       assert.ok(!platform.calls.includes('restore'));
       await isFree();
@@ -391,14 +396,10 @@ describe('backups that a platform keeps', () => {
     it('not at all once cancelled during the safety backup', async () => {
       const made = await plan();
       const stop = new AbortController();
-      const hosted = platform.hosted;
-      platform.hosted = () => ({
-        ...hosted(),
-        create: () => {
-          stop.abort();
-          return Promise.resolve({ ...kept, id: 'made' });
-        },
-      });
+      platform.hosted.create = () => {
+        stop.abort();
+        return Promise.resolve({ ...kept, id: 'made' });
+      };
       const attempt = restore(ref, parts, { plan: made }, { ...context, signal: stop.signal });
       await assertFails(attempt, 'core.cancelled');
       assert.ok(!platform.calls.includes('restore'));
@@ -468,9 +469,9 @@ describe('backups that a platform keeps', () => {
   describe('kept as long as the platform says', () => {
     it('is read and planned while others work, and written while nobody does', async () => {
       const held = await parts.vault.lock('prod', 'backup');
-      assert.deepEqual(await hostedRetentionOf(parts).read(context), settings);
+      assert.deepEqual(await (await hostedRetentionOf(parts)).read(context), settings);
       const change = { kind: 'staging', policy: { schedules: [] } };
-      const made = await hostedRetentionOf(parts).plan(change, context);
+      const made = await (await hostedRetentionOf(parts)).plan(change, context);
       assert.deepEqual(made.change, change);
       await held.release();
       await refusedWhileLocked(() => writeRetention(parts, made, context));
@@ -487,7 +488,7 @@ describe('backups that a platform keeps', () => {
     for (const [what, now] of changes) {
       it(`is not written where ${what} since the plan was made`, async () => {
         platform.policy = { items: [told] };
-        const made = await hostedRetentionOf(parts).plan(retentionPlan.change, context);
+        const made = await (await hostedRetentionOf(parts)).plan(retentionPlan.change, context);
         platform.policy = { items: [told], ...now };
         await assertFails(writeRetention(parts, made, context), 'core.planChanged');
         assert.deepEqual(platform.calls, []);
@@ -497,7 +498,7 @@ describe('backups that a platform keeps', () => {
 
     it('is not written where the plan is blocked', async () => {
       platform.policy = { items: [blocker] };
-      const made = await hostedRetentionOf(parts).plan(retentionPlan.change, context);
+      const made = await (await hostedRetentionOf(parts)).plan(retentionPlan.change, context);
       await assertFails(writeRetention(parts, made, context), 'core.badRetention', /It is busy/);
       assert.deepEqual(platform.calls, []);
       await isFree();
@@ -509,11 +510,11 @@ describe('backups that a platform keeps', () => {
       const made = await plan();
       const removal = await planDeletion();
       platform.calls.length = 0;
-      platform.missing = ['restore', 'remove'];
+      delete platform.hosted.restore;
+      delete platform.hosted.remove;
       await assertFails(run(made), 'core.unsupported');
       await assertFails(deleteAs(removal), 'core.unsupported');
-      assert.deepEqual(platform.calls, ['planRestore', 'planRemove']);
-      platform.missing = ['planRestore', 'planRemove'];
+      assert.deepEqual(platform.calls, []);
       await assertFails(plan(), 'core.unsupported', /Letters/);
       await assertFails(planDeletion(), 'core.unsupported');
       await assertFails(
@@ -524,10 +525,9 @@ describe('backups that a platform keeps', () => {
     });
 
     it('are refused where the system keeps none, and has no retention', async () => {
-      const { status, inventory, close } = platform;
-      parts = { ...parts, adapter: { status, inventory, close } as unknown as HostedAdapter };
+      parts.definition = lettersSystem({ modes: parts.definition.capabilities.modes });
       await assertFails(
-        Promise.resolve().then(() => hostedBackupsOf(parts).list(context)),
+        Promise.resolve().then(() => listHosted(parts, context)),
         'core.unsupported',
       );
       await assertFails(backUp(parts, {}, context), 'core.unsupported');

@@ -11,6 +11,7 @@ import type { FolderVault } from '../../../../src/vault/folderVault';
 import { createEncryptor } from '../../../../src/openpgp/encryptor';
 import { temporaryVault, writeBackup } from '../../vault/fixtures';
 import { coreContext, assertFails, lettersFormat, lettersSystem } from '../mocks';
+import { notCalled } from '../../../support/capabilities';
 
 const NOW = new Date('2026-11-22T12:00:00.000Z');
 const SINCE = '2026-11-22T11:00:00.000Z';
@@ -36,7 +37,6 @@ describe('a scheduled backup', () => {
         const stream = Readable.from([Buffer.from('to the end')]);
         return Promise.resolve({ stream, notes: [] });
       },
-      planBackup: () => Promise.resolve({ items }),
       interrupted: () => Promise.resolve(['a service']),
       resume: () => {
         story.push('resumed');
@@ -173,7 +173,7 @@ describe('a scheduled backup', () => {
   });
 
   it('asks nobody: what stops it, or takes something away, ends it', async () => {
-    const announcing = lettersSystem({ announces: true });
+    const announcing = lettersSystem({ backupPlan: { plan: () => Promise.resolve({ items }) } });
     items = [{ severity: 'blocker', code: 'x.stop', title: 'It is broken', detail: 'Mend it' }];
     const blocked = await assertFails(
       run(parts({}, announcing)),
@@ -193,7 +193,7 @@ describe('a scheduled backup', () => {
   });
 
   it('is none of ours where the platform has schedules of its own', async () => {
-    const own = lettersSystem({ retention: true });
+    const own = lettersSystem({ retention: { open: notCalled } });
     await assertFails(run(parts({}, own)), 'core.unsupported', /its own schedules/);
     assert.deepEqual(story, []);
   });

@@ -101,29 +101,30 @@ describe('a backup that arrives as an OpenPGP message', () => {
 
   /** Downloads the stream from a mock platform. */
   function fetch(stream: Readable, wishes: Overrides = {}, context: RunContext = testContext()) {
-    const source: BackupSource = { stream, notes: [], sealed: true, ...wishes.source };
+    const source: BackupSource = { stream, notes: [], preEncrypted: true, ...wishes.source };
     const hosted: HostedBackups = {
+      title: 'On the Platform',
       list: () => Promise.resolve({ backups: [], warnings: [] }),
       create: () => Promise.reject(new Error('not asked for')),
-      fetch: () => Promise.resolve(source),
+      download: { open: () => Promise.resolve(source) },
     };
     const definition = {
       id: 'plain',
       title: 'Plain',
       capabilities: {
-        storage: 'vault',
         modes: [
           { id: 'stream', title: '', description: '' },
           { id: 'kept', title: '', description: '', hosted: true },
         ],
-        seals: true,
+        hosted,
+        mayEncryptItself: true,
       },
       format: { ending: '.plain' },
     } as unknown as SystemDefinition;
     const parts: ClusterParts = {
       name: 'prod',
       definition,
-      adapter: { hosted: () => hosted } as unknown as ClusterParts['adapter'],
+      adapter: {} as ClusterParts['adapter'],
       vault: (wishes.vault ?? ((vault) => vault))(vaultOf()),
       format: formatOf(wishes),
       encryptor,

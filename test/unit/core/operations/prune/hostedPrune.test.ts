@@ -7,8 +7,10 @@ import type { ClusterParts } from '../../../../../src/core/operations/clusterPar
 import { planPrune, prune } from '../../../../../src/core/operations/prune/prune';
 import { scheduledBackup } from '../../../../../src/core/operations/scheduledRuns';
 import { parseScheduledLabel, scheduledLabel } from '../../../../../src/core/policy/hostedPolicy';
+import type { Capabilities, HostedBackups } from '../../../../../src/core/ports';
 import { temporaryVault } from '../../../vault/fixtures';
 import { coreContext, assertFails, lettersSystem } from '../../mocks';
+import { notCalled } from '../../../../support/capabilities';
 
 const NOW = new Date('2026-11-22T12:00:00.000Z');
 const POLICY = { schedules: [{ interval: '1d', count: 2 }], manualCount: 0 };
@@ -23,29 +25,34 @@ describe('backups that a schedule has made on a platform', () => {
   let parts: ClusterParts;
   let remove: () => Promise<void>;
 
+  const deletion: NonNullable<HostedBackups['remove']> = {
+    plan: (_, { id }) =>
+      Promise.resolve({ backup: listed.find((one) => one.id === id) as HostedBackup, items: [] }),
+    run: (_, { id }) => {
+      listed.splice(
+        listed.findIndex((one) => one.id === id),
+        1,
+      );
+      return Promise.resolve();
+    },
+  };
+  const withoutDeletion: HostedBackups = {
+    title: 'There',
+    list: () => Promise.resolve({ backups: [...listed].reverse(), warnings: [] }),
+    create: (_, { label = '' }) => Promise.resolve(add(label)),
+  };
+  const hosted = { ...withoutDeletion, remove: deletion };
+
   beforeEach(async () => {
     const { vault, remove: away } = await temporaryVault();
     remove = away;
     listed.length = 0;
     const definition = lettersSystem({
       modes: [{ id: 'kept', title: '', description: '', hosted: true }],
-      hosted: { title: 'There', fetch: false, remove: true },
-    });
-    const hosted = () => ({
-      list: () => Promise.resolve({ backups: [...listed].reverse(), warnings: [] }),
-      create: ({ label = '' }) => Promise.resolve(add(label)),
-      planRemove: ({ id }: { id: string }) =>
-        Promise.resolve({ backup: listed.find((one) => one.id === id) as HostedBackup, items: [] }),
-      remove: ({ id }: { id: string }) => {
-        listed.splice(
-          listed.findIndex((one) => one.id === id),
-          1,
-        );
-        return Promise.resolve();
-      },
+      hosted,
     });
     const encryption = { kind: 'none' };
-    parts = { name: 'prod', definition, vault, encryption, adapter: { hosted } } as never;
+    parts = { name: 'prod', definition, vault, encryption, adapter: {} } as never;
   });
   afterEach(() => remove());
 
@@ -123,18 +130,20 @@ describe('backups that a schedule has made on a platform', () => {
     assert.deepEqual((await prune(onPlatform(parts), context)).removed, []);
     // The platform refuses the deletion by the time it is requested.
     listed.pop();
-    const { adapter, definition } = parts;
-    const items = [{ severity: 'blocker', code: 'x', title: 'It is in use' }];
-    const hosted = {
-      ...adapter.hosted?.(),
-      planRemove: () => Promise.resolve({ backup: listed[0], items }),
-    };
-    const refusing = { ...parts, adapter: { hosted: () => hosted } as never };
+    const { definition } = parts;
+    const withCapabilities = (more: Partial<Capabilities>): ClusterParts => ({
+      ...parts,
+      definition: { ...definition, capabilities: { ...definition.capabilities, ...more } },
+    });
+    const items = [{ severity: 'blocker' as const, code: 'x', title: 'It is in use' }];
+    const inUse = () => Promise.resolve({ backup: listed[0] as HostedBackup, items });
+    const refusing = withCapabilities({
+      hosted: { ...hosted, remove: { ...deletion, plan: inUse } },
+    });
     await assertFails(prune(onPlatform(refusing), context), 'core.notRemovable', /in use/);
     // The policy does not apply if the platform can't delete backups, or has its own retention.
-    for (const more of [{ hosted: { title: 'There', fetch: false } }, { retention: true }]) {
-      const capabilities = { ...definition.capabilities, ...more };
-      const other = { ...parts, definition: { ...definition, capabilities } } as ClusterParts;
+    for (const more of [{ hosted: withoutDeletion }, { retention: { open: notCalled } }]) {
+      const other = withCapabilities(more);
       const kept = await planPrune(onPlatform(other), context);
       assert.ok(kept.items.every(({ keep }) => keep));
       assert.deepEqual((await prune(onPlatform(other), context)).removed, []);

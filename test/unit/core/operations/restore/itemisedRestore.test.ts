@@ -17,6 +17,7 @@ import { createEncryptor } from '../../../../../src/openpgp/encryptor';
 import { openFolderVault } from '../../../../../src/vault/folderVault';
 import { expectStored } from '../../../../support/expectResult';
 import { coreContext, assertFails, lettersFormat, lettersSystem } from '../../mocks';
+import { notCalled } from '../../../../support/capabilities';
 
 const context = coreContext();
 
@@ -69,7 +70,7 @@ function change(id: string, action: PlannedChange['action']): PlannedChange {
 
 const definition = lettersSystem({
   parts: [{ id: 'vowels', title: 'Vowels', description: '', byDefault: true }],
-  contents: { scopes: ['letter'], groups: [], compares: [] },
+  contents: { scopes: ['letter'], groups: [], list: notCalled },
 });
 
 describe('a restore object by object', () => {

@@ -68,9 +68,16 @@ export class MockConsul implements HistoryCluster {
 
   private readonly parts = {
     name: 'prod',
-    definition: lettersSystem({ undo: { kinds: ['key', 'config', 'intention'] } }),
+    definition: lettersSystem({
+      undo: {
+        kinds: ['key', 'config', 'intention'],
+        undoer: () =>
+          Promise.resolve(
+            createConsulUndoer({ name: 'prod', client: () => Promise.resolve(this.client) }),
+          ),
+      },
+    }),
     adapter: {
-      undoer: () => createConsulUndoer(() => Promise.resolve(this.client)),
       backup: async () => {
         if (++this.safetyBackups === 2) await this.turns.afterWriting?.();
         this.taken = this.contents();

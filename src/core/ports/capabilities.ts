@@ -1,0 +1,124 @@
+import type { BackupScope, ContentsGroup } from '../model';
+import type { Recovery } from '../recovery/quorumRecovery';
+import type { BackupPlan, BackupRequest } from './backup';
+import type { HostedBackups, HostedRetention } from './hosted';
+import type { RunContext } from './run';
+import type { Undoer } from './undo';
+
+/** A way in which a system can be backed up. */
+export interface BackupModeInfo {
+  id: string;
+  title: string;
+  description: string;
+  /** The platform stores the backup, so it is made by `HostedBackups.create`, not by `backup`. */
+  hosted?: boolean;
+  /** The platform stores no label, so none is asked for. */
+  unlabelled?: boolean;
+  /** The mode of a safety backup if the cluster refuses this one. It must not disturb the cluster more than this one. */
+  safetyFallback?: string;
+}
+
+/** A part of a backup that can be left out. */
+export interface BackupPartInfo {
+  id: string;
+  title: string;
+  description: string;
+  byDefault: boolean;
+  /** It is only backed up if the backup is encrypted. */
+  encrypted?: boolean;
+}
+
+/**
+ * What a cluster type can do. An optional feature contains the functions that implement it, so a type has a feature
+ * exactly if it implements it. Wrap them in `lazy`, because callers read the capabilities without loading any adapter.
+ * Each function gets `Adapter.connections`.
+ */
+export interface Capabilities {
+  /** The first one is the default. */
+  modes: readonly BackupModeInfo[];
+  /** The name for files in the vault that can't be restored: "Export". */
+  exports?: { title: string; plural: string };
+  /** The parts of a backup, if they can be chosen. */
+  parts?: readonly BackupPartInfo[];
+  /** A backup is planned before it starts. Read it with `needsBackupPlan`. */
+  backupPlan?: {
+    /** The IDs of the modes that need a plan. Default: all. */
+    modes?: readonly string[];
+    /** Asks the cluster what that backup would do, and changes nothing. */
+    plan(connections: unknown, request: BackupRequest, context: RunContext): Promise<BackupPlan>;
+  };
+  /** The cluster's objects are shown in the tree. */
+  contents?: ClusterContents;
+  /**
+   * Set if a backup's objects can be browsed. `live` names a backup mode without side effects that reads the cluster's
+   * current contents. `restores`: single objects can be restored, so the adapter is an `ItemisedAdapter`.
+   */
+  inside?: { live?: string; restores?: boolean };
+  /** The changes between two backups can be undone. */
+  undo?: {
+    /** The kinds of objects whose changes can be undone. */
+    kinds: readonly string[];
+    /** Limits what is read from the cluster, and what the safety backups contain. */
+    scope?: BackupScope;
+    /** It does not contact the cluster. */
+    undoer(connections: unknown): Promise<Undoer>;
+  };
+  /**
+   * Texts that describe given answers, because a plan no longer shows a question that was answered. The key is
+   * `PlanQuestion.answer`, or its beginning up to a colon.
+   */
+  answers?: Readonly<Record<string, string>>;
+  /** A guided recovery from a lost quorum. */
+  recovery?: {
+    read(connections: unknown, context: RunContext): Promise<Recovery>;
+    /** Runs a step that the user has confirmed. Absent if the user runs all steps by hand. */
+    runStep?(
+      connections: unknown,
+      step: string,
+      answers: Readonly<Record<string, string>>,
+      context: RunContext,
+    ): Promise<Recovery>;
+  };
+  /** The platform stores its own backups. */
+  hosted?: HostedBackups;
+  /** The platform has its own retention settings. */
+  retention?: { open(connections: unknown): Promise<HostedRetention> };
+  /**
+   * Unspecific file endings that the product uses for its own backups; `''` means no ending. Such files are imported if
+   * their bytes have this format or are an OpenPGP message.
+   */
+  looseEndings?: readonly string[];
+  /** See `BackupSource.preEncrypted`. */
+  mayEncryptItself?: boolean;
+  /**
+   * The server that makes the backup can be chosen (`BackupRequest.on`) from the objects of this kind in `contents`.
+   */
+  takenOn?: {
+    kind: string;
+    title: string;
+    /** The IDs of the modes that offer this choice. Default: those that are not `hosted`. */
+    modes?: readonly string[];
+    /** All servers have the same data, so the choice does not affect what is backed up. */
+    equal?: boolean;
+  };
+}
+
+/** The objects of a running cluster. */
+export interface ClusterContents {
+  /** The groups of `list` in order, shown before the cluster is contacted. */
+  groups: readonly { id: string; title: string }[];
+  /** Names of codicons, by the ID of a group or the kind of an object. */
+  icons?: Readonly<Record<string, string>>;
+  /** The kinds of objects that can be backed up on their own. */
+  scopes: readonly string[];
+  list(connections: unknown, context: RunContext): Promise<ContentsGroup[]>;
+  /** Single objects can be compared with a backup. */
+  compare?: {
+    kinds: readonly string[];
+    /**
+     * Returns the current text of an object in the form that a backup uses, or undefined if it does not exist.
+     * @param id as in `PlannedChange`
+     */
+    liveText(connections: unknown, id: string, context: RunContext): Promise<string | undefined>;
+  };
+}

@@ -1,0 +1,24 @@
+import type { Capabilities } from '../../core/ports';
+import { lazy } from '../shared/lazy';
+
+export const consulCapabilities: Capabilities = {
+  inside: { live: 'consistent', restores: true },
+  undo: {
+    kinds: ['key', 'config', 'intention'],
+    undoer: lazy(async () => (await import('./undo/undoer')).createConsulUndoer),
+  },
+  recovery: { read: lazy(async () => (await import('./recovery')).readRecovery) },
+  modes: [
+    {
+      id: 'consistent',
+      title: 'Consistent',
+      description: 'From the leader, with everything written so far. Needs a healthy cluster.',
+      safetyFallback: 'stale',
+    },
+    {
+      id: 'stale',
+      title: 'Stale',
+      description: 'From any server, also without a leader. May lack the last writes.',
+    },
+  ],
+};

@@ -1,0 +1,48 @@
+import type { Capabilities } from '../../core/ports';
+import { lazy } from '../shared/lazy';
+
+export const ucpCapabilities: Capabilities = {
+  answers: {
+    hostAddress: 'Address of the new swarm',
+    uninstall: 'Uninstall first',
+    san: 'Additional names in the certificate',
+    image: 'Restored with',
+    version: 'Made by version',
+  },
+  inside: {},
+  modes: [
+    {
+      id: 'container',
+      title: 'Backup by the UCP container',
+      description: 'The backup runs on a manager and is sent to the vault.',
+    },
+    {
+      id: 'api',
+      title: 'Backup over the HTTP API (3.2 and later)',
+      description: 'UCP writes the backup to a manager’s disk, where it stays.',
+      hosted: true,
+    },
+  ],
+  looseEndings: ['.tar', ''],
+  contents: {
+    scopes: [],
+    groups: [{ id: 'managers', title: 'Managers' }],
+    icons: { managers: 'server', manager: 'server' },
+    list: lazy(async () => (await import('./contents')).readUcpContents),
+  },
+  recovery: {
+    read: lazy(async () => (await import('./recovery')).readUcpRecovery),
+    runStep: lazy(async () => (await import('./recovery')).takeUcpRecoveryStep),
+  },
+  hosted: {
+    title: 'On the Managers',
+    list: lazy(async () => (await import('./hosted/hostedBackups')).listOnManagers),
+    create: lazy(async () => (await import('./hosted/hostedBackups')).createOnManager),
+    download: {
+      open: lazy(async () => (await import('./hosted/hostedBackups')).downloadFromManager),
+    },
+  },
+  mayEncryptItself: true,
+  backupPlan: { plan: lazy(async () => (await import('./planBackup')).planUcpBackup) },
+  takenOn: { kind: 'manager', title: 'Manager', equal: true },
+};

@@ -1,0 +1,50 @@
+import type { Capabilities } from '../../core/ports';
+import { lazy } from '../shared/lazy';
+
+export const upsunCapabilities: Capabilities = {
+  modes: [
+    {
+      id: 'consistent',
+      title: 'Consistent',
+      description: 'The site is paused for 15 to 30 seconds. Requests wait, and none is lost.',
+      hosted: true,
+      unlabelled: true,
+    },
+    {
+      id: 'live',
+      title: 'Live',
+      description: 'The site is not paused. Files written during the backup may be incomplete.',
+      hosted: true,
+      unlabelled: true,
+    },
+  ],
+  contents: {
+    scopes: [],
+    groups: [{ id: 'environments', title: 'Environments' }],
+    icons: { environments: 'layers', environment: 'cloud' },
+    list: lazy(async () => (await import('./contents')).readUpsunContents),
+  },
+  hosted: {
+    title: 'On the Platform',
+    group: 'Environment',
+    covers:
+      'Code and data of one environment, and its resources unless you leave them out. Git does not change.',
+    list: lazy(async () => (await import('./hosted/listBackups')).listUpsunBackups),
+    create: lazy(async () => (await import('./hosted/createBackup')).createUpsunBackup),
+    restore: {
+      plan: lazy(async () => (await import('./restore/restore')).planUpsunRestore),
+      run: lazy(async () => (await import('./restore/restore')).restoreUpsunBackup),
+    },
+    remove: {
+      plan: lazy(async () => (await import('./hosted/deleteBackup')).planUpsunRemove),
+      run: lazy(async () => (await import('./hosted/deleteBackup')).removeUpsunBackup),
+    },
+    rehearse: {
+      prepare: lazy(async () => (await import('./restore/rehearsal')).prepareUpsunRehearsal),
+      cleanUp: lazy(async () => (await import('./restore/rehearsal')).removeUpsunRehearsal),
+    },
+  },
+  retention: { open: lazy(async () => (await import('./retention/retention')).openUpsunRetention) },
+  backupPlan: { plan: lazy(async () => (await import('./hosted/createBackup')).planUpsunBackup) },
+  takenOn: { kind: 'environment', title: 'Environment', modes: ['consistent', 'live'] },
+};
