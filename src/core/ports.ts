@@ -6,6 +6,7 @@ export * from './ports/backup';
 export * from './ports/hosted';
 export * from './ports/adapter';
 export * from './ports/snapshot';
+export * from './ports/walk';
 export * from './ports/contents';
 export * from './ports/format';
 export * from './ports/inspect';

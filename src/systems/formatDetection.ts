@@ -1,14 +1,11 @@
-import { notListableError, openContentsReader, openLister } from '../core/contents/openReader';
+import { openWalker } from '../core/contents/checkedWalk';
 import type {
-  Contents,
-  ContentsReader,
   FileKind,
-  Lister,
-  ListerOptions,
-  Listing,
+  ObjectWalker,
   SnapshotChecker,
   SnapshotFormat,
   SnapshotReport,
+  WalkSummary,
 } from '../core/ports';
 import {
   detectFileKind,
@@ -27,113 +24,95 @@ const HEAD_BYTES = 8192;
  */
 export function autoDetectingFormat(assumed: SnapshotFormat): SnapshotFormat {
   return {
-    ...assumed,
+    id: assumed.id,
+    title: assumed.title,
     byBytes: true,
     checker: () => new DetectingChecker(assumed, (format) => format.checker()),
-    reader: (tempFile, plain, files) =>
-      Promise.resolve(
-        new DetectingReader(assumed, (format) =>
-          openContentsReader(format, tempFile, plain, files),
-        ),
-      ),
-    lister: (options) =>
-      Promise.resolve(new DetectingLister(assumed, (format) => listerOrChecker(format, options))),
+    walker: (visitor) => new DetectingWalker(assumed, (format) => openWalker(format, visitor)),
   };
 }
 
-class DetectingChecker<C extends SnapshotChecker> implements SnapshotChecker {
+/** Holds back the first bytes, until they show whose reader gets them. */
+class DetectingReader<Reader extends SnapshotChecker | ObjectWalker> {
   private head: Uint8Array[] = [];
   private headBytes = 0;
-  /** The checker of the detected format, once enough bytes have arrived. */
-  chosen: C | undefined;
-  /** The detected kind of file. Only `FileKindChecker` sets it. */
-  kind: FileKind = { id: 'unknown', title: 'file of an unknown kind' };
+  /** The reader of the detected format, once enough bytes have arrived. */
+  chosen: Reader | undefined;
   private isDestroyed = false;
 
+  /** @param format the assumed one, until another is detected */
   constructor(
-    protected readonly assumed: SnapshotFormat,
-    protected readonly open: (format: SnapshotFormat, kind: FileKind) => C | Promise<C>,
+    public format: SnapshotFormat,
+    protected readonly open: (format: SnapshotFormat) => Reader,
   ) {}
 
   async push(chunk: Uint8Array): Promise<void> {
-    if (this.chosen !== undefined) return this.chosen.push(chunk);
+    if (this.chosen !== undefined) {
+      await this.chosen.push(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length));
+      return;
+    }
     this.head.push(chunk);
     this.headBytes += chunk.length;
-    if (this.headBytes >= HEAD_BYTES) await this.chooseChecker();
-  }
-
-  async finish(): Promise<SnapshotReport> {
-    return (this.chosen ?? (await this.chooseChecker())).finish();
-  }
-
-  partial(): SnapshotReport | Promise<SnapshotReport> {
-    return (this.chosen ?? this.assumed.checker()).partial();
+    if (this.headBytes >= HEAD_BYTES) await this.choose();
   }
 
   destroy(): void {
     this.isDestroyed = true;
-    this.chosen?.destroy();
+    this.chosen?.destroy?.();
   }
 
   /** Returns the ID of the detected format, or undefined to use the assumed one. */
   protected formatOf(head: Buffer): string | undefined {
-    return detectFormatId(head, this.assumed.id);
+    return detectFormatId(head, this.format.id);
   }
 
-  private async chooseChecker(): Promise<C> {
+  protected async choose(): Promise<Reader> {
     const head = Buffer.concat(this.head);
     const known = this.formatOf(head);
-    const format = known === undefined ? this.assumed : await formatById(known);
-    const checker = await this.open(format, this.kind);
-    this.chosen = checker;
-    if (this.isDestroyed) checker.destroy();
+    if (known !== undefined) this.format = await formatById(known);
+    const reader = (this.chosen = this.open(this.format));
+    if (this.isDestroyed) reader.destroy?.();
     this.head = [];
-    if (head.length > 0) await checker.push(head);
-    return checker;
+    if (head.length > 0) await reader.push(head);
+    return reader;
   }
 }
 
-class DetectingReader extends DetectingChecker<ContentsReader> implements ContentsReader {
-  contents(): Contents {
-    if (this.chosen === undefined) throw new Error('Nothing was read.');
-    return this.chosen.contents();
+class DetectingChecker extends DetectingReader<SnapshotChecker> implements SnapshotChecker {
+  async finish(): Promise<SnapshotReport> {
+    return (this.chosen ?? (await this.choose())).finish();
+  }
+
+  partial(): SnapshotReport | Promise<SnapshotReport> {
+    return this.checker().partial();
+  }
+
+  /** Returns the checker that read the file, or an unused one if reading never started. */
+  checker(): SnapshotChecker {
+    return this.chosen ?? this.open(this.format);
   }
 }
 
-class DetectingLister extends DetectingChecker<Lister> implements Lister {
-  listing(): Listing {
-    if (this.chosen === undefined) throw new Error('Nothing was read.');
-    return this.chosen.listing();
+class DetectingWalker extends DetectingReader<ObjectWalker> implements ObjectWalker {
+  async finish(): Promise<WalkSummary> {
+    return (this.chosen ?? (await this.choose())).finish();
   }
-}
-
-/** A listing with a limit is made on the way, so a file that can't be listed must still be verified. */
-function listerOrChecker(format: SnapshotFormat, options: ListerOptions): Lister | Promise<Lister> {
-  if (format.lister !== undefined || options.limit === undefined)
-    return openLister(format, options);
-  const listing = () => {
-    throw notListableError(format);
-  };
-  return Object.assign(format.checker(), { listing });
 }
 
 /** Kinds that do not identify a system. The assumed format has the best messages for them. */
 const GENERIC_KINDS: readonly string[] = ['openpgp', 'gzip', 'tar', 'unknown'];
 
 /** Reads a file in the format that its first bytes indicate, and records its kind. */
-export class FileKindChecker<C extends SnapshotChecker> extends DetectingChecker<C> {
+export class FileKindChecker extends DetectingChecker {
+  kind: FileKind = { id: 'unknown', title: 'file of an unknown kind' };
+
   /** @param name the file name */
   constructor(
     assumed: SnapshotFormat,
     private readonly name: string,
-    open: (format: SnapshotFormat, kind: FileKind) => C | Promise<C>,
+    open: (format: SnapshotFormat, kind: FileKind) => SnapshotChecker,
   ) {
-    super(assumed, open);
-  }
-
-  /** Returns the checker that read the file, or one of the assumed format if reading never started. */
-  async reader(): Promise<C> {
-    return this.chosen ?? this.open(this.assumed, this.kind);
+    super(assumed, (format) => open(format, this.kind));
   }
 
   protected override formatOf(head: Buffer): string | undefined {

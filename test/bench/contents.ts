@@ -4,9 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openEncryptedTempFile } from '../../src/app/state/encryptedTempFile';
 import { compareContents } from '../../src/core/contents/compare';
+import { ContentsReader } from '../../src/core/contents/contentsReader';
 import { searchContents } from '../../src/core/contents/search';
 import type { Contents } from '../../src/core/ports';
-import { ConsulContentsReader } from '../../src/systems/consul/contents/reader';
+import { consulFormat } from '../../src/systems/consul/snapshotFormat';
 import { inspect } from '../support/snapshots/inspect';
 import { benchSnapshot, BENCH_KEYS, LARGE_BENCH_KEYS } from '../support/snapshots/benchSnapshot';
 import { runMeasuredTask, benchFolder, measure, sideBySide } from './measure';
@@ -14,8 +15,6 @@ import type { BenchRow, Measured } from './measure';
 
 const READ_BYTES = 256 * 1024;
 const MAX_MEMORY_MB = 300;
-/** The time of an inspection on the machine where the time limits were set. The limits are checked as ratios to it. */
-const INSPECT_MS = 800;
 
 /** Compares opening and querying a snapshot's contents with inspecting it. */
 export async function bench(): Promise<BenchRow[]> {
@@ -27,24 +26,21 @@ export async function bench(): Promise<BenchRow[]> {
       3,
     );
   const opened = await best('open');
-  const row = (what: string, { floor, ours }: typeof opened, atMost: number): BenchRow => ({
+  const row = (what: string, { floor, ours }: typeof opened): BenchRow => ({
     what: `${what}, ${BENCH_KEYS.toLocaleString('en')} keys`,
     floor: 'inspect',
     floorValue: floor.ms,
     ours: ours.ms,
     unit: 'ms',
-    atMost,
   });
-  const rows = [row('open the contents', opened, 1.5)];
+  const rows = [row('open the contents', opened)];
   const queries = [
-    ['a folder of 1,000 keys', 'folder', 50],
-    ['a key', 'key', 50],
-    ['find a value', 'value', 500],
-    ['compare two', 'compare', 5000],
+    ['a folder of 1,000 keys', 'folder'],
+    ['a key', 'key'],
+    ['find a value', 'value'],
+    ['compare two', 'compare'],
   ] as const;
-  for (const [what, name, maxMs] of queries) {
-    rows.push(row(what, await best(name), maxMs / INSPECT_MS));
-  }
+  for (const [what, name] of queries) rows.push(row(what, await best(name)));
   const keys = process.argv.includes('--large') ? LARGE_BENCH_KEYS : BENCH_KEYS;
   const large = await benchSnapshot(await benchFolder(), keys);
   const { rss } = await measure(__filename, 'compare', large);
@@ -73,12 +69,12 @@ async function timeQuery(
   const folder = await mkdtemp(join(tmpdir(), 'cluster-backup-bench-'));
   const tempFile = openEncryptedTempFile(folder);
   try {
-    const reader = new ConsulContentsReader(tempFile);
+    const reader = new ContentsReader(consulFormat, tempFile, () => Promise.resolve());
     for await (const chunk of createReadStream(path, { highWaterMark: READ_BYTES })) {
       await reader.push(chunk as Buffer);
     }
     await reader.finish();
-    const contents = reader.contents();
+    const contents = await reader.contents();
     const started = performance.now();
     await query(contents);
     return performance.now() - started;

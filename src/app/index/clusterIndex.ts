@@ -1,13 +1,14 @@
-import { openLister } from '../../core/contents/openReader';
 import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import type { Backup } from '../../core/model';
+import { Lister } from '../../core/index/lister';
 import { listingOf } from '../../core/index/listing';
+import type { Listing } from '../../core/index/listing';
 import { StoredIndex } from '../../core/index/storedIndex';
 import type { IndexTable } from '../../core/index/table';
 import { noIndexWithoutKeyText } from '../../core/index/updateIndex';
 import type { StoredSource } from '../../core/operations/storedSource';
-import type { Contents, DecryptionSecrets, Listing, RunContext } from '../../core/ports';
+import type { Contents, DecryptionSecrets, RunContext } from '../../core/ports';
 import { counted } from '../../text/figures';
 import { formatOfSource, loadEncryptor, openSource } from '../createClusterParts';
 import { openVault } from '../openVault';
@@ -124,7 +125,7 @@ export async function readListing(
   decryption: DecryptionSecrets,
   context: RunContext,
 ): Promise<Listing> {
-  const lister = await openLister(await formatOfSource(stored));
+  const lister = new Lister(await formatOfSource(stored));
   const reading = readToEnd(stored, decryption, lister, context);
   const { error } = await reading.finally(() => lister.destroy());
   if (error !== undefined) throw fromErrorInfo(error);

@@ -1,4 +1,5 @@
 import type { Backup } from '../../core/model';
+import { Lister } from '../../core/index/lister';
 import { MAX_OBJECTS_ON_THE_WAY } from '../../core/index/listing';
 import { isIndexed, addToIndex } from '../../core/index/updateIndex';
 import type { ClusterParts } from '../../core/operations/clusterParts';
@@ -15,8 +16,8 @@ export async function verifyAndIndex<T extends CheckResult>(
   verify: (parts: Parts) => Promise<T>,
 ): Promise<T> {
   const { vault, format } = parts;
-  if (format.lister === undefined || (await isIndexed(backup, vault))) return verify(parts);
-  const lister = await format.lister({ limit: MAX_OBJECTS_ON_THE_WAY });
+  if (format.walker === undefined || (await isIndexed(backup, vault))) return verify(parts);
+  const lister = new Lister(format, { limit: MAX_OBJECTS_ON_THE_WAY });
   // A file that was overwritten is read twice: to import it again, and to verify it.
   const unused: SnapshotChecker[] = [lister];
   const checker = () => unused.pop() ?? format.checker();

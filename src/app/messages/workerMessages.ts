@@ -1,5 +1,5 @@
 import type { ErrorInfo } from '../../core/errors';
-import type { ListerOptions, Listing, ProgressUpdate, SnapshotReport } from '../../core/ports';
+import type { ProgressUpdate, SnapshotReport } from '../../core/ports';
 
 /** From the caller to the operations process. */
 export type WorkerRequest =
@@ -33,8 +33,7 @@ export type CheckerRequest =
 /** From the checker thread. */
 export type CheckerReply =
   | { type: 'taken'; bytes: number }
-  /** `listing`: if one was requested, it or the reason why there is none. */
-  | { type: 'report'; report: SnapshotReport; listing?: Listing | ErrorInfo | undefined }
+  | { type: 'report'; report: SnapshotReport }
   /** What could be read so far. */
   | { type: 'partial'; partial: SnapshotReport }
   /** No more chunks are accepted after this. */
@@ -46,8 +45,6 @@ export interface CheckerData {
   format: string;
   /** The format is detected from the bytes, and `format` is only the fallback. */
   byBytes: boolean;
-  /** Set to list the objects as well. */
-  list?: ListerOptions | undefined;
 }
 
 /** The environment that operations run in. It is plain data, because it is sent between processes. */

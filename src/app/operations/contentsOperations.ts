@@ -141,13 +141,14 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
         throwIfCancelled(signal);
         if (!object.path.startsWith(folder)) break;
         if (exported.length === limit) return { exported, next: object.path };
-        if (object.exported === undefined) {
+        const converted = object.exported?.();
+        if (converted === undefined) {
           throw coreErrors.unsupported({
             message: `The system's own tool can't import a ${object.kind}.`,
             next: 'Choose a folder of keys, or print each object separately.',
           });
         }
-        exported.push(object.exported());
+        exported.push(converted);
       }
       return { exported };
     },

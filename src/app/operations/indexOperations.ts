@@ -5,9 +5,10 @@ import type { ObjectVersion } from '../../core/contents/history';
 import { readLiveListing } from '../../core/contents/liveContents';
 import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { Differences } from '../../core/model';
+import type { Listing } from '../../core/index/listing';
 import { IndexTable } from '../../core/index/table';
 import { toPolicyBackup } from '../../core/policy/policyBackup';
-import type { DecryptionSecrets, Listing, RunContext } from '../../core/ports';
+import type { DecryptionSecrets, RunContext } from '../../core/ports';
 import { isCompleteBackup } from '../../core/retention/guards';
 import type { ResolvedCluster } from '../config/resolvedCluster';
 import { openSource, withClusterParts } from '../createClusterParts';
@@ -110,7 +111,7 @@ export function createIndexOperations({ options }: Runtime) {
     async contentsDiff(p: { before: ComparedSide; after: ComparedSide }, context: RunContext) {
       const { table, ids } = await tableOf([p.before, p.after], context);
       const [before = '', after = ''] = ids;
-      return table.compare(before, after);
+      return table.compare(before, after, context.signal);
     },
 
     /**
@@ -168,11 +169,14 @@ export function createIndexOperations({ options }: Runtime) {
       for (const { id, error } of unread)
         context.log.debug(`${id} was not compared: ${error.message}`);
       const { table } = index;
-      return ids.slice(1).map((before, at) => {
+      const changes: (Differences | undefined)[] = [];
+      for (const [at, before] of ids.slice(1).entries()) {
         const after = ids[at] ?? '';
-        if (!table.has(before) || !table.has(after)) return undefined;
-        return totalDifferences(countByKind(table.compare(before, after).differences));
-      });
+        const hasBoth = table.has(before) && table.has(after);
+        const compared = hasBoth ? await table.compare(before, after, context.signal) : undefined;
+        changes.push(compared && totalDifferences(countByKind(compared.differences)));
+      }
+      return changes;
     },
   };
 }

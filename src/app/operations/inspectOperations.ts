@@ -6,13 +6,13 @@ import type { StoredSource } from '../../core/operations/storedSource';
 import { assertMatchesManifest } from '../../core/operations/verify/verifySource';
 import type {
   DecryptionSecrets,
+  Description,
   InspectedFile,
-  Inspector,
   KeysQuery,
+  ReadBackup,
   RunContext,
-  SnapshotChecker,
+  SnapshotFormat,
   TextForm,
-  TextsReader,
 } from '../../core/ports';
 import { FileKindChecker } from '../../systems/formatDetection';
 import { formatById, formatOfFile, defaultFormatId } from '../../systems/formats';
@@ -49,21 +49,33 @@ async function inspect(request: InspectRequest, context: RunContext): Promise<In
   const { name, backup } = stored;
   const plainPath = source.kind === 'file' ? source.path : undefined;
   const path = plainPath ?? backup?.path ?? name;
-  let format = await assumedFormat(stored, editorFormat);
-  type Reader = SnapshotChecker & Partial<Inspector>;
-  const reader = new FileKindChecker<Reader>(format, basename(path), (detected, kind) => {
-    format = detected;
+  const options = { path: plainPath, forPage, keys };
+  const assumed = await assumedFormat(stored, editorFormat);
+  const reader = new FileKindChecker(assumed, basename(path), (format, kind) => {
     if (keys !== undefined && !format.keyed) {
       throw coreErrors.unsupported({ message: `${name} has no keys (${format.title}).` });
     }
-    return format.inspector?.({ kind, path: plainPath, forPage }, keys) ?? format.checker();
+    return format.checker({ ...options, kind });
   });
   const result = await readToEnd(stored, decryption, reader, context);
   const { encryption, verification, error } = result;
-  const report = await reader.partial();
-  const read = { manifest: backup?.manifest, error, now: context.clock.now() };
-  const description = (await reader.reader()).describe?.(read) ?? {
-    browsable: format.reader !== undefined,
+  const { format, kind } = reader;
+  const checker = reader.checker();
+  const report = await checker.partial();
+  const now = context.clock.now();
+  const read = { ...options, kind, report, manifest: backup?.manifest, error, now };
+  const description = format.describe?.(checker, read) ?? describeCounts(format, read);
+  description.notRestorable ??= error && 'Only an intact backup can be restored.';
+  // The size of standard input is known only now.
+  const { size } = stored;
+  const common = { product: kind, encryption, storedBytes: size, verification, report };
+  const document = forPage ? {} : { ...common, ...description.document };
+  return { ...description, ...result, path, size, backup, document };
+}
+
+function describeCounts(format: SnapshotFormat, { report, error }: ReadBackup): Description {
+  return {
+    browsable: format.walker !== undefined,
     sheet: {
       title: format.title,
       verdict: error
@@ -72,12 +84,6 @@ async function inspect(request: InspectRequest, context: RunContext): Promise<In
       figures: Object.entries(report.counts).map(([noun, count]) => [count, noun] as const),
     },
   };
-  description.notRestorable ??= error && 'Only an intact backup can be restored.';
-  // The size of standard input is known only now.
-  const { size } = stored;
-  const common = { product: reader.kind, encryption, storedBytes: size, verification, report };
-  const document = forPage ? {} : { ...common, ...description.document };
-  return { ...description, ...result, path, size, backup, document };
 }
 
 /**
@@ -92,28 +98,29 @@ async function backupText(
 ): Promise<{ text?: string; created?: string }> {
   const stored = await openSourceWithManifest(source, context.log);
   const { name } = stored;
-  const reader = new FileKindChecker<TextsReader>(await assumedFormat(stored), name, (format) => {
-    if (format.texts !== undefined) return format.texts();
+  const reader = new FileKindChecker(await assumedFormat(stored), name, (format, kind) => {
+    if (format.texts !== undefined) return format.checker({ kind });
     throw coreErrors.unsupported({ message: `${name} has no texts to show (${format.title}).` });
   });
   const plain = await openPlain(stored, await loadEncryptor(), decryption, context, 'Reading');
-  const hasAll = () => reader.chosen?.hasAll === true;
+  const textsSoFar = () => reader.chosen && reader.format.texts?.(reader.chosen);
+  let isReadToEnd = false;
   try {
     for await (const chunk of plain.stream as AsyncIterable<Buffer>) {
       await reader.push(chunk);
-      if (hasAll()) break;
+      if (textsSoFar()?.hasAll) break;
     }
-    if (!hasAll()) {
+    if (!textsSoFar()?.hasAll) {
       await reader.finish();
-      assertMatchesManifest(stored, plain.storedSha256(), plain.storedBytes());
+      isReadToEnd = true;
     }
   } catch (error) {
-    // The part before the damage is still shown, if it is useful.
-    const { created, hasAll: has } = reader.chosen ?? {};
-    if (!isClusterBackupError(error) || has === undefined || created === undefined) throw error;
+    // The texts before the damage are still shown.
+    if (!isClusterBackupError(error) || textsSoFar() === undefined) throw error;
   } finally {
     plain.stream.destroy();
   }
-  const texts = await reader.reader();
-  return defined({ text: texts.text(id, as), created: texts.created });
+  if (isReadToEnd) assertMatchesManifest(stored, plain.storedSha256(), plain.storedBytes());
+  const texts = textsSoFar();
+  return defined({ text: texts?.text(id, as), created: texts?.created });
 }

@@ -1,13 +1,12 @@
 import { join } from 'node:path';
-import { openContentsReader } from '../../core/contents/openReader';
+import { ContentsReader } from '../../core/contents/contentsReader';
 import { fromErrorInfo } from '../../core/errors';
 import type {
   Contents,
   DecryptionSecrets,
   EncryptedTempFile,
-  FileListener,
+  FileVisitor,
   RunContext,
-  SnapshotFormat,
 } from '../../core/ports';
 import { formatOfSource, openSource } from '../createClusterParts';
 import type { SourceRef } from '../createClusterParts';
@@ -27,9 +26,7 @@ interface ReadOptions {
   /** Also opens a damaged backup. */
   damaged?: boolean | undefined;
   /** Gets the content of files while they are read. */
-  files?: FileListener;
-  /** Replaces the backup's own format. */
-  asFormat?: (format: SnapshotFormat) => SnapshotFormat;
+  files?: FileVisitor;
 }
 
 /** Reads with temporary files, which last until the caller closes the result. */
@@ -52,15 +49,14 @@ export function openBackupContents(
   decryption: DecryptionSecrets,
   folders: Folders,
   context: RunContext,
-  { damaged = false, files, asFormat = (format) => format }: ReadOptions = {},
+  { damaged = false, files }: ReadOptions = {},
 ) {
   return withTempFiles(folders, async (openTempFile) => {
     const stored = await openSource(source, context.log);
     const plain = createPlainBytesReader(stored, source, decryption, openTempFile, context);
-    const format = asFormat(await formatOfSource(stored));
-    const reader = await openContentsReader(format, openTempFile(), plain, files);
+    const reader = new ContentsReader(await formatOfSource(stored), openTempFile(), plain, files);
     const { error } = await readToEnd(stored, decryption, reader, context);
     if (error !== undefined && !damaged) throw fromErrorInfo(error);
-    return { stored, reader, contents: reader.contents() };
+    return { stored, reader, contents: await reader.contents() };
   });
 }

@@ -2,6 +2,7 @@ import { countByKind } from '../../core/contents/compare';
 import { readLiveListing } from '../../core/contents/liveContents';
 import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { Backup } from '../../core/model';
+import { Lister } from '../../core/index/lister';
 import { MAX_OBJECTS_ON_THE_WAY } from '../../core/index/listing';
 import { IndexTable } from '../../core/index/table';
 import type { ClusterParts } from '../../core/operations/clusterParts';
@@ -11,7 +12,7 @@ import type { StoredSource } from '../../core/operations/storedSource';
 import { isDamageCode } from '../../core/operations/verify/verifySource';
 import type { DifferingPaths, RestorePlan } from '../../core/plan';
 import { isItemised } from '../../core/ports';
-import type { Lister, RunContext } from '../../core/ports';
+import type { RunContext } from '../../core/ports';
 import { openClusterIndex } from '../index/clusterIndex';
 import type { ClusterIndex } from '../index/clusterIndex';
 
@@ -32,7 +33,7 @@ export async function planWithDifferences(
 ): Promise<RestorePlan> {
   const { adapter, format, vault, name, decryption } = parts;
   const { choices, known } = options;
-  if (known !== undefined || isItemised(adapter, choices) || format.lister === undefined) {
+  if (known !== undefined || isItemised(adapter, choices) || format.walker === undefined) {
     const plan = await planRestore(source, parts, options, context);
     const { differences, differingPaths, comparedWith } = known ?? {};
     return {
@@ -46,7 +47,7 @@ export async function planWithDifferences(
   // The vault may be lost.
   const index = await openClusterIndex(location, context).catch(() => undefined);
   const isIndexed = index?.table.has(source.backup?.manifest.id ?? '') === true;
-  const lister = isIndexed ? undefined : await format.lister({ limit: MAX_OBJECTS_ON_THE_WAY });
+  const lister = isIndexed ? undefined : new Lister(format, { limit: MAX_OBJECTS_ON_THE_WAY });
   const reading = lister ? { ...parts, format: { ...format, checker: () => lister } } : parts;
   const plan = await planRestore(source, reading, options, context).finally(() =>
     lister?.destroy(),
@@ -81,7 +82,8 @@ async function compareWithCluster(
   let table = index?.table ?? new IndexTable();
   if (!own && lister) table = table.withTemporary('source', lister.listing());
   if (isLive) table = table.withTemporary('now', await readLiveListing(parts, context));
-  const { differences } = table.compare(newest?.manifest.id ?? 'now', own?.manifest.id ?? 'source');
+  const [before, after] = [newest?.manifest.id ?? 'now', own?.manifest.id ?? 'source'];
+  const { differences } = await table.compare(before, after, context.signal);
   const differingPaths: DifferingPaths = { added: [], removed: [], changed: [] };
   for (const { change, path } of differences) {
     if (differingPaths[change].length < MAX_PATHS) differingPaths[change].push(path);

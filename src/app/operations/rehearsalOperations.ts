@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { ClusterConfig } from '../../core/config/parse';
 import { compareContents } from '../../core/contents/compare';
 import { readLiveContents } from '../../core/contents/liveContents';
-import { openContentsReader } from '../../core/contents/openReader';
+import { ContentsReader } from '../../core/contents/contentsReader';
 import { isRemote } from '../../core/copies/copyAddress';
 import { defined } from '../../core/util/defined';
 import {
@@ -79,7 +79,7 @@ export function createRehearsalOperations({
     const { openTempFile, close } = createTempFileSet(join(options.state, 'scratch'));
     try {
       context.progress({ phase: 'Reading the backup' });
-      const reader = await openContentsReader(
+      const reader = new ContentsReader(
         await formatOfSource(stored),
         openTempFile(),
         createPlainBytesReader(stored, source, decryption, openTempFile, context),
@@ -87,13 +87,14 @@ export function createRehearsalOperations({
       const { error } = await readToEnd(stored, decryption, reader, context);
       if (error !== undefined) throw fromErrorInfo(error);
       const report = await reader.partial();
+      const backup = await reader.contents();
       context.progress({ phase: 'Starting a temporary system' });
       const system = await start?.(
         {
           folder,
           env: options.env,
           report,
-          contents: reader.contents(),
+          contents: backup,
           version: stored.backup?.manifest.system.version,
           on,
         },
@@ -115,7 +116,6 @@ export function createRehearsalOperations({
           log,
           async (parts) => {
             const all = threaded({ ...parts, decryption });
-            const backup = reader.contents();
             const plannedChanges = new Map<string, PlannedChange>();
             const done = new Set<string>();
             for (const choices of system.rounds ?? [{}]) {

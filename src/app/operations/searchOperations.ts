@@ -4,8 +4,9 @@ import type { HistoryQuery, SearchableBackups } from '../../core/contents/histor
 import { unreadPart } from '../../core/contents/searchResults';
 import type { FoundMatches, NotSearched } from '../../core/contents/searchResults';
 import { coreErrors, throwIfCancelled, toErrorInfo } from '../../core/errors';
+import type { Listing } from '../../core/index/listing';
 import { toPolicyBackup } from '../../core/policy/policyBackup';
-import type { Contents, DecryptionSecrets, Listing, RunContext } from '../../core/ports';
+import type { Contents, DecryptionSecrets, RunContext } from '../../core/ports';
 import { isCompleteBackup } from '../../core/retention/guards';
 import { isHostedByDefault } from '../../core/policy/hostedPolicy';
 import { systemById } from '../../systems/registry';

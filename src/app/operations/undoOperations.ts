@@ -5,7 +5,7 @@ import { planUndo, undoerOf } from '../../core/operations/undo/planUndo';
 import type { OpenedBackup, UndoOptions, UndoSources } from '../../core/operations/undo/planUndo';
 import { undo } from '../../core/operations/undo/undo';
 import type { UndoPlan, UndoResult } from '../../core/operations/undo/undoPlan';
-import type { DecryptionSecrets, RunContext, SnapshotFormat } from '../../core/ports';
+import type { DecryptionSecrets, RunContext } from '../../core/ports';
 import type { ResolvedCluster } from '../config/resolvedCluster';
 import type { SourceRef } from '../createClusterParts';
 import { openBackupContents, withTempFiles } from './openContents';
@@ -34,13 +34,11 @@ export function createUndoOperations({ options, onCluster, record, threaded }: R
     work: (sources: UndoSources) => Promise<T>,
   ): Promise<T> {
     // Refuses other cluster types before anything is read.
-    const { reader: own } = await undoerOf(parts);
-    const asFormat = (format: SnapshotFormat): SnapshotFormat =>
-      own !== undefined && format.id === parts.format.id ? { ...format, reader: own } : format;
+    await undoerOf(parts);
     const toClose: OpenContents[] = [];
     const open = async (backup: UndoBackup, c: RunContext): Promise<OpenedBackup> => {
       const { source, decryption = cluster.decryption } = backup;
-      const read = await openBackupContents(source, decryption, options, c, { asFormat });
+      const read = await openBackupContents(source, decryption, options, c);
       toClose.push(read);
       const { stored, reader, contents } = read;
       const manifest = stored.backup?.manifest ?? stored.manifest;
@@ -50,10 +48,9 @@ export function createUndoOperations({ options, onCluster, record, threaded }: R
       return await work({
         backups: [await open(from, context), await open(to, context)],
         async readCluster(c) {
-          const live = { ...parts, format: asFormat(parts.format) };
           const scope = parts.definition.capabilities.undo?.scope;
           const read = await withTempFiles(options, async (openTempFile) => ({
-            contents: await readLiveContents(live, openTempFile, c, scope),
+            contents: await readLiveContents(parts, openTempFile, c, scope),
           }));
           toClose.push(read);
           return read.contents;

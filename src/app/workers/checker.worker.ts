@@ -1,6 +1,5 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { toErrorInfo } from '../../core/errors';
-import type { Lister } from '../../core/ports';
 import type { CheckerData, CheckerReply, CheckerRequest } from '../messages/workerMessages';
 import { formatById } from '../../systems/formats';
 import { autoDetectingFormat } from '../../systems/formatDetection';
@@ -10,19 +9,17 @@ import { autoDetectingFormat } from '../../systems/formatDetection';
 const port = parentPort;
 if (port === null) throw new Error('This file runs as a worker thread.');
 const send = (reply: CheckerReply) => port.postMessage(reply);
-const { format: id, byBytes, list } = workerData as CheckerData;
-const opened = formatById(id).then(async (named) => {
-  const format = byBytes ? autoDetectingFormat(named) : named;
-  const lister = list && (await format.lister?.(list));
-  return { checker: lister ?? format.checker(), lister };
-});
+const { format: id, byBytes } = workerData as CheckerData;
+const opened = formatById(id).then((format) =>
+  (byBytes ? autoDetectingFormat(format) : format).checker(),
+);
 // Messages are handled in order, even if a push has to wait.
 let queue: Promise<unknown> = opened;
 let failed = false;
 
 async function handleRequest(message: CheckerRequest): Promise<void> {
   if (failed) return;
-  const { checker, lister } = await opened;
+  const checker = await opened;
   try {
     if (message.type === 'push') {
       await checker.push(message.chunk);
@@ -30,26 +27,11 @@ async function handleRequest(message: CheckerRequest): Promise<void> {
     } else if (message.type === 'partial') {
       send({ type: 'partial', partial: await checker.partial() });
     } else {
-      const report = await checker.finish();
-      const listing = lister && listingOrError(lister);
-      const arrays =
-        listing && 'paths' in listing ? [listing.paths, listing.digests, listing.facts] : [];
-      port?.postMessage(
-        { type: 'report', report, listing } satisfies CheckerReply,
-        arrays.map(({ buffer }) => buffer as ArrayBuffer),
-      );
+      send({ type: 'report', report: await checker.finish() });
     }
   } catch (error) {
     failed = true;
     send({ type: 'failed', error: toErrorInfo(error), partial: await checker.partial() });
-  }
-}
-
-function listingOrError(lister: Lister) {
-  try {
-    return lister.listing();
-  } catch (error) {
-    return toErrorInfo(error);
   }
 }
 

@@ -1,14 +1,7 @@
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { coreErrors, fromErrorInfo } from '../../core/errors';
-import type { ErrorInfo } from '../../core/errors';
-import type {
-  Lister,
-  ListerOptions,
-  Listing,
-  SnapshotFormat,
-  SnapshotReport,
-} from '../../core/ports';
+import type { SnapshotChecker, SnapshotFormat, SnapshotReport } from '../../core/ports';
 import type { CheckerData, CheckerReply, CheckerRequest } from '../messages/workerMessages';
 
 const WORKER_FILE = 'checker.worker.js';
@@ -18,26 +11,20 @@ const BATCH_BYTES = 1 << 20;
 const MAX_IN_FLIGHT_BYTES = 4 << 20;
 
 /**
- * Returns a format whose checker and lister run in a separate thread, so that verifying and encrypting use different cores.
+ * Returns a format whose checker runs in a separate thread, so that verifying and encrypting use different cores.
  *
  * @param workerFolder the folder that contains `checker.worker.js`
  */
 export function threadedFormat(format: SnapshotFormat, workerFolder: string): SnapshotFormat {
   const file = join(workerFolder, WORKER_FILE);
-  const lister = (options: ListerOptions) =>
-    Promise.resolve(new ThreadedChecker(file, format, options));
-  return {
-    ...format,
-    checker: () => new ThreadedChecker(file, format),
-    lister: format.lister && lister,
-  };
+  return { ...format, checker: () => new ThreadedChecker(file, format) };
 }
 
 function checkerData({ id, byBytes = false }: SnapshotFormat): CheckerData {
   return { format: id, byBytes };
 }
 
-class ThreadedChecker implements Lister {
+class ThreadedChecker implements SnapshotChecker {
   readonly #worker: Worker;
   readonly #waiting = new Set<() => void>();
   #inFlightBytes = 0;
@@ -46,14 +33,12 @@ class ThreadedChecker implements Lister {
   #report: SnapshotReport | undefined;
   #partial: SnapshotReport | undefined;
   #failure: Error | undefined;
-  #listing: Listing | ErrorInfo | undefined;
 
   constructor(
     file: string,
     private readonly format: SnapshotFormat,
-    list?: ListerOptions,
   ) {
-    this.#worker = new Worker(file, { workerData: { ...checkerData(format), list } });
+    this.#worker = new Worker(file, { workerData: checkerData(format) });
     this.#worker.on('message', (reply: CheckerReply) => this.#receive(reply));
     this.#worker.on('error', (error) => this.#fail(error));
     this.#worker.on('exit', () =>
@@ -91,13 +76,6 @@ class ThreadedChecker implements Lister {
     return this.#report ?? this.#partial ?? this.format.checker().partial();
   }
 
-  listing(): Listing {
-    const listing = this.#listing;
-    if (listing === undefined) throw this.#failure ?? new Error('Nothing was listed.');
-    if ('code' in listing) throw fromErrorInfo(listing);
-    return listing;
-  }
-
   destroy(): void {
     void this.#worker.terminate();
   }
@@ -127,10 +105,8 @@ class ThreadedChecker implements Lister {
   #receive(reply: CheckerReply): void {
     if (reply.type === 'taken') {
       this.#inFlightBytes -= reply.bytes;
-    } else if (reply.type === 'report') {
-      this.#report = reply.report;
-      this.#listing = reply.listing;
-    } else if (reply.type === 'partial') this.#partial = reply.partial;
+    } else if (reply.type === 'report') this.#report = reply.report;
+    else if (reply.type === 'partial') this.#partial = reply.partial;
     else {
       this.#partial = reply.partial;
       this.#failure ??= fromErrorInfo(reply.error);

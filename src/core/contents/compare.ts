@@ -1,5 +1,5 @@
 import { throwIfCancelled } from '../errors';
-import type { Contents, ContentsQuery, ContentsObject, CoverageRule } from '../ports';
+import type { ContentsQuery, ContentsObject, CoverageRule } from '../ports';
 import { comparePaths } from './pathIndex';
 import type { Differences, DifferenceCounts } from '../model';
 
@@ -10,6 +10,15 @@ export interface Difference {
   kind: string;
 }
 
+export type ComparedObject = Pick<ContentsObject, 'path' | 'kind' | 'fingerprint'>;
+
+/** The contents of a backup or a cluster, or what the index has of them. */
+export interface ComparedTree {
+  /** Iterates over the objects in path order, starting at a path. */
+  walk(from?: string): AsyncIterable<ComparedObject, undefined>;
+  readonly coverage?: readonly CoverageRule[] | undefined;
+}
+
 /**
  * Returns the differences from `before` to `after`, in path order. Both trees are walked once, side by side, so only
  * the result takes memory. `next` continues after the limit.
@@ -17,8 +26,8 @@ export interface Difference {
  * @returns `notCompared`: how many objects are in only one tree because the other is a partial backup
  */
 export async function compareContents(
-  before: Contents,
-  after: Contents,
+  before: ComparedTree,
+  after: ComparedTree,
   { from, limit }: ContentsQuery,
   signal: AbortSignal,
 ): Promise<{ differences: Difference[]; notCompared: number; next?: string }> {
@@ -36,21 +45,21 @@ export async function compareContents(
 
 async function* differencesFrom(
   from: string | undefined,
-  before: Contents,
-  after: Contents,
+  before: ComparedTree,
+  after: ComparedTree,
   signal: AbortSignal,
   onNotCompared: () => void,
 ): AsyncGenerator<Difference, undefined> {
   const old = before.walk(from)[Symbol.asyncIterator]();
   const now = after.walk(from)[Symbol.asyncIterator]();
-  const step = async (walk: AsyncIterator<ContentsObject, undefined>) => (await walk.next()).value;
+  const step = async (walk: AsyncIterator<ComparedObject, undefined>) => (await walk.next()).value;
   let was = await step(old);
   let is = await step(now);
   while (was !== undefined || is !== undefined) {
     throwIfCancelled(signal);
     const order = was === undefined ? 1 : is === undefined ? -1 : comparePaths(was.path, is.path);
     const change = order < 0 ? 'removed' : order > 0 ? 'added' : 'changed';
-    const { path, kind } = (order > 0 ? is : was) as ContentsObject;
+    const { path, kind } = (order > 0 ? is : was) as ComparedObject;
     const other = order < 0 ? after : before;
     if (order !== 0 && !isCovered(other.coverage, path)) onNotCompared();
     else if (order !== 0 || was?.fingerprint !== is?.fingerprint) yield { change, path, kind };

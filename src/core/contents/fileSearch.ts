@@ -1,6 +1,6 @@
-import type { FileListener, StreamedFile } from '../ports';
-import { MAX_FILE_BYTES, PRIVATE_KEY_MARK } from './objectRecords';
-import type { SearchOutcome } from './search';
+import type { FileVisitor, WalkedFile } from '../ports';
+import { MAX_FILE_BYTES, PRIVATE_KEY_MARK } from './storedFile';
+import type { SearchOutcome, SkipReason } from './search';
 
 /** A zero byte within this many bytes marks a file as binary, as in git (xdiff-interface.c, buffer_is_binary). */
 const BINARY_PROBE_BYTES = 8000;
@@ -8,6 +8,15 @@ const BINARY_PROBE_BYTES = 8000;
 const KEY_LINE_BYTES = 100;
 const KEY_BEGIN = /-----BEGIN [A-Z ]*$/;
 const KEY_END = /-----END [A-Z ]*$/;
+
+/** Returns why a file is not searched, if that is known without its bytes. */
+export function skipReasonOf({
+  size,
+  isSparse,
+}: Pick<WalkedFile, 'size' | 'isSparse'>): SkipReason | undefined {
+  if (size > MAX_FILE_BYTES) return 'large';
+  return isSparse === true ? 'binary' : undefined;
+}
 
 /** Searches one file while its bytes are streamed, in constant memory. */
 export class FileSearch {
@@ -25,13 +34,10 @@ export class FileSearch {
    * @param secrets also searches private keys
    */
   constructor(
-    { size = 0, sparse }: Pick<StreamedFile, 'size' | 'sparse'>,
     private readonly needles: readonly Buffer[],
     private readonly secrets: boolean,
   ) {
     this.overlap = Math.max(KEY_LINE_BYTES, ...needles.map(({ length }) => length));
-    if (size > MAX_FILE_BYTES) this.skipped = 'large';
-    else if (sparse === true) this.skipped = 'binary';
   }
 
   /** The rest of the file is not needed. */
@@ -81,30 +87,25 @@ function findKeyLine(bytes: Buffer, before: RegExp): { start: number; end: numbe
   return undefined;
 }
 
-/** Searches all files of a backup while it is indexed. */
-export class StreamedFilesSearch implements FileListener {
+/** Searches all files of a backup while it is walked. */
+export class StreamedFilesSearch implements FileVisitor {
   /** Most files have no match, and are left out. */
   private readonly outcomes = new Map<string, SearchOutcome>();
-  private current: { file: StreamedFile; search: FileSearch } | undefined;
+  private current: FileSearch | undefined;
 
   constructor(
     private readonly needles: readonly Buffer[],
     private readonly secrets: boolean,
   ) {}
 
-  begin(file: StreamedFile): void {
-    this.current = { file, search: new FileSearch(file, this.needles, this.secrets) };
+  fileBytes(bytes: Buffer): void {
+    (this.current ??= new FileSearch(this.needles, this.secrets)).push(bytes);
   }
 
-  data(bytes: Buffer): void {
-    this.current?.search.push(bytes);
-  }
-
-  end(): void {
-    if (this.current === undefined) return;
-    const { file, search } = this.current;
+  file(file: WalkedFile): void {
+    const own = skipReasonOf(file) ?? this.current?.outcome ?? 'noMatch';
     this.current = undefined;
-    const outcome = file.sameAs === undefined ? search.outcome : this.outcomeOf(file.sameAs);
+    const outcome = file.sameAs === undefined ? own : this.outcomeOf(file.sameAs);
     // Of two files with the same path, the later one counts.
     if (outcome === 'noMatch') this.outcomes.delete(file.path);
     else this.outcomes.set(file.path, outcome);

@@ -1,6 +1,6 @@
 import { throwIfCancelled, toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
-import type { Contents, ContentsObject, FileListener } from '../ports';
+import type { Contents, ContentsObject, FileVisitor } from '../ports';
 import { StreamedFilesSearch } from './fileSearch';
 import type { SearchOutcome, SearchQuery } from './search';
 import { unreadParts } from './searchResults';
@@ -29,7 +29,7 @@ export interface SearchableBackups {
   /** Reads a backup, and adds it to the index. */
   addToIndex(id: string): Promise<void>;
   /** Reads a backup for its values. It is in the index when `use` is called. */
-  read(id: string, files: FileListener, use: (contents: Contents) => Promise<void>): Promise<void>;
+  read(id: string, files: FileVisitor, use: (contents: Contents) => Promise<void>): Promise<void>;
 }
 
 export interface HistoryQuery extends Pick<SearchQuery, 'by' | 'secrets'> {

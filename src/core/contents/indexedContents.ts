@@ -1,4 +1,3 @@
-import { setImmediate as turn } from 'node:timers/promises';
 import { defined } from '../util/defined';
 import type {
   Contents,
@@ -9,10 +8,9 @@ import type {
   ContentsObject,
 } from '../ports';
 import type { PathIndex, EntryLocation } from './pathIndex';
+import { withPauses } from './withPauses';
 
 const SLASH = 0x2f;
-/** A walk yields to the event loop after this many objects, so that it can be cancelled. */
-const OBJECTS_PER_TICK = 2000;
 
 type ListedObject = Pick<ContentsObject, 'path' | 'kind' | 'size' | 'secret' | 'facts' | 'changed'>;
 
@@ -101,12 +99,15 @@ export function indexedContents<T extends ListedObject>(
   };
 
   const find = (path: string): T | undefined => {
-    const bytes = Buffer.from(path);
-    const cursor = index.from(bytes);
-    return cursor.isValid && cursor.compare(bytes) === 0
-      ? loadObject(path, cursor.location)
-      : undefined;
+    const location = index.find(path);
+    return location && loadObject(path, location);
   };
+
+  function* objectsFrom(path: string): Generator<T> {
+    for (const cursor = index.from(Buffer.from(path)); cursor.isValid; cursor.next()) {
+      yield loadObject(cursor.text(), cursor.location);
+    }
+  }
 
   return {
     list(path, query) {
@@ -116,19 +117,7 @@ export function indexedContents<T extends ListedObject>(
       return { entries: only === undefined ? [] : [entryOf(only)] };
     },
     find,
-    async *walk(from = '') {
-      let left = OBJECTS_PER_TICK;
-      const cursor = index.from(Buffer.from(from));
-      while (cursor.isValid) {
-        yield loadObject(cursor.text(), cursor.location);
-        cursor.next();
-        if (--left === 0) {
-          left = OBJECTS_PER_TICK;
-          await turn();
-        }
-      }
-      return undefined;
-    },
+    walk: (from = '') => withPauses(objectsFrom(from)),
   };
 }
 

@@ -1,8 +1,10 @@
 import { coreErrors } from '../errors';
+import { Lister } from '../index/lister';
+import type { Listing } from '../index/listing';
 import type { BackupScope } from '../model';
 import type { ClusterParts } from '../operations/clusterParts';
-import type { BackupSource, Contents, Listing, RunContext, EncryptedTempFile } from '../ports';
-import { openContentsReader } from './openReader';
+import type { BackupSource, Contents, RunContext, EncryptedTempFile } from '../ports';
+import { ContentsReader } from './contentsReader';
 
 /**
  * Returns the current contents of a cluster, read from a temporary backup that is not stored in the vault.
@@ -19,7 +21,7 @@ export async function readLiveContents(
   const source = await startLiveBackup({ adapter, definition }, context, scope);
   const { stream } = source;
   const copy = openTempFile();
-  const reader = await openContentsReader(format, openTempFile(), async (ranges) => {
+  const reader = new ContentsReader(format, openTempFile(), async (ranges) => {
     for await (const { from, into } of ranges) copy.read(from, into.length).copy(into);
   });
   try {
@@ -29,7 +31,7 @@ export async function readLiveContents(
     }
     await reader.finish();
     warnOfMissing(source, context);
-    return reader.contents();
+    return await reader.contents();
   } finally {
     reader.destroy();
     stream.destroy();
@@ -45,8 +47,8 @@ export async function readLiveListing(
   parts: Pick<ClusterParts, 'adapter' | 'definition' | 'format'>,
   context: RunContext,
 ): Promise<Listing> {
-  if (parts.format.lister === undefined) throw notComparableError(parts.definition);
-  const lister = await parts.format.lister({});
+  if (parts.format.walker === undefined) throw notComparableError(parts.definition);
+  const lister = new Lister(parts.format);
   try {
     const source = await startLiveBackup(parts, context);
     // Leaving the loop destroys the stream.

@@ -1,248 +1,156 @@
-import { hash } from 'node:crypto';
 import type {
-  Content,
   Contents,
-  ReadPlainRanges,
   EncryptedTempFile,
+  FileVisitor,
+  ObjectVisitor,
+  ReadPlainRanges,
   StoredFile,
-  StoredFiles,
-  ReadRange,
-  ContentsObject,
+  WalkedFile,
+  WalkedObject,
+  WalkSummary,
 } from '../ports';
-import { contentsErrors } from './errors';
 import { indexedContents } from './indexedContents';
 import { PathIndex } from './pathIndex';
-import type { EntryLocation } from './pathIndex';
+import { addExtent, fileObject, rangesOf } from './storedFile';
+import type { Extent, FileRecord } from './storedFile';
+import { describeValue, valueObject } from './storedValue';
+import type { ValueRecord } from './storedValue';
 
-/** Larger files are neither shown nor searched. */
-export const MAX_FILE_BYTES = 256 * 1024 ** 2;
-/** The size of the blocks in which a file is streamed. */
-const BLOCK_BYTES = 1024 ** 2;
-/** The size of the length field before each record. */
+/*
+ * The temporary file has one record after the other:
+ *
+ *   record   the length of the JSON (4 bytes), the JSON; unless it is a file: the value, the masked value
+ */
+
 const LENGTH_BYTES = 4;
+/** Most records are small, so they are written together. */
+const BATCH_BYTES = 256 * 1024;
 
-/** The record of an object: either its content, or the position of the content in the backup. */
-export interface ObjectRecord {
-  kind: string;
-  /** Bytes. */
-  size: number;
-  /** See `ContentsObject`. */
-  fingerprint: string;
-  facts: Content['facts'];
-  text?: string;
-  /** The text with its secrets masked, if it has any. */
-  masked?: string;
-  /** The position of the content in the backup. */
-  at?: number;
-  /** For a hard link: the path of the file that has the content. */
-  sameAs?: string;
+interface StoredRecord {
+  record: FileRecord | ValueRecord;
+  /** The offsets of the record, of its value, and of the next record. */
+  offset: number;
+  valueOffset: number;
+  end: number;
 }
 
-export type AddRecord = (path: string, record: ObjectRecord) => void;
-
-/**
- * Creates the record of a text object.
- * @param masked the text with its secrets masked
- */
-export function textRecord(kind: string, text: string, masked: string): ObjectRecord {
-  return {
-    kind,
-    size: Buffer.byteLength(text),
-    fingerprint: hash('sha256', text, 'base64'),
-    facts: {},
-    text,
-    ...(masked !== text && { masked }),
-  };
-}
-
-/**
- * Returns the ranges of the backup that fill a buffer with a file's bytes.
- * @param from counted like `ObjectRecord.at`
- */
-type LocateRanges = (path: string, from: number, into: Buffer) => ReadRange[];
-
-/**
- * Stores the records of objects in a temporary file. For backups whose objects are small, or can be read directly from
- * the backup.
- */
-export class ObjectRecords {
-  private readonly index = new PathIndex();
-  private offset = 0;
-  /** The total size of the objects without text. */
-  private fileBytes = 0;
+/** Stores the objects of a walk in a temporary file. Only their paths stay in memory. */
+export class ObjectRecords implements ObjectVisitor {
+  readonly #index = new PathIndex();
+  #batch: Buffer[] = [];
+  #writtenBytes = 0;
+  #bytes = 0;
+  /** The total size of the files. */
+  #fileBytes = 0;
+  /** Of the current file. */
+  #extents: Extent[] = [];
   /** The offsets of the records of hard links. */
-  private readonly hardLinks: number[] = [];
+  readonly #hardLinks: number[] = [];
 
-  constructor(private readonly tempFile: EncryptedTempFile) {}
+  /** @param listener also gets the files */
+  constructor(
+    private readonly tempFile: EncryptedTempFile,
+    private readonly plain: ReadPlainRanges,
+    private readonly listener?: FileVisitor,
+  ) {}
 
-  add(path: string, record: ObjectRecord): void {
-    const text = JSON.stringify({ path, ...record });
-    const bytes = Buffer.allocUnsafe(LENGTH_BYTES + Buffer.byteLength(text));
-    bytes.writeUInt32LE(bytes.length - LENGTH_BYTES);
-    bytes.write(text, LENGTH_BYTES);
-    this.tempFile.write(bytes);
-    const name = Buffer.from(path);
-    const location = { offset: this.offset, length: bytes.length, size: record.size };
-    this.index.add(name, name.length, location);
-    if (record.sameAs !== undefined) this.hardLinks.push(this.offset);
-    this.offset += bytes.length;
-    if (record.text === undefined) this.fileBytes += record.size;
+  object(object: WalkedObject): void {
+    const { value, masked } = object;
+    this.#add(describeValue(object), masked === undefined ? [value] : [value, masked]);
   }
 
-  /**
-   * @param read reads the bytes of objects without text
-   * @param locate not needed if `ObjectRecord.at` is the position in the backup
-   */
-  contents(
-    read: ReadPlainRanges,
-    locate: LocateRanges = (_, from, into) => [{ from, into }],
-  ): Contents {
-    const index = this.index.finish();
-    const contents = indexedContents(index, (path, { offset, length }) =>
-      objectOf(path, this.resolveHardLink(index, this.readRecord(offset, length)), read, locate),
-    );
-    if (this.fileBytes === 0) return contents;
-    const isCurrent = (path: string, offset: number): boolean =>
-      index.from(Buffer.from(path)).location.offset === offset;
-    const files: StoredFiles = {
-      size: this.fileBytes,
-      list: () => this.files(index, isCurrent, locate),
-      read,
-    };
-    return { ...contents, files };
+  fileBytes(bytes: Buffer, at: number | undefined): void {
+    addExtent(this.#extents, at, bytes.length);
+    this.listener?.fileBytes(bytes, at);
   }
 
-  private readRecord(offset: number, length: number): ObjectRecord & { path: string } {
-    const text = this.tempFile.read(offset + LENGTH_BYTES, length - LENGTH_BYTES).toString();
-    return JSON.parse(text) as ObjectRecord & { path: string };
+  file(file: WalkedFile): void {
+    if (file.sameAs !== undefined) this.#hardLinks.push(this.#bytes);
+    this.#add({ ...file, extents: this.#extents }, []);
+    this.#extents = [];
+    this.#fileBytes += file.size;
+    this.listener?.file(file);
   }
 
-  private recordAt(offset: number): ObjectRecord & { path: string } {
-    return this.readRecord(
-      offset,
-      LENGTH_BYTES + this.tempFile.read(offset, LENGTH_BYTES).readUInt32LE(),
-    );
+  /** Call it after the last object. */
+  contents(summary: WalkSummary): Contents {
+    this.#flush();
+    this.#index.sort();
+    const tree = indexedContents(this.#index, (path, { offset }) => {
+      const { record, valueOffset } = this.#read(offset);
+      const read = (from: number, length: number) => this.tempFile.read(valueOffset + from, length);
+      return 'extents' in record
+        ? fileObject({ ...this.#resolveHardLink(record), path }, this.plain)
+        : valueObject(record, read, summary);
+    });
+    const files = { size: this.#fileBytes, list: () => this.#files(), read: this.plain };
+    const { coverage, model } = summary;
+    return { ...tree, coverage, model, ...(files.size > 0 && { files }) };
   }
 
-  /** Resolves a hard link to the content of its file. */
-  private resolveHardLink(index: PathIndex, record: ObjectRecord): ObjectRecord {
-    const location = locationOf(index, record.sameAs);
-    if (location === undefined) return record;
-    const file = this.readRecord(location.offset, location.length);
-    return file.kind === 'file' ? { ...file, kind: record.kind, facts: record.facts } : file;
+  #add(record: FileRecord | ValueRecord, values: Buffer[]): void {
+    const json = Buffer.from(JSON.stringify(record));
+    const bytes = Buffer.concat([Buffer.allocUnsafe(LENGTH_BYTES), json, ...values]);
+    bytes.writeUInt32LE(json.length);
+    this.#index.add(Buffer.from(record.path), { offset: this.#bytes, size: record.size });
+    this.#batch.push(bytes);
+    this.#bytes += bytes.length;
+    if (this.#bytes - this.#writtenBytes >= BATCH_BYTES) this.#flush();
   }
 
-  private *files(
-    index: PathIndex,
-    isCurrent: (path: string, offset: number) => boolean,
-    locate: LocateRanges,
-  ): Generator<StoredFile> {
-    const hardLinks = new Map<number, number[]>();
-    for (const offset of this.hardLinks) {
-      const file = locationOf(index, this.recordAt(offset).sameAs)?.offset ?? -1;
-      hardLinks.set(file, [...(hardLinks.get(file) ?? []), offset]);
+  #flush(): void {
+    this.tempFile.write(Buffer.concat(this.#batch));
+    this.#batch = [];
+    this.#writtenBytes = this.#bytes;
+  }
+
+  #read(offset: number): StoredRecord {
+    const length = this.tempFile.read(offset, LENGTH_BYTES).readUInt32LE();
+    const json = this.tempFile.read(offset + LENGTH_BYTES, length).toString();
+    const record = JSON.parse(json) as FileRecord | ValueRecord;
+    const valueOffset = offset + LENGTH_BYTES + length;
+    const valueBytes = 'extents' in record ? 0 : record.valueBytes + (record.maskedBytes ?? 0);
+    return { record, offset, valueOffset, end: valueOffset + valueBytes };
+  }
+
+  /** Returns the offset of the last record with this path. */
+  #offsetOf(path: string | undefined): number | undefined {
+    return path === undefined ? undefined : this.#index.find(path)?.offset;
+  }
+
+  /** Gives a hard link the content of its file. */
+  #resolveHardLink(link: FileRecord): FileRecord {
+    const offset = this.#offsetOf(link.sameAs);
+    const file = offset === undefined ? undefined : this.#read(offset).record;
+    if (file === undefined || !('extents' in file)) return link;
+    const { size, fingerprint, extents, isSparse = false } = file;
+    // Another name for a symbolic link or a device is of that kind too.
+    return file.kind === 'file' ? { ...link, size, fingerprint, extents, isSparse } : file;
+  }
+
+  *#files(): Generator<StoredFile> {
+    const linksByFile = new Map<number | undefined, { path: string; offset: number }[]>();
+    for (const offset of this.#hardLinks) {
+      const { path, sameAs } = this.#read(offset).record as FileRecord;
+      const file = this.#offsetOf(sameAs);
+      const links = linksByFile.get(file) ?? [];
+      links.push({ path, offset });
+      linksByFile.set(file, links);
     }
-    for (let next = 0; next < this.offset;) {
-      const offset = next;
-      next += LENGTH_BYTES + this.tempFile.read(offset, LENGTH_BYTES).readUInt32LE();
-      const { path, size, text, at } = this.readRecord(offset, next - offset);
-      if (text !== undefined || size === 0) continue;
-      const file = {
-        path,
-        size,
-        sparse: at === undefined,
-        isHardLink: false,
-        isCurrent: () => isCurrent(path, offset),
-        ranges: (from: number, into: Buffer) => locate(path, (at ?? 0) + from, into),
-      };
-      yield file;
-      for (const other of hardLinks.get(offset) ?? []) {
-        const { path: name } = this.recordAt(other);
+    for (let next = 0; next < this.#bytes;) {
+      const { record, offset, end } = this.#read(next);
+      next = end;
+      if (!('extents' in record) || record.size === 0) continue;
+      for (const name of [{ path: record.path, offset }, ...(linksByFile.get(offset) ?? [])]) {
         yield {
-          ...file,
-          path: name,
-          isHardLink: true,
-          isCurrent: () => isCurrent(name, other),
+          path: name.path,
+          size: record.size,
+          isSparse: record.isSparse === true,
+          isHardLink: name.offset !== offset,
+          isCurrent: () => this.#offsetOf(name.path) === name.offset,
+          ranges: (from, into) => rangesOf(record.extents, from, into),
         };
       }
     }
   }
-}
-
-function locationOf(
-  index: PathIndex,
-  path: string | undefined,
-): Required<EntryLocation> | undefined {
-  if (path === undefined) return undefined;
-  const bytes = Buffer.from(path);
-  const cursor = index.from(bytes);
-  return cursor.isValid && cursor.compare(bytes) === 0 ? cursor.location : undefined;
-}
-
-function objectOf(
-  path: string,
-  record: ObjectRecord,
-  read: ReadPlainRanges,
-  locate: LocateRanges,
-): ContentsObject {
-  const { kind, size, fingerprint, facts, text, at, masked = text } = record;
-  const assertNotSparse = (): void => {
-    if (size === 0 || at !== undefined) return;
-    throw contentsErrors.tooLarge({
-      message: `${path} is a sparse file, stored without its empty parts.`,
-    });
-  };
-  const stream: ContentsObject['stream'] = async (take) => {
-    assertNotSparse();
-    const block = Buffer.allocUnsafe(Math.min(size, BLOCK_BYTES));
-    async function* blocks() {
-      for (let from = 0; from < size; from += BLOCK_BYTES) {
-        const into = block.subarray(0, Math.min(BLOCK_BYTES, size - from));
-        yield* locate(path, (at ?? 0) + from, into);
-        // The buffer is full when the generator resumes.
-        await take(into);
-      }
-    }
-    if (size > 0) await read(blocks());
-  };
-  return {
-    ...(text === undefined && { stream }),
-    path,
-    kind,
-    size,
-    fingerprint,
-    facts,
-    changed: facts['modified'],
-    secret: masked !== text,
-    contains: (bytes, secrets) =>
-      text !== undefined && Buffer.from((secrets ? text : masked) ?? '').includes(bytes),
-    async content(secrets) {
-      if (text !== undefined) {
-        const shown = secrets ? text : (masked ?? text);
-        return { bytes: Buffer.from(shown), masked: shown !== text, facts };
-      }
-      if (size > MAX_FILE_BYTES) {
-        throw contentsErrors.tooLarge({
-          message: `${path} has ${size} bytes, which is too large to show.`,
-          next: 'To write it to a file, run "cluster-backup export --only".',
-        });
-      }
-      assertNotSparse();
-      const bytes = Buffer.alloc(size);
-      const ranges = size === 0 ? [] : locate(path, at ?? 0, bytes);
-      if (ranges.length > 0) await read(ranges);
-      const shown = secrets ? bytes : maskPrivateKeys(bytes);
-      return { bytes: shown, masked: shown !== bytes, facts };
-    },
-  };
-}
-
-/** Appears in the first and the last line of every private key. */
-export const PRIVATE_KEY_MARK = 'PRIVATE KEY-----';
-
-/** Masks private keys. Returns the same buffer if there are none. */
-function maskPrivateKeys(bytes: Buffer): Buffer {
-  if (!bytes.includes(PRIVATE_KEY_MARK)) return bytes;
-  const key = /(-----BEGIN [A-Z ]*PRIVATE KEY-----)[\s\S]*?(-----END [A-Z ]*PRIVATE KEY-----|$)/g;
-  return Buffer.from(bytes.toString('latin1').replace(key, '$1\n********\n$2'), 'latin1');
 }

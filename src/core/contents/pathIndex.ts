@@ -1,12 +1,14 @@
 /** Each block starts with a full path, so a search decodes at most this many paths. */
 const PATHS_PER_BLOCK = 32;
 
-/** The position of an object in the file or buffer that stores it. */
+/** Unsorted paths take much more memory, so they are merged in when there are this many, or an eighth of all. */
+const MAX_UNSORTED = 20_000;
+
 export interface EntryLocation {
+  /** The position of an object in the file that stores it. */
   offset: number;
-  length: number;
-  /** The size to show and to add up, in bytes. Default: `length`. */
-  size?: number;
+  /** The size to show and to add up, in bytes. */
+  size: number;
 }
 
 interface UnsortedEntry extends EntryLocation {
@@ -16,8 +18,7 @@ interface UnsortedEntry extends EntryLocation {
 
 /**
  * Paths in byte order, each with the location of its object. A path is stored as its difference from the previous one,
- * in a single buffer: about 20 bytes per path, however long it is. Paths that are added out of order take more memory,
- * and are merged in by `finish`.
+ * in a single buffer: about 20 bytes per path, however long it is.
  */
 export class PathIndex {
   count = 0;
@@ -32,8 +33,9 @@ export class PathIndex {
   private lastLength = 0;
   private unsorted: UnsortedEntry[] = [];
 
-  /** Adds `path[0, length)`. Of two equal paths the later one wins, as in a restore. */
-  add(path: Buffer, length: number, location: EntryLocation): void {
+  /** Of two equal paths the later one wins, as in a restore. */
+  add(path: Buffer, location: EntryLocation): void {
+    const { length } = path;
     const { last, lastLength } = this;
     let shared = 0;
     const maxShared = Math.min(length, lastLength);
@@ -42,7 +44,8 @@ export class PathIndex {
       this.count === 0 ||
       (shared === lastLength ? length > shared : (path[shared] ?? -1) > (last[shared] as number));
     if (!isNext) {
-      this.unsorted.push({ path: path.toString('latin1', 0, length), ...location });
+      this.unsorted.push({ path: path.toString('latin1'), ...location });
+      if (this.unsorted.length >= Math.max(MAX_UNSORTED, this.count / 8)) this.sort();
       return;
     }
     if (this.count % PATHS_PER_BLOCK === 0) {
@@ -55,28 +58,25 @@ export class PathIndex {
     this.writeVarint(length - shared);
     for (let at = shared; at < length; at++) this.bytes[this.used++] = path[at] as number;
     this.writeVarint(location.offset);
-    this.writeVarint(location.length);
-    const { size = location.length } = location;
-    this.writeVarint(size);
-    this.sum += size;
+    this.writeVarint(location.size);
+    this.sum += location.size;
     if (length > last.length) this.last = Buffer.concat([last], length * 2);
     path.copy(this.last, shared, shared, length);
     this.lastLength = length;
     this.count++;
   }
 
-  /** Returns the index to read from, after all paths were added. */
-  finish(): PathIndex {
-    if (this.unsorted.length === 0) return this;
+  /** Merges in the paths that were added out of order. Call it before reading. */
+  sort(): void {
+    if (this.unsorted.length === 0) return;
     const sorted = this.unsorted.sort((a, b) => (a.path < b.path ? -1 : a.path > b.path ? 1 : 0));
-    this.unsorted = [];
     const merged = new PathIndex();
     const early = this.from(Buffer.alloc(0));
     const takeUntil = (path: Buffer | undefined) => {
       while (early.isValid) {
         const order = path === undefined ? -1 : early.compare(path);
         if (order > 0) return;
-        if (order < 0) merged.add(early.path, early.length, early.location);
+        if (order < 0) merged.add(early.path.subarray(0, early.length), early.location);
         early.next();
       }
     };
@@ -84,10 +84,16 @@ export class PathIndex {
       if (sorted[i + 1]?.path === path) return;
       const bytes = Buffer.from(path, 'latin1');
       takeUntil(bytes);
-      merged.add(bytes, bytes.length, location);
+      merged.add(bytes, location);
     });
     takeUntil(undefined);
-    return merged;
+    Object.assign(this, merged);
+  }
+
+  find(path: string): EntryLocation | undefined {
+    const bytes = Buffer.from(path);
+    const cursor = this.from(bytes);
+    return cursor.isValid && cursor.compare(bytes) === 0 ? cursor.location : undefined;
   }
 
   /** Returns a cursor at the first path that is not before this one. */
@@ -123,8 +129,8 @@ export class PathIndex {
   }
 
   private ensureCapacity(bytes: number): void {
-    // Five numbers of at most eight bytes.
-    const needed = this.used + bytes + 40;
+    // Four numbers of at most eight bytes.
+    const needed = this.used + bytes + 32;
     if (needed > this.bytes.length) {
       const larger = Buffer.allocUnsafe(Math.max(needed, Math.ceil(this.bytes.length * 1.5)));
       this.bytes.copy(larger, 0, 0, this.used);
@@ -146,7 +152,7 @@ export class PathCursor {
   /** The first `length` bytes are the path. `next` overwrites them. */
   path = Buffer.allocUnsafe(256);
   length = 0;
-  location: Required<EntryLocation> = { offset: 0, length: 0, size: 0 };
+  location: EntryLocation = { offset: 0, size: 0 };
 
   /**
    * @param rank the number of paths before this one
@@ -196,11 +202,7 @@ export class PathCursor {
     this.length = shared + added;
     if (this.length > this.path.length) this.path = Buffer.concat([this.path], this.length * 2);
     for (let to = shared; to < this.length; to++) this.path[to] = this.bytes[this.at++] as number;
-    this.location = {
-      offset: this.readVarint(),
-      length: this.readVarint(),
-      size: this.readVarint(),
-    };
+    this.location = { offset: this.readVarint(), size: this.readVarint() };
   }
 
   private readVarint(): number {

@@ -1,6 +1,6 @@
 import { defined } from '../util/defined';
 import type { Contents, RunContext, StoredFile, StoredFiles, ReadRange } from '../ports';
-import { FileSearch } from './fileSearch';
+import { FileSearch, skipReasonOf } from './fileSearch';
 import type { SearchMatch, SearchOutcome, SearchQuery } from './search';
 
 export const FILE_BLOCK_BYTES = 256 * 1024;
@@ -43,7 +43,8 @@ export async function searchFiles(
       }
       if (by !== 'value' && path.toLowerCase().includes(lower)) continue;
       if (!file.isCurrent()) continue;
-      seen ??= yield* searchFile(file, new FileSearch(file, needles, secrets), block);
+      seen ??=
+        skipReasonOf(file) ?? (yield* searchFile(file, new FileSearch(needles, secrets), block));
       if (seen === 'binary' || seen === 'large') left[seen]++;
       if (seen === 'match') found.set(path, { path, kind: 'file', by: 'value' });
     }

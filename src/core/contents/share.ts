@@ -1,6 +1,7 @@
 import { throwIfCancelled } from '../errors';
 import type { Contents, ContentsQuery } from '../ports';
 import { formatValue } from './formatValue';
+import { MASK } from './storedValue';
 
 /** An object for sharing, with its text or its bytes. It has neither if it is too large. */
 export interface SharedObject {
@@ -14,7 +15,6 @@ export interface SharedObject {
   masked?: true;
 }
 
-const MASK = '********';
 /** A key with such a name is treated as a secret. */
 const SECRET_NAME = /pass|secret|token|key|credential|private/i;
 /** Larger objects are listed without their content. */

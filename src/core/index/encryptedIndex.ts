@@ -6,7 +6,7 @@ import { IndexTable } from './table';
  * The file with a cluster's index:
  *
  *   header   one line of JSON
- *   body     AES-256-GCM with the file's key: one line of JSON, the blocks, then the rows
+ *   body     AES-256-GCM with the file's key: one line of JSON, then the rows
  *
  * The header has the file's key several times, each encrypted with the secret of one backup. So the index opens only for
  * someone who can open such a backup, and it needs no passphrase or key of its own.
@@ -39,6 +39,7 @@ const bodySchema = z.object({
   ),
   kinds: z.array(z.string()),
   key: z.base64().length(44),
+  /** The bytes before the rows, which are skipped. Earlier releases keep a cache there, and require this member. */
   blockBytes: z.int().min(0),
 });
 
@@ -47,11 +48,11 @@ export function encryptIndex(
   keys: IndexHeader['keys'],
   fileKey: Buffer,
 ): Buffer {
-  const { backups, kinds, rows, blocks } = table;
+  const { backups, kinds, rows } = table;
   const header = jsonLine({ version: VERSION, noted: backups.map(({ id }) => id), keys });
   const key = table.key.toString('base64');
-  const body = jsonLine({ backups, kinds, key, blockBytes: blocks.length });
-  return Buffer.concat([header, ...encrypt(fileKey, [body, blocks, rows], header)]);
+  const body = jsonLine({ backups, kinds, key, blockBytes: 0 });
+  return Buffer.concat([header, ...encrypt(fileKey, [body, rows], header)]);
 }
 
 /** Returns undefined if the file is damaged, or from a later version. */
@@ -66,10 +67,8 @@ export function decryptIndex(file: Buffer, fileKey: Buffer): IndexTable | undefi
   const body = plain && parseLine(bodySchema, plain);
   if (body === undefined) return undefined;
   const { backups, kinds, key, blockBytes } = body.value;
-  // A copy, because sending a view to a thread would copy the rows too.
-  const blocks = Buffer.from(body.rest.subarray(0, blockBytes));
   const rows = body.rest.subarray(blockBytes);
-  return new IndexTable(backups, kinds, rows, Buffer.from(key, 'base64'), blocks);
+  return new IndexTable(backups, kinds, rows, Buffer.from(key, 'base64'));
 }
 
 /** Encrypts the file's key with the secret of a backup. */
@@ -82,6 +81,7 @@ export function unwrapKey(wrapped: string, secret: Uint8Array): Buffer | undefin
 }
 
 function wrappingKey(secret: Uint8Array): Buffer {
+  // This text is part of the file's format.
   return createHmac('sha256', 'cluster-backup notes').update(secret).digest();
 }
 

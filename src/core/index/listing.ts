@@ -1,10 +1,14 @@
 import { contentsErrors } from '../contents/errors';
-import type { ObjectRecord } from '../contents/objectRecords';
+import { describeValue } from '../contents/storedValue';
 import { throwIfCancelled } from '../errors';
-import type { Contents, ContentsObject, CoverageRule, Listing } from '../ports';
-import { asError } from '../util/catchErrors';
-import { packBlocks } from './blocks';
-import type { Block } from './blocks';
+import type {
+  Contents,
+  ContentsObject,
+  CoverageRule,
+  ObjectVisitor,
+  WalkedFile,
+  WalkedObject,
+} from '../ports';
 
 /** The bytes of an object's SHA-256 that are kept: one AES block. */
 export const DIGEST_BYTES = 16;
@@ -14,37 +18,42 @@ export const FACTS = 3;
 /** Limits the memory that the index adds to a backup or a verification. */
 export const MAX_OBJECTS_ON_THE_WAY = 1_000_000;
 
+/**
+ * The path, kind, size and digest of each object in a backup. It is packed, because a million JavaScript objects would take
+ * several times the memory. It is never stored.
+ */
+export interface Listing {
+  kinds: string[];
+  paths: Uint8Array;
+  digests: Uint8Array;
+  facts: Float64Array;
+  coverage?: readonly CoverageRule[] | undefined;
+}
+
 /** Collects the objects of a backup in any order. */
-export class ListingBuilder {
+export class ListingBuilder implements ObjectVisitor {
   readonly #kinds: string[] = [];
   #paths = Buffer.allocUnsafeSlow(1 << 12);
   #digests = Buffer.allocUnsafeSlow(1 << 12);
   #facts = new Float64Array(1 << 9);
   #count = 0;
   #pathBytes = 0;
-  readonly #blocks: Block[] = [];
-  /** The first object that is in no block yet. */
-  #blockStart = 0;
   /** The hard links, by the path of their file. */
   readonly #hardLinks = new Map<string, number[]>();
-  #failure: Error | undefined;
 
   /** @param limit the maximum number of objects */
   constructor(private readonly limit = Infinity) {}
 
-  /** Runs a step of the listing. A failure to list is not damage, so it only skips later steps, and `finish` throws it. */
-  attempt(step: () => void): void {
-    if (this.#failure !== undefined) return;
-    try {
-      step();
-    } catch (error) {
-      this.#failure = asError(error);
-    }
+  object(object: WalkedObject): void {
+    this.add(describeValue(object));
   }
 
-  /** Adds an object as `ObjectRecords` would list it. */
-  addRecord(path: string, { kind, size, fingerprint, masked, sameAs }: ObjectRecord): void {
-    this.add({ path, kind, size, fingerprint, secret: masked !== undefined });
+  fileBytes(): void {
+    // The walker computes the fingerprint.
+  }
+
+  file({ path, kind, size, fingerprint, sameAs }: WalkedFile): void {
+    this.add({ path, kind, size, fingerprint, secret: false });
     if (sameAs === undefined) return;
     const links = this.#hardLinks.get(sameAs) ?? [];
     links.push(this.#count - 1);
@@ -53,7 +62,7 @@ export class ListingBuilder {
 
   add(object: Pick<ContentsObject, 'path' | 'kind' | 'size' | 'secret' | 'fingerprint'>): void {
     const { path, kind, size, secret, fingerprint } = object;
-    this.#assertBelowLimit(this.#count);
+    this.#assertBelowLimit();
     this.#makeRoom(path.length * 3);
     let kindIndex = this.#kinds.indexOf(kind);
     if (kindIndex < 0) kindIndex = this.#kinds.push(kind) - 1;
@@ -65,28 +74,12 @@ export class ListingBuilder {
     this.#facts[at + 2] = size;
   }
 
-  /** Ends a block with the objects that were added since the previous one. */
-  endBlock(digest: string, length: number): void {
-    const first = this.#blockStart;
-    this.#blockStart = this.#count;
-    if (this.#count > first)
-      this.#blocks.push({ digest, first, count: this.#count - first, length });
-  }
-
-  /** Stands for the objects of a block that the index already have. */
-  skipBlock(digest: string): void {
-    this.#assertBelowLimit(this.#blocks.length);
-    this.#blocks.push({ digest, first: 0, count: 0, length: 0 });
-  }
-
   finish(coverage?: readonly CoverageRule[]): Listing {
-    if (this.#failure !== undefined) throw this.#failure;
     const listing = {
       kinds: this.#kinds,
       paths: this.#paths.subarray(0, this.#pathBytes),
       digests: this.#digests.subarray(0, this.#count * DIGEST_BYTES),
       facts: this.#facts.subarray(0, this.#count * FACTS),
-      blocks: packBlocks(this.#blocks),
       coverage,
     };
     if (this.#hardLinks.size > 0) this.#resolveHardLinks(listing);
@@ -112,8 +105,8 @@ export class ListingBuilder {
     }
   }
 
-  #assertBelowLimit(count: number): void {
-    if (count < this.limit) return;
+  #assertBelowLimit(): void {
+    if (this.#count < this.limit) return;
     throw contentsErrors.tooLarge({
       message: `The backup has more than ${this.limit} objects.`,
       next: 'It is added to the index when that is first needed.',

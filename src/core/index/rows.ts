@@ -37,11 +37,7 @@ export function runOf(from: number, { type, size, high, low }: State): Run {
   return { from, type, size, high, low };
 }
 
-export function isSameContent(a: State, b: State): boolean {
-  return a.high === b.high && a.low === b.low && (a.type === ABSENT) === (b.type === ABSENT);
-}
-
-export function isSameState(a: State, b: State): boolean {
+function isSameState(a: State, b: State): boolean {
   return a.high === b.high && a.low === b.low && a.type === b.type && a.size === b.size;
 }
 
@@ -88,25 +84,11 @@ export class RowWriter {
     }
   }
 
-  /** Adds a row unchanged. The rows before it must have been added too, because it refers to their paths. */
-  copy(row: RowReader): void {
-    const { source, start, end, path, shared, length } = row;
-    const bytes = (this.#bytes = withRoom(this.#bytes, this.#used + end - start));
-    const last = (this.#last = withRoom(this.#last, length));
-    let used = this.#used;
-    for (let i = start; i < end; i++) bytes[used++] = source[i] as number;
-    for (let i = shared; i < length; i++) last[i] = path[i] as number;
-    this.#used = used;
-    this.#lastLength = length;
-  }
-
   finish(): Buffer {
     return this.#bytes.subarray(0, this.#used);
   }
 
   #distinct(runs: readonly Run[]): readonly Run[] {
-    const only = runs.length === 1 ? runs[0] : undefined;
-    if (only !== undefined && only.type !== ABSENT && only.from < this.backups) return runs;
     const kept: Run[] = [];
     let before = NO_OBJECT;
     for (let i = 0; i < runs.length; i++) {
@@ -132,34 +114,25 @@ export class RowReader {
   /** The first `length` bytes are the path. `next` overwrites them. */
   path = Buffer.allocUnsafeSlow(256);
   length = 0;
-  /** How many of these bytes it shares with the previous path. */
-  shared = 0;
-  /** The position of the row in `source`. */
-  start = 0;
-  end = 0;
-  /** The last run. `next` overwrites it. */
-  readonly newest: Run = runOf(0, NO_OBJECT);
-  #runsAt = 0;
+  runs: Run[] = [];
   #at = 0;
 
-  constructor(readonly source: Buffer) {}
+  constructor(private readonly source: Buffer) {}
 
   /** @returns false after the last row */
   next(): boolean {
     const { source } = this;
-    if (this.end >= source.length) return false;
-    this.#at = this.start = this.end;
-    const shared = (this.shared = this.#number());
+    if (this.#at >= source.length) return false;
+    const shared = this.#number();
     const added = this.#number();
     if (shared > this.length || this.#at + added > source.length) throw badRowError();
     const length = (this.length = shared + added);
     const path = (this.path = withRoom(this.path, length));
     for (let i = shared; i < length; i++) path[i] = source[this.#at++] as number;
-    this.#runsAt = this.#at;
     const count = this.#number();
     if (count === 0) throw badRowError();
-    for (let i = 0; i < count; i++) this.#readRun(this.newest);
-    this.end = this.#at;
+    this.runs = [];
+    while (this.runs.length < count) this.runs.push(this.#readRun());
     return true;
   }
 
@@ -167,34 +140,20 @@ export class RowReader {
     return this.path.toString('utf8', 0, this.length);
   }
 
-  runs(): Run[] {
-    this.#at = this.#runsAt;
-    const count = this.#number();
-    // A literal allocates less than an empty array that grows, and most rows have one run.
-    const runs = [this.#readRun(runOf(0, NO_OBJECT))];
-    while (runs.length < count) runs.push(this.#readRun(runOf(0, NO_OBJECT)));
-    return runs;
-  }
-
-  /** Returns the state in the backup at this position. `next` may overwrite it. */
+  /** Returns the state in the backup at this position. */
   stateAt(position: number): State {
-    if (this.newest.from <= position) return this.newest;
-    return this.runs().findLast(({ from }) => from <= position) ?? NO_OBJECT;
+    return this.runs.findLast(({ from }) => from <= position) ?? NO_OBJECT;
   }
 
-  #readRun(run: Run): Run {
-    run.from = this.#number();
-    run.type = this.#number();
-    if (run.type === ABSENT) {
-      run.size = run.high = run.low = 0;
-      return run;
-    }
-    run.size = this.#number();
+  #readRun(): Run {
+    const from = this.#number();
+    const type = this.#number();
+    if (type === ABSENT) return runOf(from, NO_OBJECT);
+    const size = this.#number();
+    const { source } = this;
     const at = this.#at;
-    if ((this.#at += 8) > this.source.length) throw badRowError();
-    run.high = this.source.readInt32BE(at);
-    run.low = this.source.readInt32BE(at + 4);
-    return run;
+    if ((this.#at += 8) > source.length) throw badRowError();
+    return { from, type, size, high: source.readInt32BE(at), low: source.readInt32BE(at + 4) };
   }
 
   #number(): number {

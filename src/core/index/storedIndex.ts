@@ -2,10 +2,11 @@ import { randomBytes } from 'node:crypto';
 import { toErrorInfo } from '../errors';
 import type { Backup } from '../model';
 import type { ClusterParts } from '../operations/clusterParts';
-import type { Listing, Log } from '../ports';
+import type { Log } from '../ports';
 import { readBackupSecret, UNPROTECTED } from './backupSecret';
 import type { BackupSecret } from './backupSecret';
 import { readIndexHeader, encryptIndex, decryptIndex, unwrapKey, wrapKey } from './encryptedIndex';
+import type { Listing } from './listing';
 import { IndexTable } from './table';
 
 export type IndexParts = Pick<ClusterParts, 'vault' | 'name' | 'encryptor' | 'decryption'>;
@@ -36,12 +37,9 @@ export class StoredIndex {
     private readonly log: Log,
   ) {}
 
-  /**
-   * @param listed the cluster's backups, newest first, if the caller has them
-   * @throws if the vault can't be listed
-   */
-  static async open(parts: IndexParts, log: Log, listed?: readonly Backup[]): Promise<StoredIndex> {
-    const all = listed ?? (await parts.vault.list(parts.name));
+  /** @throws if the vault can't be listed */
+  static async open(parts: IndexParts, log: Log): Promise<StoredIndex> {
+    const all = await parts.vault.list(parts.name);
     const index = new StoredIndex(
       parts,
       all.filter(({ state }) => state === 'present').reverse(),

@@ -1,12 +1,13 @@
 import { createCipheriv, randomBytes } from 'node:crypto';
-import { isCovered } from '../contents/compare';
-import type { Difference } from '../contents/compare';
+import { compareContents } from '../contents/compare';
+import type { ComparedObject, ComparedTree } from '../contents/compare';
 import { indexedContents } from '../contents/indexedContents';
 import { PathIndex } from '../contents/pathIndex';
-import type { Contents, CoverageRule, Listing } from '../ports';
-import { BlockMerge, NO_BLOCK } from './blocks';
+import { withPauses } from '../contents/withPauses';
+import type { Contents, CoverageRule } from '../ports';
 import { compareBytes, DIGEST_BYTES, FACTS, inPathOrder, pathEnd, pathStart } from './listing';
-import { ABSENT, isSameContent, isSameState, NO_OBJECT, RowReader, RowWriter, runOf } from './rows';
+import type { Listing } from './listing';
+import { ABSENT, NO_OBJECT, RowReader, RowWriter, runOf } from './rows';
 import type { Run, State } from './rows';
 
 /** A backup in the index. */
@@ -35,25 +36,19 @@ export class IndexTable {
   /**
    * @param backups oldest first
    * @param key the secret key of the fingerprints
-   * @param blocks those of the newest backup, packed by `packBlocks`
    */
   constructor(
     readonly backups: readonly IndexedBackup[] = [],
     readonly kinds: readonly string[] = [],
     readonly rows: Buffer = Buffer.alloc(0),
     readonly key: Buffer = randomBytes(32),
-    readonly blocks: Buffer = Buffer.alloc(0),
   ) {}
 
   has(id: string): boolean {
     return this.backups.some((backup) => backup.id === id);
   }
 
-  /**
-   * Returns a table with one more backup, at its place in time.
-   *
-   * @throws if the listing has skipped a block that this table does not have
-   */
+  /** Returns a table with one more backup, at its place in time. */
   with(backup: Omit<IndexedBackup, 'coverage'>, listing: Listing): IndexTable {
     if (this.has(backup.id)) return this.without([backup.id]).with(backup, listing);
     const position = this.backups.findLastIndex((other) => isOlder(other, backup)) + 1;
@@ -62,25 +57,11 @@ export class IndexTable {
     const stateOf = this.#statesOf(listing, kinds);
     const { paths, digests } = listing;
     const writer = new RowWriter(backups.length, this.rows.length + digests.length);
-    const blocks = new BlockMerge(
-      listing,
-      digests.length / DIGEST_BYTES,
-      this.blocks,
-      this.rows.length,
-    );
-    const isNewest = position === this.backups.length;
     const row = new RowReader(this.rows);
     let hasRow = row.next();
-    let notedObjects = 0;
     const copyRow = (object?: number) => {
-      const listedIn = object === undefined ? NO_BLOCK : blocks.ofListed(object);
-      const skippedIn = row.newest.type === ABSENT ? NO_BLOCK : blocks.ofNoted(notedObjects++);
-      // Of two objects with the same path, the later one counts.
-      const listed = object === undefined ? NO_OBJECT : stateOf(object);
-      const state = skippedIn > listedIn ? row.newest : listed;
-      if (state.type !== ABSENT) blocks.place(Math.max(listedIn, skippedIn));
-      if (isNewest && isSameState(row.newest, state)) writer.copy(row);
-      else writer.add(row.path, 0, row.length, inserted(row.runs(), position, state));
+      const state = object === undefined ? NO_OBJECT : stateOf(object);
+      writer.add(row.path, 0, row.length, inserted(row.runs, position, state));
       hasRow = row.next();
     };
     const compareRow = (start: number, end: number) =>
@@ -91,14 +72,10 @@ export class IndexTable {
       let order = compareRow(start, end);
       for (; order < 0; order = compareRow(start, end)) copyRow();
       if (order === 0) copyRow(object);
-      else {
-        blocks.place(blocks.ofListed(object));
-        writer.add(paths, start, end, inserted([], position, stateOf(object)));
-      }
+      else writer.add(paths, start, end, inserted([], position, stateOf(object)));
     }
     while (hasRow) copyRow();
-    const ofNewest = isNewest ? blocks.finish() : this.blocks;
-    return new IndexTable(backups, kinds, writer.finish(), this.key, ofNewest);
+    return new IndexTable(backups, kinds, writer.finish(), this.key);
   }
 
   /** Adds a file or a live cluster, to compare with. */
@@ -117,12 +94,11 @@ export class IndexTable {
     if (backups.length === this.backups.length) return this;
     const writer = new RowWriter(backups.length, this.rows.length);
     for (const row = new RowReader(this.rows); row.next();) {
-      const runs = row.runs();
+      const { runs } = row;
       for (const run of runs) run.from = positions[run.from] ?? Infinity;
       writer.add(row.path, 0, row.length, runs);
     }
-    const blocks = backups.at(-1) === this.backups.at(-1) ? this.blocks : undefined;
-    return new IndexTable(backups, this.kinds, writer.finish(), this.key, blocks);
+    return new IndexTable(backups, this.kinds, writer.finish(), this.key);
   }
 
   /** Iterates over the objects of all backups, in path order. */
@@ -131,7 +107,7 @@ export class IndexTable {
   ): Generator<{ path: string; spans: Span[] }, undefined> {
     for (const row = new RowReader(this.rows); row.next();) {
       const path = row.text();
-      if (matchesPath(path)) yield { path, spans: this.#spansOf(row.runs()) };
+      if (matchesPath(path)) yield { path, spans: this.#spansOf(row.runs) };
     }
   }
 
@@ -140,29 +116,20 @@ export class IndexTable {
     const wanted = Buffer.from(path);
     for (const row = new RowReader(this.rows); row.next();) {
       const order = compareBytes(row.path, 0, row.length, wanted, 0, wanted.length);
-      if (order === 0) return this.#spansOf(row.runs());
+      if (order === 0) return this.#spansOf(row.runs);
       if (order > 0) break;
     }
     return [];
   }
 
-  /** Returns the differences between two of the backups, like `compareContents`. */
-  compare(beforeId: string, afterId: string): { differences: Difference[]; notCompared: number } {
-    const before = this.#positionOf(beforeId);
-    const after = this.#positionOf(afterId);
-    const differences: Difference[] = [];
-    let notCompared = 0;
-    for (const row = new RowReader(this.rows); row.next();) {
-      const was = row.stateAt(before);
-      const is = row.stateAt(after);
-      if (isSameContent(was, is)) continue;
-      const path = row.text();
-      const change = is.type === ABSENT ? 'removed' : was.type === ABSENT ? 'added' : 'changed';
-      const lacking = this.backups[change === 'removed' ? after : before];
-      if (change !== 'changed' && !isCovered(lacking?.coverage, path)) notCompared++;
-      else differences.push({ change, path, kind: this.#kindOf(change === 'added' ? is : was) });
-    }
-    return { differences, notCompared };
+  /** Returns all differences between two of the backups. */
+  compare(beforeId: string, afterId: string, signal: AbortSignal) {
+    const treeOf = (id: string): ComparedTree => {
+      const position = this.#positionOf(id);
+      const coverage = this.backups[position]?.coverage;
+      return { walk: () => withPauses(this.#objectsAt(position)), coverage };
+    };
+    return compareContents(treeOf(beforeId), treeOf(afterId), { limit: Infinity }, signal);
   }
 
   /** Returns the folders of one backup. Their entries have no facts. */
@@ -171,9 +138,9 @@ export class IndexTable {
     const index = new PathIndex();
     for (const row = new RowReader(this.rows); row.next();) {
       const { type, size } = row.stateAt(position);
-      if (type !== ABSENT) index.add(row.path, row.length, { offset: type, length: size });
+      if (type !== ABSENT) index.add(row.path.subarray(0, row.length), { offset: type, size });
     }
-    return indexedContents(index, (path, { offset: type, length: size }) => ({
+    return indexedContents(index, (path, { offset: type, size }) => ({
       path,
       size,
       kind: this.#kindOf({ type }),
@@ -181,6 +148,14 @@ export class IndexTable {
       facts: {},
       changed: undefined,
     }));
+  }
+
+  *#objectsAt(position: number): Generator<ComparedObject> {
+    for (const row = new RowReader(this.rows); row.next();) {
+      const state = row.stateAt(position);
+      if (state.type === ABSENT) continue;
+      yield { path: row.text(), kind: this.#kindOf(state), fingerprint: fingerprintOf(state) };
+    }
   }
 
   /** A fingerprint is the object's digest, encrypted with the key: without it, no guess can be tested. */
@@ -198,9 +173,9 @@ export class IndexTable {
   #spansOf(runs: readonly Run[]): Span[] {
     return runs.flatMap((run, at) => {
       if (run.type === ABSENT) return [];
-      const { from: first, size, high, low } = run;
+      const { from: first, size } = run;
       const last = (runs[at + 1]?.from ?? this.backups.length) - 1;
-      return { first, last, kind: this.#kindOf(run), size, fingerprint: `${high} ${low}` };
+      return { first, last, kind: this.#kindOf(run), size, fingerprint: fingerprintOf(run) };
     });
   }
 
@@ -213,6 +188,10 @@ export class IndexTable {
     if (position < 0) throw new Error(`The backup ${id} is not in the index.`);
     return position;
   }
+}
+
+function fingerprintOf({ high, low }: State): string {
+  return `${high} ${low}`;
 }
 
 /** The order of `Vault.list`, reversed. */

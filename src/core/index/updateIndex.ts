@@ -1,7 +1,8 @@
 import { toErrorInfo } from '../errors';
 import type { Backup } from '../model';
 import type { ClusterParts } from '../operations/clusterParts';
-import type { BackupSource, Lister, Log } from '../ports';
+import type { Log, SnapshotChecker } from '../ports';
+import { Lister } from './lister';
 import { MAX_OBJECTS_ON_THE_WAY } from './listing';
 import { StoredIndex } from './storedIndex';
 import type { IndexParts } from './storedIndex';
@@ -24,65 +25,39 @@ export function noIndexWithoutKeyText(cluster: string): string {
 
 /** Adds a backup to the index while the backup is made. */
 export interface IndexUpdate {
-  /** Returns undefined if the index is not updated. */
-  openLister(source: Promise<BackupSource>): Promise<Lister | undefined>;
+  /** Returns a checker that also lists the objects, if the index is updated. */
+  listAlong(checker: SnapshotChecker): SnapshotChecker;
   /** Call this when the backup is committed. It does not fail. */
-  save(backup: Backup, lister: Lister | undefined): Promise<void>;
+  save(backup: Backup): Promise<void>;
 }
 
-/** Prepares the index while the cluster is busy. The caller has the cluster's lock, which keeps the list of backups valid. */
 export function prepareIndexUpdate(cluster: ClusterParts, log: Log): IndexUpdate {
-  const { format, vault, name } = cluster;
-  const { lister: open } = format;
+  const { format, name } = cluster;
   const decryption = secretsOfNewBackups(cluster);
-  if (decryption === undefined || open === undefined) {
-    return {
-      openLister: () => Promise.resolve(undefined),
-      save() {
-        if (open !== undefined) log.info(noIndexWithoutKeyText(name));
-        return Promise.resolve();
-      },
-    };
-  }
-  const parts = { ...cluster, decryption };
-  const earlier = vault.list(name);
-  earlier.catch(() => undefined);
-  const notedBlocks = async () => {
-    const index = await StoredIndex.open(parts, log, await earlier);
-    // Pruned backups are removed from the index now, while there is time.
-    await index.save();
-    return index.table.blocks;
-  };
+  let lister: Lister | undefined;
   return {
-    async openLister(source) {
-      const limit = MAX_OBJECTS_ON_THE_WAY;
-      // Only some formats save time if the source verifies its own bytes. The others need not wait for it.
-      if (format.unchangedChecker && (await source).report)
-        return open({ limit, isVerified: true });
-      return open({ limit, notedBlocks: await notedBlocks().catch(() => undefined) });
+    listAlong(checker) {
+      if (format.walker === undefined || decryption === undefined) return checker;
+      return (lister = new Lister(format, { limit: MAX_OBJECTS_ON_THE_WAY, checker }));
     },
-    save: async (backup, lister) => lister && addToIndex(backup, lister, parts, log, earlier),
+    async save(backup) {
+      if (format.walker === undefined) return;
+      if (decryption === undefined) log.info(noIndexWithoutKeyText(name));
+      else if (lister) await addToIndex(backup, lister, { ...cluster, decryption }, log);
+    },
   };
 }
 
-/**
- * Saves what a lister has seen while it verified a backup. A failure is only logged.
- *
- * @param earlier for a new backup: the cluster's other backups, newest first
- */
+/** Saves what a lister has seen while it verified a backup. A failure is only logged. */
 export async function addToIndex(
   backup: Backup,
   lister: Lister,
   parts: IndexParts,
   log: Log,
-  earlier?: Promise<Backup[]>,
 ): Promise<void> {
   try {
     const listing = lister.listing();
-    // A slow listing may already have seen the new backup.
-    const others = (await earlier)?.filter(({ manifest }) => manifest.id !== backup.manifest.id);
-    const all = others && [backup, ...others];
-    const index = await StoredIndex.open(parts, log, all);
+    const index = await StoredIndex.open(parts, log);
     await index.add(backup, listing);
     await index.save();
   } catch (error) {

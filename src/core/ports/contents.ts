@@ -1,12 +1,12 @@
 import type { RunContext } from './run';
-import type { SnapshotChecker } from './snapshot';
+import type { ObjectFacts, WalkSummary } from './walk';
 
 /**
  * The contents of a backup or a live cluster as one tree. Each object has a unique path that can be printed and typed.
  * Folders end with `/`. An object may have the name of a folder, or end with `/` itself: Consul can have `a`, `a/` and
  * `a/b` side by side. `find` then returns the object, and `list` the folder.
  */
-export interface Contents {
+export interface Contents extends Pick<WalkSummary, 'coverage' | 'model'> {
   /**
    * Lists a folder in path order; `''` is the root. The final `/` is optional. If there is no such folder, the page has
    * the object with that path.
@@ -17,16 +17,6 @@ export interface Contents {
   walk(from?: string): AsyncIterable<ContentsObject, undefined>;
   /** The files in the backup, if it has any. `ContentsObject.contains` does not search them. */
   readonly files?: StoredFiles;
-  /** Which objects the backup would contain, if the cluster had them. Absent if the backup covers everything. */
-  readonly coverage?: readonly CoverageRule[];
-}
-
-/** The first rule that applies to a path decides. */
-export interface CoverageRule {
-  prefix: string;
-  /** The minimum number of parts in the path. */
-  depth: number;
-  isCovered: boolean;
 }
 
 /** Files that are not extracted from the backup, so reading them means reading the backup again. */
@@ -43,7 +33,7 @@ export interface StoredFile {
   /** Bytes. */
   readonly size: number;
   /** A sparse file is stored without its holes, and can't be read directly. */
-  readonly sparse: boolean;
+  readonly isSparse: boolean;
   /** A hard link to the file before it in the list. */
   readonly isHardLink: boolean;
   /** False if a later object has the same path. */
@@ -104,7 +94,7 @@ export interface ContentsObject {
   readonly size: number;
   readonly secret: boolean;
   /** Metadata, such as flags and the last change. */
-  readonly facts: Readonly<Record<string, string | number>>;
+  readonly facts: ObjectFacts;
   /** The fact that shows the last change: a time in ISO 8601, or a number that grows with time. */
   readonly changed: string | number | undefined;
   /** A SHA-256 in base64. Equal for objects with the same content, even in backups of different versions. */
@@ -122,8 +112,10 @@ export interface ContentsObject {
    * @throws `contents.tooLarge` for a sparse file
    */
   stream?(take: (block: Buffer) => Promise<void>): Promise<void>;
-  /** Returns the object in the export format of the system's own tool. Absent if there is no such format. */
-  exported?(): object;
+  /** Returns the object in the export format of the system's own tool. Undefined if there is no such format. */
+  exported?(): object | undefined;
+  /** That of its backup. */
+  readonly model?: WalkSummary['model'];
 }
 
 export interface Content {
@@ -151,59 +143,6 @@ export interface EncryptedTempFile {
   /** The returned buffer is never overwritten. */
   read(offset: number, length: number): Buffer;
   close(): void;
-}
-
-/** A checker that also indexes the backup's contents. */
-export interface ContentsReader extends SnapshotChecker {
-  /** Valid after `finish`, while the temporary file is open. For a damaged backup, it has what could be read. */
-  contents(): Contents;
-}
-
-/** Sees the files of a backup while it is indexed, so that they need not be read again. */
-export interface FileListener {
-  begin(file: StreamedFile): void;
-  /** The bytes are valid only during the call. */
-  data(bytes: Buffer): void;
-  end(): void;
-}
-
-export interface StreamedFile {
-  path: string;
-  /** Bytes. Absent if the size is only known at the end. */
-  size?: number;
-  /** Its bytes come without its holes. */
-  sparse?: boolean;
-  /** For a hard link: the path of the earlier file that has the content. */
-  sameAs?: string;
-}
-
-/** The path, kind, size and digest of each object in a backup, packed by `ListingBuilder`. It is never stored. */
-export interface Listing {
-  kinds: string[];
-  paths: Uint8Array;
-  digests: Uint8Array;
-  facts: Float64Array;
-  /** The blocks that were listed or skipped, packed by `packBlocks`. */
-  blocks: Uint8Array;
-  coverage?: readonly CoverageRule[] | undefined;
-}
-
-export interface ListerOptions {
-  /** The maximum number of objects to list. */
-  limit?: number | undefined;
-  /** Blocks that may be skipped, because the index has their objects. */
-  notedBlocks?: Uint8Array | undefined;
-  /** The bytes are verified elsewhere, so the checksums inside the backup may be trusted. */
-  isVerified?: boolean | undefined;
-}
-
-/** A checker that also lists the backup's objects, for the index. It fails only where the checker would. */
-export interface Lister extends SnapshotChecker {
-  /**
-   * Valid after `finish`, also after `destroy`.
-   * @throws why an intact backup could not be listed
-   */
-  listing(): Listing;
 }
 
 /** A buffer to fill with the backup's plain bytes, starting at `from`. */

@@ -1,16 +1,18 @@
 import type { ErrorInfo } from '../errors';
 import type { Backup, Manifest, Verification } from '../model';
 import type { Sheet } from '../sheet';
-import type { FileKind, SnapshotChecker } from './snapshot';
+import type { FileKind, SnapshotReport } from './snapshot';
 
-/** What is known about a backup before it is read. */
-export interface KnownFile {
+/** What is known about a backup before it is read, and what will be shown of it. */
+export interface InspectOptions {
   /** Detected from the first bytes. */
   kind: FileKind;
   /** Set for a plain file. */
   path?: string | undefined;
   /** The sheet is for the page, which does not show the vendor's text. */
   forPage?: boolean;
+  /** How to add up the keys. */
+  keys?: KeysQuery | undefined;
 }
 
 /** Keys that are added up by their first parts. */
@@ -21,13 +23,9 @@ export interface KeysQuery {
   filter: string;
 }
 
-/** A checker that also describes the backup. */
-export interface Inspector extends SnapshotChecker {
-  /** Called once the backup was read to its end, or to where it is damaged. */
-  describe(read: ReadBackup): Description;
-}
-
-export interface ReadBackup {
+/** A backup that was read to its end, or to where it is damaged. */
+export interface ReadBackup extends InspectOptions {
+  report: SnapshotReport;
   /** Set for a backup in a vault. */
   manifest?: Manifest | undefined;
   /** Set for a damaged backup. */
@@ -61,12 +59,12 @@ export interface InspectedFile extends Description {
   error?: ErrorInfo | undefined;
 }
 
-/** Reads the texts that a backup has of its objects. */
-export interface TextsReader extends SnapshotChecker {
-  /** Whether all texts were read, so that the rest can be skipped. Absent if the whole backup is needed. */
-  readonly hasAll?: boolean;
-  /** When the backup was made. Undefined until enough of it was read. */
-  readonly created: string | undefined;
+/** The documents that a backup has of its objects. */
+export interface BackupTexts {
+  /** Whether all texts were read, so that the rest of the backup can be skipped. */
+  hasAll: boolean;
+  /** When the backup was made. */
+  created: string;
   /**
    * @param id omit it to get the whole backup, if that is one text
    * @param as `portable` gives the form of `liveText`, for comparing; the others give the exact bytes

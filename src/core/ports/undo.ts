@@ -1,12 +1,9 @@
 import type { PlanLine } from '../plan';
 import type { Contents, ContentsObject } from './contents';
-import type { SnapshotFormat } from './format';
 import type { RunContext } from './run';
 
 /** A cluster type's part of an undo. The core compares the versions, and decides what is a conflict. */
 export interface Undoer {
-  /** Reads the backups and the cluster in place of the format's reader, if objects can't be written from what that shows. */
-  reader?: NonNullable<SnapshotFormat['reader']>;
   /**
    * Identifies the state of an object in the cluster, e.g. its index. It is printed with the plan, so it must not be
    * derived from a secret. An object is written only if it still has the version of the confirmed plan.

@@ -2,9 +2,6 @@ import type { ErrorInfo } from '../../core/errors';
 import type {
   Description,
   FileKind,
-  Inspector,
-  KeysQuery,
-  KnownFile,
   ReadBackup,
   RecordStat,
   SnapshotReport,
@@ -19,36 +16,28 @@ import {
   tableOf,
   verifiedNotice,
 } from '../shared/sheetParts';
+import type { RecordChecker } from './snapshot/checker';
 import { toInspectJson, toInspectPretty } from './snapshot/inspectOutput';
-import { KeyStats } from './snapshot/keyStats';
 import type { KeyRows } from './snapshot/keyStats';
 import { snapshotRemarks } from './snapshot/report';
-import { isStateBin, openRecordChecker } from './snapshot/stateBin';
 
 const COPY_HINT = 'The output of “consul snapshot inspect -format=json -kvdetails”';
 
-/** @param query how to group the keys. The page of a bare state.bin always groups them, because it can't be browsed. */
-export async function openInspector(file: KnownFile, query?: KeysQuery): Promise<Inspector> {
-  const wanted = file.forPage && isStateBin(file) ? { depth: 2, filter: '' } : query;
-  const stats = wanted && new KeyStats(wanted);
-  const records = await openRecordChecker(file, stats?.add.bind(stats));
-  const describe = (read: ReadBackup): Description => {
-    const found = { report: records.partial(), meta: records.meta, keys: stats?.result() };
-    const { report, meta, keys } = found;
-    const isSnapshot = file.kind.id === 'consul';
-    const isOther = file.kind.id in OTHER_FILE_TEXTS;
-    const copyHint = isOther ? undefined : COPY_HINT;
-    return {
-      sheet: sheetOf(report, file, read, keys),
-      browsable: isSnapshot,
-      notRestorable: isSnapshot ? undefined : 'Only an intact Consul snapshot can be restored.',
-      exposes: isOther ? 'what is not encrypted in it.' : 'the keys and the ACL tokens in it.',
-      document: keys ? { keys: keysDocument(keys) } : {},
-      // A file may be so damaged that not even its meta.json can be read.
-      vendor: meta ? { text: toInspectPretty(found), json: toInspectJson(found), copyHint } : {},
-    };
+export function describeSnapshot(checker: RecordChecker, read: ReadBackup): Description {
+  const found = { report: read.report, meta: checker.meta, keys: checker.keys?.result() };
+  const { meta, keys } = found;
+  const isSnapshot = read.kind.id === 'consul';
+  const isOther = read.kind.id in OTHER_FILE_TEXTS;
+  const copyHint = isOther ? undefined : COPY_HINT;
+  return {
+    sheet: sheetOf(read, keys),
+    browsable: isSnapshot,
+    notRestorable: isSnapshot ? undefined : 'Only an intact Consul snapshot can be restored.',
+    exposes: isOther ? 'what is not encrypted in it.' : 'the keys and the ACL tokens in it.',
+    document: keys ? { keys: keysDocument(keys) } : {},
+    // A file may be so damaged that not even its meta.json can be read.
+    vendor: meta ? { text: toInspectPretty(found), json: toInspectJson(found), copyHint } : {},
   };
-  return Object.assign(records, { describe });
 }
 
 function keysDocument({ rows, totalRows, totalCount, totalSum }: KeyRows): object {
@@ -56,14 +45,15 @@ function keysDocument({ rows, totalRows, totalCount, totalSum }: KeyRows): objec
   return { rows: shown, totalRows, totalCount, totalSum };
 }
 
-function sheetOf(report: SnapshotReport, file: KnownFile, read: ReadBackup, keys?: KeyRows): Sheet {
+function sheetOf(read: ReadBackup, keys?: KeyRows): Sheet {
+  const { report } = read;
   const { identity, counts } = report;
   const { datacenter } = report.facts;
-  const title = file.kind.title.replace(/^./, (first) => first.toUpperCase());
+  const title = read.kind.title.replace(/^./, (first) => first.toUpperCase());
   const remarks = snapshotRemarks(report).map((one) => ({ title: one.title, lines: [one.detail] }));
   return {
     title: read.manifest ? `${title} of ${read.manifest.cluster}` : title,
-    verdict: verdictNotice(report, file.kind, read.error),
+    verdict: verdictNotice(report, read.kind, read.error),
     notices: [listNotice('warning', 'Notes on this snapshot', remarks)],
     figures: [
       figure(counts['KVS'], 'key'),
@@ -83,7 +73,7 @@ function sheetOf(report: SnapshotReport, file: KnownFile, read: ReadBackup, keys
       ['Unpacked', identity.size, { as: 'bytes' }],
     ],
     tables: [
-      ...(file.forPage ? sizeTables(report.stats ?? [], keys?.rows) : []),
+      ...(read.forPage ? sizeTables(report.stats ?? [], keys?.rows) : []),
       serversTable(report),
     ],
   };

@@ -1,7 +1,7 @@
 import { pathName } from '../../core/contents/pathName';
 import { defined } from '../../core/util/defined';
 import { missingObjectsText } from '../../core/model';
-import type { Description, Inspector, ReadBackup, SnapshotReport } from '../../core/ports';
+import type { Description, ReadBackup } from '../../core/ports';
 import { applicableEntries } from '../../core/sheet';
 import type { Action, Cell, Fact, Notice, Row, Sheet, Table } from '../../core/sheet';
 import { counted } from '../../text/figures';
@@ -14,10 +14,11 @@ import {
   tableOf,
   verifiedNotice,
 } from '../shared/sheetParts';
-import { INCOMPLETE_PREFIX, SwarmChecker } from './archive/checker';
+import { INCOMPLETE_PREFIX } from './archive/checker';
+import type { SwarmChecker } from './archive/checker';
 import { listDefinitions } from './archive/definitionFacts';
 import type { ListedDefinition, ServiceFacts } from './archive/definitionFacts';
-import type { ContentSummary, Definition, SwarmManifest, SwarmSummary } from './archive/layout';
+import type { ContentSummary, SwarmManifest, SwarmSummary } from './archive/layout';
 import { projectFilesText } from './containers/mountedFiles';
 
 /** A volume, a dump, an image or the Raft folder, as an archive contains it. */
@@ -48,28 +49,20 @@ export interface ArchiveFindings {
   contents: ArchiveContent[];
 }
 
-export function openInspector(): Inspector {
-  const stored: Definition[] = [];
-  const stacks: string[] = [];
-  const checker = new SwarmChecker({
-    definition: (definition) => void stored.push(definition),
-    stack: (name) => void stacks.push(name),
-  });
-  const describe = (read: ReadBackup): Description => {
-    const { manifest, summary } = checker;
-    const definitions = listDefinitions(stored);
-    const contents = namedContents(checker);
-    const found = { ...defined({ manifest, summary }), definitions, stacks, contents };
-    // Passwords may be in files that do not look like secrets.
-    const files = projectFilesText(definitions);
-    return {
-      sheet: buildSheet(found, checker.partial(), read),
-      browsable: manifest !== undefined,
-      exposes: `the volumes and configs in it.${files ? ` ${files} They may contain passwords.` : ''}`,
-      document: { product: { id: 'swarm', title: 'Swarm backup' }, ...found },
-    };
+export function describeArchive(checker: SwarmChecker, read: ReadBackup): Description {
+  const { manifest, summary, head } = checker;
+  const definitions = listDefinitions(head.definitions);
+  const stacks = [...head.stacks.keys()];
+  const contents = namedContents(checker);
+  const found = { ...defined({ manifest, summary }), definitions, stacks, contents };
+  // Passwords may be in files that do not look like secrets.
+  const files = projectFilesText(definitions);
+  return {
+    sheet: buildSheet(found, read),
+    browsable: manifest !== undefined,
+    exposes: `the volumes and configs in it.${files ? ` ${files} They may contain passwords.` : ''}`,
+    document: { product: { id: 'swarm', title: 'Swarm backup' }, ...found },
   };
-  return Object.assign(checker, { describe });
 }
 
 function namedContents({ manifest, contents }: SwarmChecker): ArchiveContent[] {
@@ -86,7 +79,7 @@ function namedContents({ manifest, contents }: SwarmChecker): ArchiveContent[] {
   return contents.map((content) => ({ ...content, ...raftState, ...names.get(content.folder) }));
 }
 
-function buildSheet(found: ArchiveFindings, report: SnapshotReport, { error }: ReadBackup): Sheet {
+function buildSheet(found: ArchiveFindings, { report, error }: ReadBackup): Sheet {
   const { manifest, definitions, contents } = found;
   const files = report.counts['File'] ?? 0;
   const { refused } = report.facts;

@@ -59,7 +59,7 @@ const ucpFormatInfo: FormatInfo = {
     if (DTR_FOLDER.test(folder)) return { id: 'dtr', title: 'DTR or MSR backup' };
     return undefined;
   },
-  load: async () => (await import('./archive/checker')).ucpFormat,
+  load: async () => (await import('./snapshotFormat')).ucpFormat,
 };
 
 /** Returns the first entry of a tar, or the first one below `./`. In a UCP backup, it is a volume. */

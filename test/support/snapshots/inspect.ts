@@ -3,17 +3,15 @@ import type { RecordChecker } from '../../../src/systems/consul/snapshot/checker
 import { RaftChecker } from '../../../src/systems/consul/snapshot/checker';
 import type { Inspection } from '../../../src/systems/consul/snapshot/inspectOutput';
 import { KeyStats } from '../../../src/systems/consul/snapshot/keyStats';
-import type { KeyListener } from '../../../src/systems/consul/snapshot/recordFacts';
 
 /** Reads a whole snapshot as the `inspect` command does, and throws if it is invalid. */
 export async function inspect(
   bytes: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   keys?: KeysQuery,
-  open: (onKey: KeyListener | undefined) => RecordChecker | Promise<RecordChecker> = (onKey) =>
-    new RaftChecker(onKey),
+  open: (stats?: KeyStats) => RecordChecker = (stats) => new RaftChecker(stats),
 ): Promise<Inspection> {
   const stats = keys && new KeyStats(keys);
-  const checker = await open(stats?.add.bind(stats));
+  const checker = open(stats);
   try {
     for await (const chunk of bytes) await checker.push(chunk);
     const report = await checker.finish();

@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
+import { ContentsReader } from '../../../src/core/contents/contentsReader';
 import { isClusterBackupError } from '../../../src/core/errors';
 import type {
   Contents,
   EncryptedTempFile,
   SnapshotChecker,
+  SnapshotFormat,
   SnapshotReport,
 } from '../../../src/core/ports';
-import { ConsulContentsReader } from '../../../src/systems/consul/contents/reader';
-import { consulFormat } from '../../../src/systems/consul/snapshot/checker';
+import { consulFormat } from '../../../src/systems/consul/snapshotFormat';
 
 export interface ReadOutcome {
   report?: SnapshotReport;
@@ -26,17 +27,27 @@ export async function read(
   sizes: readonly number[] = [65_536],
 ): Promise<ReadOutcome> {
   const checked = await readWith(consulFormat.checker(), bytes, sizes);
-  const browsed = await readWith(new ConsulContentsReader(memoryTempFile()), bytes, sizes);
+  const browsed = await readWith(memoryReader(consulFormat, bytes), bytes, sizes);
   assert.deepEqual(browsed, checked);
   return checked;
 }
 
 /** Returns the browsable contents of a snapshot. */
-export async function contentsOf(bytes: Uint8Array): Promise<Contents> {
-  const reader = new ConsulContentsReader(memoryTempFile());
+export async function contentsOf(
+  bytes: Uint8Array,
+  format: SnapshotFormat = consulFormat,
+): Promise<Contents> {
+  const reader = memoryReader(format, bytes);
   await reader.push(bytes);
   await reader.finish();
   return reader.contents();
+}
+
+/** Returns a reader for these bytes that needs no disk. */
+export function memoryReader(format: SnapshotFormat, bytes: Uint8Array): ContentsReader {
+  return new ContentsReader(format, memoryTempFile(), async (ranges) => {
+    for await (const { from, into } of ranges) into.set(bytes.subarray(from, from + into.length));
+  });
 }
 
 /** An unencrypted in-memory replacement for the encrypted temporary file. */

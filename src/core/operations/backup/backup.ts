@@ -126,7 +126,7 @@ async function writeAndCommit(
     ending: (format?.ending ?? '') + (kind === 'none' ? '' : '.gpg'),
   });
   try {
-    const { report, content, keyIds, lister } = isPreEncrypted
+    const { report, content, keyIds } = isPreEncrypted
       ? await writePreEncrypted(parts, await pendingSource, writer, index, context)
       : await writePlain(parts, pendingSource, writer, index, context);
     const source = await pendingSource;
@@ -155,7 +155,7 @@ async function writeAndCommit(
       ...(source.readLive?.length && { readLive: source.readLive }),
       verification: { at: finished, by: VERSION, result: 'ok' },
     });
-    await index.save(backup, lister);
+    await index.save(backup);
     return backup;
   } catch (error) {
     await writer.abort();

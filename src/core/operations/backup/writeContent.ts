@@ -7,7 +7,6 @@ import type { IndexUpdate } from '../../index/updateIndex';
 import { AS_STORED } from '../../ports';
 import type {
   BackupSource,
-  Lister,
   ProgressUpdate,
   RunContext,
   SnapshotChecker,
@@ -23,8 +22,6 @@ export interface WrittenContent {
   /** SHA-256 of the plain content. */
   content: string;
   keyIds: string[];
-  /** Has seen all of the content. Absent if the index is not updated. */
-  lister: Lister | undefined;
 }
 
 /** By this time the request has been sent, and the cluster is making its snapshot. */
@@ -41,9 +38,7 @@ export async function writePlain(
   context: RunContext,
 ): Promise<WrittenContent> {
   const { encryptor, encryption } = parts;
-  // Not awaited: its thread starts while the cluster is busy.
-  const verifier = openVerifier(parts, pendingSource, index);
-  verifier.catch(() => undefined);
+  let checker: SnapshotChecker | undefined;
   // Unencrypted content has the checksum of the stored file, so it needs no second hash.
   const content = encryption.kind === 'none' ? undefined : createHash('sha256');
   let report: SnapshotReport | undefined;
@@ -52,7 +47,7 @@ export async function writePlain(
   // The stream ends only after the verification, so that a damaged backup never looks complete.
   async function* verifiedChunks(): AsyncGenerator<Uint8Array> {
     const source = await pendingSource;
-    const { checker } = await verifier;
+    checker = index.listAlong(checkerOf(source, parts));
     for await (const chunk of readAhead(source.stream) as AsyncIterable<Uint8Array>) {
       throwIfCancelled(context.signal);
       receivedBytes += chunk.length;
@@ -86,10 +81,9 @@ export async function writePlain(
       report,
       content: content?.digest('hex') ?? AS_STORED,
       keyIds,
-      lister: (await verifier).lister,
     };
   } finally {
-    verifier.then(({ checker }) => checker.destroy()).catch(() => undefined);
+    checker?.destroy();
   }
 }
 
@@ -105,7 +99,7 @@ export async function writePreEncrypted(
   index: IndexUpdate,
   context: RunContext,
 ): Promise<WrittenContent> {
-  const { checker, lister } = await openVerifier(parts, Promise.resolve(source), index);
+  const checker = index.listAlong(checkerOf(source, parts));
   const content = createHash('sha256');
   const message = new PassThrough({ highWaterMark: MAX_AHEAD_BYTES });
   // The decryption may end before everything is written. `reading` reports its errors.
@@ -163,7 +157,7 @@ export async function writePreEncrypted(
   context.signal.addEventListener('abort', stop, { once: true });
   try {
     await pipeToWriter(Readable.from(teedChunks()), writer, context.signal);
-    return { report: await reading, content: content.digest('hex'), keyIds: [], lister };
+    return { report: await reading, content: content.digest('hex'), keyIds: [] };
   } finally {
     context.signal.removeEventListener('abort', stop);
     message.destroy();
@@ -171,31 +165,16 @@ export async function writePreEncrypted(
   }
 }
 
-interface Verifier {
-  checker: Pick<SnapshotChecker, 'push' | 'finish' | 'destroy'>;
-  lister: Lister | undefined;
-}
-
-/** Returns what verifies the bytes, and lists their objects on the way. */
-async function openVerifier(
-  parts: ClusterParts,
-  pendingSource: Promise<BackupSource>,
-  index: IndexUpdate,
-): Promise<Verifier> {
-  const lister = await index.openLister(pendingSource);
-  const own = lister ?? parts.format.checker();
-  // The caller reports a failure of the source, and destroys the checker.
-  const source = await pendingSource.catch(() => undefined);
-  const report = source?.report?.bind(source);
-  if (report === undefined) return { checker: own, lister };
-  // The source verifies its own bytes, so a failure here only keeps the backup out of the index.
-  const ignore = () => undefined;
-  const checker = {
-    push: async (chunk: Uint8Array) => lister?.push(chunk).catch(ignore),
-    finish: async () => (await Promise.all([report(), lister?.finish().catch(ignore)]))[0],
-    destroy: () => own.destroy(),
+/** A source that verifies its own bytes needs no second checker. */
+function checkerOf(source: BackupSource, { format }: ClusterParts): SnapshotChecker {
+  const report = source.report?.bind(source);
+  if (report === undefined) return format.checker();
+  return {
+    push: () => Promise.resolve(),
+    finish: report,
+    partial: report,
+    destroy: () => undefined,
   };
-  return { checker, lister };
 }
 
 function progressOf({ size, phase }: BackupSource, done: number): ProgressUpdate {

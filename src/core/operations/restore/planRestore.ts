@@ -25,7 +25,6 @@ import { planOnPlatform } from './hostedRestore';
 import { openPlain } from '../storedSource';
 import type { StoredSource } from '../storedSource';
 import { isDamageCode, verifySource } from '../verify/verifySource';
-import type { VerifyResult } from '../verify/verifySource';
 import { isUnwritable } from '../optionalWrite';
 
 /** The vault can't store a safety backup now: it is full, read-only or unreachable. */
@@ -204,8 +203,7 @@ async function readSource(
   parts: ClusterParts,
   context: RunContext,
 ): Promise<SourceReport> {
-  const unchanged = await verifyByChecksum(source, parts, context);
-  const verified = unchanged ?? (await verifySource(source, parts, context));
+  const verified = await verifySource(source, parts, context);
   const content = verified.report;
   const fingerprint = planFingerprint(verified.storedSha256, content, parts);
   if (verified.error === undefined) return { content, fingerprint };
@@ -217,27 +215,6 @@ async function readSource(
     fingerprint,
     damage: blocker(code, title, `${message} ${next}`),
   };
-}
-
-/**
- * Verifies faster: a backup that passed a full verification is intact if its file still has the same checksum.
- *
- * @returns undefined if a full verification is needed, to decide or to describe the damage
- */
-async function verifyByChecksum(
-  source: StoredSource,
-  { format, ...parts }: ClusterParts,
-  context: RunContext,
-): Promise<VerifyResult | undefined> {
-  const { result, of } = source.backup?.manifest.verification ?? {};
-  const checker = format.unchangedChecker;
-  if (checker === undefined || result !== 'ok' || of !== undefined) return undefined;
-  const verified = await verifySource(
-    source,
-    { ...parts, format: { ...format, checker } },
-    context,
-  );
-  return verified.error === undefined ? verified : undefined;
 }
 
 /** A damaged backup is read again, because it may have been repaired. */

@@ -73,11 +73,7 @@ export async function allDifferences(
   after: Contents,
   signal: AbortSignal,
 ): Promise<Difference[]> {
-  const whole = (contents: Contents): Contents => ({
-    list: (path, query) => contents.list(path, query),
-    find: (path) => contents.find(path),
-    walk: (from) => contents.walk(from),
-  });
+  const whole = (contents: Contents) => ({ walk: () => contents.walk() });
   const all = { limit: Infinity };
   return (await compareContents(whole(before), whole(after), all, signal)).differences;
 }

@@ -1,159 +1,86 @@
 import { createHmac, hash } from 'node:crypto';
+import { MASK, textValue } from '../../../core/contents/storedValue';
 import { coreErrors } from '../../../core/errors';
-import type { Content, ContentsObject } from '../../../core/ports';
-import { decodeRecord, recordValueText } from './records';
-import type { ConsulRecord } from './records';
+import type { ObjectFacts, WalkedObject, WalkSummary } from '../../../core/ports';
+import { decodeRecord, keyOfPath, keyPath, recordValueText } from './records';
 import { decodeMsgpack } from './msgpack';
 import type { RecordFields, RecordValue } from './msgpack';
 
 const EMPTY = Buffer.alloc(0);
-const MASK = '********';
 /** The value of a key is masked if its path matches. docs/consul.md lists these words. */
 const SECRET_PATH =
   /passw(or)?d|passphrase|secret|credential|token(?!i[sz])|(?<![a-z])(pass|pwd)(?![a-z])|(api|access|private)[-_.]?key|\.key$/i;
 
-export function isSecretKey(path: string, size: number): boolean {
-  return size > 0 && SECRET_PATH.test(path);
+/** @param record including the type byte */
+export function keyObject(record: Buffer): WalkedObject {
+  const fields = decodeMsgpack(record, 1).value as RecordFields;
+  const path = keyPath(bytesOf(fields['Key']), fields);
+  const value = bytesOf(fields['Value']);
+  const facts = factsOf(fields, KEY_FACTS);
+  const isSecret = value.length > 0 && SECRET_PATH.test(path);
+  const fingerprint = keyFingerprint(value, String(facts['Flags'] ?? 0));
+  return { path, kind: 'key', value, isSecret, fingerprint, facts, changed: facts['ModifyIndex'] };
 }
 
-/** A key with its value. */
-export class KeyObject implements ContentsObject {
-  readonly kind = 'key';
-  private decoded: RecordFields | undefined;
-
-  /** @param record including the type byte */
-  constructor(
-    readonly path: string,
-    private readonly record: Buffer,
-  ) {}
-
-  get size(): number {
-    return this.value.length;
-  }
-
-  get secret(): boolean {
-    return isSecretKey(this.path, this.size);
-  }
-
-  /** Ignores the lock session, which is not part of the content. */
-  get fingerprint(): string {
-    const ofValue = hash('sha256', this.value, 'base64');
-    const flags = recordValueText(this.fields['Flags'] ?? 0);
-    // An HMAC, so that no other value has the fingerprint of a value with flags.
-    return flags === '0' ? ofValue : createHmac('sha256', flags).update(ofValue).digest('base64');
-  }
-
-  get facts(): ContentsObject['facts'] {
-    return factsOf(this.fields, KEY_FACTS);
-  }
-
-  get changed(): ContentsObject['changed'] {
-    return this.facts['ModifyIndex'];
-  }
-
-  contains(bytes: Buffer, secrets: boolean): boolean {
-    return this.record.includes(bytes) && this.value.includes(bytes) && (secrets || !this.secret);
-  }
-
-  content(secrets: boolean): Promise<Content> {
-    const { facts } = this;
-    if (secrets || !this.secret) return Promise.resolve({ bytes: this.value, facts });
-    return Promise.resolve({ bytes: Buffer.from(MASK), masked: true, facts });
-  }
-
-  /** Uses the format of `consul kv export` (hashicorp/consul command/kv/impexp/kvimpexp.go). */
-  exported(): object {
-    const { Key = null, Flags = 0 } = this.fields;
-    if (typeof Flags === 'bigint') {
-      throw coreErrors.unsupported({
-        message: `The flags of ${this.path} are too large to be exported without changing them.`,
-        next: 'Restore this backup into a cluster, and export the key from there.',
-      });
-    }
-    const key = Buffer.isBuffer(Key) ? Key.toString('utf8') : '';
-    return { key, flags: Flags, value: this.value.toString('base64') };
-  }
-
-  private get fields(): RecordFields {
-    return (this.decoded ??= decodeMsgpack(this.record, 1).value as RecordFields);
-  }
-
-  private get value(): Buffer {
-    const { Value } = this.fields;
-    return Buffer.isBuffer(Value) ? Value : EMPTY;
-  }
+function bytesOf(value: RecordValue | undefined): Buffer {
+  return Buffer.isBuffer(value) ? value : EMPTY;
 }
 
-/** Any record other than a key, shown as the JSON of the API. */
-export class RecordObject implements ContentsObject {
-  private readonly read: ConsulRecord;
-  private masked: string | undefined;
-  private unmasked: string | undefined;
+/** Ignores the lock session, which is not part of the content. */
+function keyFingerprint(value: Buffer, flags: string): string {
+  const ofValue = hash('sha256', value, 'base64');
+  // An HMAC, so that no other value has the fingerprint of a value with flags.
+  return flags === '0' ? ofValue : createHmac('sha256', flags).update(ofValue).digest('base64');
+}
 
-  /** @param record including the type byte */
-  constructor(record: Buffer) {
-    this.read = decodeRecord(record);
+/** Uses the format of `consul kv export` (hashicorp/consul command/kv/impexp/kvimpexp.go). */
+export const exportKey: NonNullable<WalkSummary['exportObject']> = ({
+  path,
+  kind,
+  value,
+  facts,
+}) => {
+  if (kind !== 'key') return undefined;
+  const { Flags: flags = 0 } = facts;
+  // A fact is a text if it is too large for a number.
+  if (typeof flags === 'string') {
+    throw coreErrors.unsupported({
+      message: `The flags of ${path} are too large to be exported without changing them.`,
+      next: 'Restore this backup into a cluster, and export the key from there.',
+    });
   }
+  return { key: keyOfPath(path).toString('utf8'), flags, value: value.toString('base64') };
+};
 
-  get path(): string {
-    return this.read.path;
-  }
-
-  get kind(): string {
-    return this.read.kind;
-  }
-
-  get size(): number {
-    return Buffer.byteLength(this.text);
-  }
-
-  get secret(): boolean {
-    return this.text !== this.plainText;
-  }
-
-  get fingerprint(): string {
-    return hash('sha256', this.plainText, 'base64');
-  }
-
-  get facts(): ContentsObject['facts'] {
-    return factsOf(this.read.value, INDEXES);
-  }
-
-  get changed(): ContentsObject['changed'] {
-    return this.facts['ModifyIndex'];
-  }
-
-  contains(bytes: Buffer, secrets: boolean): boolean {
-    return Buffer.from(secrets ? this.plainText : this.text).includes(bytes);
-  }
-
-  content(secrets: boolean): Promise<Content> {
-    const bytes = Buffer.from(secrets ? this.plainText : this.text);
-    const masked = !secrets && this.secret;
-    return Promise.resolve({ bytes, masked, facts: this.facts });
-  }
-
-  private get text(): string {
-    return (this.masked ??= this.json(false));
-  }
-
-  private get plainText(): string {
-    return (this.unmasked ??= this.json(true));
-  }
-
-  private json(secrets: boolean): string {
-    const { value, kind } = this.read;
-    const { CreateIndex: _, ModifyIndex: __, ...rest } = value;
+/**
+ * Any record other than a key, shown as the JSON of the API.
+ * @param record including the type byte
+ */
+export function recordObject(record: Buffer): WalkedObject {
+  const { path, kind, value } = decodeRecord(record);
+  const { CreateIndex: _, ModifyIndex: __, ...rest } = value;
+  const json = (secrets: boolean) => {
     // Only in configuration entries can zero mean something other than "not set".
     const plain = toApiJson(rest, { secrets, zeros: kind === 'config', free: false });
     return `${JSON.stringify(plain ?? {}, null, 2)}\n`;
-  }
+  };
+  const masked = json(false);
+  const facts = factsOf(value, INDEXES);
+  const size = Buffer.byteLength(masked);
+  return {
+    path,
+    kind,
+    ...textValue(json(true), masked),
+    size,
+    facts,
+    changed: facts['ModifyIndex'],
+  };
 }
 
 const INDEXES = ['CreateIndex', 'ModifyIndex'];
 const KEY_FACTS = [...INDEXES, 'Flags', 'LockIndex', 'Session'];
 
-function factsOf(fields: RecordFields, names: readonly string[]): Content['facts'] {
+function factsOf(fields: RecordFields, names: readonly string[]): ObjectFacts {
   const known = names.flatMap((name) => {
     const value = fields[name] ?? null;
     const shown = typeof value === 'number' ? value : recordValueText(value);

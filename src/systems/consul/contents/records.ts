@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { contentsErrors } from '../../../core/contents/errors';
-import { pathName, pathPart } from '../../../core/contents/pathName';
+import { pathBytes, pathName, pathPart } from '../../../core/contents/pathName';
 import { decodeMsgpack } from './msgpack';
 import type { RecordFields, RecordValue } from './msgpack';
 
@@ -20,6 +20,11 @@ export function assertRecordSize(bytes: number): void {
 /** @param scope the fields of the key's record */
 export function keyPath(key: Buffer, scope: RecordFields): string {
   return scopePrefixOf(scope) + KV_FOLDER + pathName(key);
+}
+
+/** Reverses `keyPath`. */
+export function keyOfPath(path: string): Buffer {
+  return pathBytes(path.replace(/^((partition|namespace|peer)\/[^/]*\/)*kv\//, ''));
 }
 
 /** A record as it appears in the contents tree. */

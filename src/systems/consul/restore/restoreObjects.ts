@@ -1,7 +1,6 @@
 import type { Readable } from 'node:stream';
 import * as z from 'zod';
 import { defined } from '../../../core/util/defined';
-import { pathName } from '../../../core/contents/pathName';
 import { coreErrors, hasCode, throwIfCancelled, toErrorInfo } from '../../../core/errors';
 import type { ChangeResult, ItemSelector, RestoreChoices } from '../../../core/model';
 import type { PlannedChange } from '../../../core/plan';
@@ -15,25 +14,22 @@ import type {
 import { counted } from '../../../text/figures';
 import { differingFields } from './differences';
 import type { LiveObjectState } from './differences';
-import { decodeRecord, isBrowsableType, scopePrefixOf } from '../contents/records';
+import { decodeRecord, isBrowsableType, keyPath, KV_FOLDER } from '../contents/records';
 import { decodeMsgpack } from '../contents/msgpack';
 import type { RecordFields } from '../contents/msgpack';
-import { RecordObject } from '../contents/objects';
+import { recordObject } from '../contents/objects';
+import { WholeRecords } from '../contents/wholeRecords';
 import { consulErrors } from '../errors';
 import type { ConsulClient } from '../api/client';
 import { findUnwritableKey } from '../testAccess';
 import { withoutLegacyFields, IntentionRestore } from './intentions';
 import { SnapshotReader } from '../snapshot/checker';
-import { fieldTable, KVS } from '../snapshot/recordTypes';
-import type { RecordSink } from '../snapshot/recordTypes';
+import { KVS } from '../snapshot/recordTypes';
 import { ObjectWriter } from './objectWriter';
 import type { KeyValue } from './objectWriter';
 
 /** Limited, because all selected objects are kept in memory. */
 const MAX_SELECTION_BYTES = 64 * 1024 * 1024;
-const KEY = 1;
-const FIELDS = fieldTable({ Key: KEY });
-const KV_FOLDER = 'kv/';
 
 interface KeyEntry extends KeyValue {
   /** The raw bytes of the key in the backup. */
@@ -141,11 +137,11 @@ export class ObjectRestore {
     only: readonly ItemSelector[],
   ): Promise<Map<string, BackupObject>> {
     const picker = new RecordPicker(only.map(({ kind, name }) => `${kind}/${name}`));
-    const reader = new SnapshotReader(picker);
+    const reader = new SnapshotReader(new WholeRecords((type, record) => picker.add(type, record)));
     try {
       for await (const chunk of snapshot as AsyncIterable<Uint8Array>) await reader.push(chunk);
       await reader.finish();
-      return await picker.found();
+      return picker.found();
     } finally {
       reader.destroy();
       snapshot.destroy();
@@ -303,72 +299,42 @@ function nameOf(path: string): string {
 }
 
 /** Collects the selected records while the snapshot is read and verified. */
-class RecordPicker implements RecordSink {
-  /** Received bytes that are not yet part of a complete record. */
-  #tail: Buffer = Buffer.alloc(0);
-  #isFirst = true;
-  #key: Buffer = Buffer.alloc(0);
-  #bytes = 0;
+class RecordPicker {
   readonly #keys = new Map<string, BackupObject>();
-  readonly #records = new Map<string, Buffer>();
+  readonly #records = new Map<string, BackupObject>();
+  #bytes = 0;
 
   /** @param selectedPaths paths in the contents tree; those that end with `/` are folders */
   constructor(private readonly selectedPaths: readonly string[]) {}
 
-  async found(): Promise<Map<string, BackupObject>> {
-    const found = new Map(this.#keys);
-    for (const [path, record] of this.#records) {
-      const { bytes } = await new RecordObject(record).content(true);
-      found.set(path, { json: JSON.parse(bytes.toString()) as Record<string, unknown> });
+  found(): Map<string, BackupObject> {
+    return new Map([...this.#keys, ...this.#records]);
+  }
+
+  add(type: number, record: Buffer): void {
+    if (type === KVS) this.#addKey(decodeMsgpack(record, 1).value as RecordFields);
+    else if (isBrowsableType(type) && this.#isWanted(decodeRecord(record).path)) {
+      this.#addBytes(record.length);
+      const { path, value } = recordObject(record);
+      this.#records.set(path, { json: JSON.parse(value.toString()) as Record<string, unknown> });
     }
-    return found;
   }
 
-  fieldsOf(type: number) {
-    return type === KVS ? FIELDS : undefined;
-  }
-
-  raw(_field: number, buffer: Buffer, start: number, end: number): void {
-    this.#key = buffer.subarray(start, end);
-  }
-
-  other(): void {
-    // Keys are always text, so there is nothing to do.
-  }
-
-  bytes(buffer: Buffer, start: number, end: number): void {
-    this.#tail = Buffer.concat([this.#tail, buffer.subarray(start, end)]);
-  }
-
-  record(type: number, size: number): void {
-    const header = this.#isFirst ? decodeMsgpack(this.#tail).end : 0;
-    this.#isFirst = false;
-    const record = this.#tail.subarray(header, size);
-    this.#tail = this.#tail.subarray(size);
-    if (type === KVS) {
-      const path = KV_FOLDER + pathName(this.#key);
-      if (!this.#isWanted(path)) return;
-      const fields = decodeMsgpack(record, 1).value as RecordFields;
-      // Skip keys of the same name in other Enterprise namespaces or partitions.
-      if (scopePrefixOf(fields) !== '') return;
-      const value = Buffer.isBuffer(fields['Value'])
-        ? Buffer.from(fields['Value'])
-        : Buffer.alloc(0);
-      const flags = fields['Flags'];
-      const isNumber = typeof flags === 'bigint' || typeof flags === 'number';
-      this.#addBytes(value.length);
-      this.#keys.set(path, {
-        key: this.#key.toString('utf8'),
-        name: Buffer.from(this.#key),
-        value,
-        flags: isNumber ? flags : 0,
-      });
-    } else if (isBrowsableType(type)) {
-      const { path } = decodeRecord(record);
-      if (!this.#isWanted(path)) return;
-      this.#addBytes(size);
-      this.#records.set(path, Buffer.from(record));
-    }
+  #addKey(fields: RecordFields): void {
+    const { Key: name, Value: value, Flags: flags } = fields;
+    if (!Buffer.isBuffer(name)) return;
+    const path = keyPath(name, fields);
+    // The keys of other Enterprise namespaces or partitions are in other folders, and are skipped.
+    if (!path.startsWith(KV_FOLDER) || !this.#isWanted(path)) return;
+    const copy = Buffer.isBuffer(value) ? Buffer.from(value) : Buffer.alloc(0);
+    const isNumber = typeof flags === 'bigint' || typeof flags === 'number';
+    this.#addBytes(copy.length);
+    this.#keys.set(path, {
+      key: name.toString('utf8'),
+      name: Buffer.from(name),
+      value: copy,
+      flags: isNumber ? flags : 0,
+    });
   }
 
   #isWanted(path: string): boolean {

@@ -1,10 +1,11 @@
 import { coreErrors } from '../../../core/errors';
-import type { SnapshotChecker, SnapshotFormat, SnapshotReport } from '../../../core/ports';
+import type { SnapshotChecker, SnapshotReport } from '../../../core/ports';
 import { SnapshotArchive } from './archive';
 import { TarReader } from '../../shared/tar/tarReader';
 import { Gunzip } from './gunzip';
+import type { KeyStats } from './keyStats';
 import type { RaftMeta } from './meta';
-import { RecordFacts, type KeyListener } from './recordFacts';
+import { RecordFacts } from './recordFacts';
 import type { RecordSink } from './recordTypes';
 import { buildSnapshotReport } from './report';
 
@@ -52,7 +53,7 @@ export class SnapshotReader {
 /** A checker of Consul records that also provides their meta.json. */
 export interface RecordChecker extends SnapshotChecker {
   readonly meta: RaftMeta | undefined;
-  partial(): SnapshotReport;
+  readonly keys?: KeyStats | undefined;
 }
 
 /** Checks a Consul snapshot, and reports what is in it. */
@@ -61,9 +62,9 @@ export class RaftChecker implements RecordChecker {
   private readonly reader: SnapshotReader;
   private result: Promise<SnapshotReport> | undefined;
 
-  /** @param onKey called for every key with the size of its record, in snapshot order */
-  constructor(onKey?: KeyListener) {
-    this.facts = new RecordFacts(onKey);
+  /** @param keys adds up the keys */
+  constructor(readonly keys?: KeyStats) {
+    this.facts = new RecordFacts(keys);
     this.reader = new SnapshotReader(this.facts);
   }
 
@@ -88,15 +89,3 @@ export class RaftChecker implements RecordChecker {
     this.reader.destroy();
   }
 }
-
-/** The format of `consul snapshot save`, Enterprise included. */
-export const consulFormat: SnapshotFormat = {
-  id: 'consul',
-  title: 'Consul snapshot',
-  checker: () => new RaftChecker(),
-  inspector: async (file, keys) => (await import('../sheet')).openInspector(file, keys),
-  keyed: true,
-  reader: async (tempFile) =>
-    new (await import('../contents/reader')).ConsulContentsReader(tempFile),
-  lister: async (options) => new (await import('../contents/lister')).ConsulLister(options),
-};

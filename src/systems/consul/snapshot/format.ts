@@ -68,7 +68,7 @@ export const consulFormatInfo: FormatInfo = {
     }
     return stateKind(head, name);
   },
-  load: async () => (await import('./checker')).consulFormat,
+  load: async () => (await import('../snapshotFormat')).consulFormat,
 };
 
 function stateKind(head: Buffer, name: string): FileKind | undefined {

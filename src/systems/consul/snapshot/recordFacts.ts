@@ -11,10 +11,8 @@ import {
   type ValueKind,
 } from './recordTypes';
 import { snapshotErrors } from '../../shared/snapshotErrors';
+import type { KeyStats } from './keyStats';
 import { truncatedName, SmallRecords } from './smallRecords';
-
-/** Called for each key. `buffer[start, end)` is valid only during the call. @param size bytes of the whole record */
-export type KeyListener = (buffer: Buffer, start: number, end: number, size: number) => void;
 
 /** The maximum number of names kept for comparisons. Further ones are only counted. */
 const MAX_NAMES = 100_000;
@@ -75,8 +73,6 @@ export class RecordFacts implements RecordSink {
   private readonly agentServices = new Set<string>();
   /** `<session> <key>` of the keys that are locked. */
   private readonly locks: string[] = [];
-  /** Counts all of them, also those beyond the limit of the list. */
-  protected lockedKeys = 0;
 
   // State of the current node. Its records are adjacent, with the checks last.
   private nodeName = '';
@@ -95,7 +91,7 @@ export class RecordFacts implements RecordSink {
   private checkId = '';
   private peer = false;
 
-  constructor(private readonly onKey?: KeyListener) {}
+  constructor(private readonly keys?: KeyStats) {}
 
   fieldsOf(type: number): FieldTable | undefined {
     if (type === KVS) return KEY_FIELDS;
@@ -143,7 +139,8 @@ export class RecordFacts implements RecordSink {
   }
 
   record(type: number, size: number): void {
-    this.count(type, 1, size);
+    this.counts[type] = (this.counts[type] as number) + 1;
+    this.sums[type] = (this.sums[type] as number) + size;
     if (type === KVS) this.addKey(size);
     else if (type === REGISTER) this.addRegistration();
     else this.small.record(type);
@@ -191,22 +188,16 @@ export class RecordFacts implements RecordSink {
     };
   }
 
-  protected count(type: number, records: number, size: number): void {
-    this.counts[type] = (this.counts[type] as number) + records;
-    this.sums[type] = (this.sums[type] as number) + size;
-  }
-
   private addKey(size: number): void {
     if (this.keyEnd < 0) throw missingFieldError('A KVS record', 'Key');
     if (this.session !== '') {
-      this.lockedKeys++;
       if (this.locks.length < MAX_LISTED) {
         const key = truncatedName(this.keyBuffer, this.keyStart, this.keyEnd, MAX_KEY_BYTES);
         this.locks.push(`${this.session} ${key}`);
       }
       this.session = '';
     }
-    this.onKey?.(this.keyBuffer, this.keyStart, this.keyEnd, size);
+    this.keys?.add(this.keyBuffer, this.keyStart, this.keyEnd, size);
     this.keyEnd = -1;
     this.keyBuffer = EMPTY;
   }

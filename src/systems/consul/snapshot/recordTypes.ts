@@ -1,8 +1,6 @@
 /** The fields to extract from one type of record, each with an ID above 0. */
 export interface FieldTable {
   names: readonly { name: Buffer; id: number }[];
-  /** The field of which only the length is needed. It may have any size. */
-  measured?: number;
   /** Fields with a map whose fields are extracted too, one level deep. */
   nested?: ReadonlyMap<number, FieldTable>;
 }
@@ -18,8 +16,8 @@ export function fieldTable(
   };
 }
 
-/** The kind of a value that is not delivered as bytes. `text` is used for a measured field. */
-export type ValueKind = 'nil' | 'false' | 'true' | 'number' | 'map' | 'array' | 'text';
+/** The kind of a value that is not delivered as bytes. */
+export type ValueKind = 'nil' | 'false' | 'true' | 'number' | 'map' | 'array';
 
 /** Receives the contents of records in order. It must copy any buffer that it keeps. */
 export interface RecordSink {
@@ -27,12 +25,10 @@ export interface RecordSink {
   fieldsOf(type: number): FieldTable | undefined;
   /** Called for a requested field with bytes. `buffer[start, end)` is valid until the record ends. */
   raw(field: number, buffer: Buffer, start: number, end: number): void;
-  /** Called for a requested field of another kind. @param count elements of a map or an array, or bytes of a text */
+  /** Called for a requested field of another kind. @param count elements of a map or an array */
   other(field: number, kind: ValueKind, count: number): void;
   /** Called with all raw bytes before they are parsed. */
   bytes?(buffer: Buffer, start: number, end: number): void;
-  /** Called between records. Returns the records at the start of `buffer[start, end)` that need not be read. */
-  skip?(buffer: Buffer, start: number, end: number): { count: number; length: number } | undefined;
   /**
    * Called when a record is complete. @param size bytes including the type byte, and for the first record the header
    */

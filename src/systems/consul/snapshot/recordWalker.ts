@@ -57,7 +57,7 @@ export class RecordWalker {
     let at = start;
     while (at < end) {
       if (this.pendingBytes > 0) at = this.resumeValue(buffer, at, end, offset);
-      else if (this.isBetweenRecords) at = this.nextRecord(buffer, at, end);
+      else if (this.isBetweenRecords) this.beginRecord(buffer[at++] as number);
       else {
         if (this.table === undefined && this.missingLengthBytes === 0 && this.depth > 0) {
           at = this.skipSmallValues(buffer, at, end);
@@ -71,18 +71,6 @@ export class RecordWalker {
   /** Ends the input. Throws `snapshot.badRecord` if a record is incomplete. */
   finish(): void {
     if (!this.isBetweenRecords) throw this.badRecordError('is cut off', this.base);
-  }
-
-  /** Begins a record, or passes those that the sink knows. Returns the position where it stopped. */
-  private nextRecord(buffer: Buffer, at: number, end: number): number {
-    const known = this.sink.skip?.(buffer, at, end);
-    if (known === undefined) {
-      this.beginRecord(buffer[at] as number);
-      return at + 1;
-    }
-    this.records += known.count;
-    this.walked += known.length;
-    return at + known.length;
   }
 
   private beginRecord(type: number): void {
@@ -145,10 +133,6 @@ export class RecordWalker {
     switch (FORMS[tag]) {
       case RAW: {
         const wanted = this.table !== undefined && this.wantsText();
-        if (wanted && !this.atKey() && this.fields[this.depth] === this.table?.measured) {
-          this.other('text', length);
-          return this.readPayload(length, false, buffer, at, end, offset);
-        }
         return this.readPayload(length, wanted, buffer, at, end, offset);
       }
       case MAP:

@@ -1,13 +1,13 @@
 import { stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { KnownFile, SnapshotReport } from '../../../core/ports';
+import type { InspectOptions, SnapshotReport } from '../../../core/ports';
 import { readSmallFile } from '../../../vault/fs/smallFile';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import { StateReader } from './archive';
-import { RaftChecker } from './checker';
 import type { RecordChecker } from './checker';
+import type { KeyStats } from './keyStats';
 import { MAX_META_BYTES, parseMeta, type RaftMeta } from './meta';
-import { RecordFacts, type KeyListener } from './recordFacts';
+import { RecordFacts } from './recordFacts';
 import { buildSnapshotReport } from './report';
 
 /**
@@ -60,83 +60,76 @@ for (let entry = 0; entry < 256; entry++) {
 }
 
 /** Whether the file is the `state.bin` in a server's `raft/snapshots/<id>` folder, next to `meta.json`. */
-export function isStateBin({ kind, path }: KnownFile): boolean {
-  return kind.id === 'consulState' && path !== undefined;
+export function isStateBin(file: InspectOptions): file is InspectOptions & { path: string } {
+  return file.kind.id === 'consulState' && file.path !== undefined;
 }
 
 /**
- * Returns the checker for a snapshot, or for a `state.bin`, which is verified by the CRC in its `meta.json`
- * (hashicorp/raft file_snapshot.go).
- *
- * @param onKey called for every key with the size of its record
- * @throws `snapshot.notRaftFolder`, `snapshot.badMeta`
+ * Verifies a `state.bin` by the CRC in its `meta.json` (hashicorp/raft file_snapshot.go). Without a valid `meta.json`, all
+ * methods reject with `snapshot.notRaftFolder` or `snapshot.badMeta`.
  */
-export async function openRecordChecker(
-  file: KnownFile,
-  onKey?: KeyListener,
-): Promise<RecordChecker> {
-  if (!isStateBin(file)) return new RaftChecker(onKey);
-  const folder = dirname(file.path ?? '');
-  const [meta, size] = await Promise.all([
-    readMeta(join(folder, 'meta.json')),
-    sizeOf(join(folder, 'state.bin')),
-  ]);
-  return new StateBinChecker(meta, size, onKey);
-}
-
-class StateBinChecker implements RecordChecker {
+export class StateBinChecker implements RecordChecker {
+  meta: RaftMeta | undefined;
   private readonly facts: RecordFacts;
-  private readonly state: StateReader;
+  private opening: Promise<{ meta: RaftMeta; size: number; state: StateReader }> | undefined;
   private readonly crc = new Crc64();
   private taken = 0;
   private failure: Error | undefined;
 
   constructor(
-    readonly meta: RaftMeta,
-    private readonly size: number,
-    onKey: KeyListener | undefined,
+    private readonly path: string,
+    readonly keys?: KeyStats,
   ) {
-    this.facts = new RecordFacts(onKey);
-    this.state = new StateReader(this.facts, size);
+    this.facts = new RecordFacts(keys);
   }
 
-  push(chunk: Uint8Array): Promise<void> {
+  async push(chunk: Uint8Array): Promise<void> {
+    const { state } = await this.open();
     const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
     this.taken += bytes.length;
     this.crc.update(bytes);
     try {
-      if (this.failure === undefined) this.state.push(bytes, 0, bytes.length);
+      if (this.failure === undefined) state.push(bytes, 0, bytes.length);
     } catch (error) {
       // Reported at the end, because a wrong CRC explains the failure better.
       this.failure = error as Error;
     }
-    return Promise.resolve();
   }
 
-  finish(): Promise<SnapshotReport> {
-    return new Promise((resolve) => {
-      this.assertMatchesMeta();
-      if (this.failure) throw this.failure;
-      this.state.finish();
-      resolve(this.partial());
-    });
+  async finish(): Promise<SnapshotReport> {
+    const { meta, size, state } = await this.open();
+    this.assertMatches(meta, size);
+    if (this.failure) throw this.failure;
+    state.finish();
+    return this.partial();
   }
 
-  partial(): SnapshotReport {
-    return buildSnapshotReport(this.meta, this.facts, this.state.walked, this.taken);
+  async partial(): Promise<SnapshotReport> {
+    const { meta, state } = await this.open();
+    return buildSnapshotReport(meta, this.facts, state.walked, this.taken);
   }
 
   destroy(): void {
     // There is nothing to release.
   }
 
-  private assertMatchesMeta(): void {
-    if (this.meta.size !== this.taken || this.size !== this.taken) {
+  private open() {
+    const folder = dirname(this.path);
+    return (this.opening ??= Promise.all([
+      readMeta(join(folder, 'meta.json')),
+      sizeOf(join(folder, 'state.bin')),
+    ]).then(([meta, size]) => {
+      this.meta = meta;
+      return { meta, size, state: new StateReader(this.facts, size) };
+    }));
+  }
+
+  private assertMatches({ size: stated, crc }: RaftMeta, size: number): void {
+    if (stated !== this.taken || size !== this.taken) {
       throw snapshotErrors.sizeMismatch({
-        message: `meta.json states ${this.meta.size} bytes of records, state.bin contains ${this.taken}.`,
+        message: `meta.json states ${stated} bytes of records, state.bin contains ${this.taken}.`,
       });
     }
-    const { crc } = this.meta;
     if (crc === undefined || crc === this.crc.digest().toString('base64')) return;
     throw snapshotErrors.badChecksum({
       message: 'state.bin does not match the CRC in meta.json.',

@@ -1,6 +1,6 @@
 import { defined } from '../../../core/util/defined';
 import { coreErrors } from '../../../core/errors';
-import type { SnapshotChecker, SnapshotFormat, SnapshotReport } from '../../../core/ports';
+import type { SnapshotChecker, SnapshotReport } from '../../../core/ports';
 import { detectFileKind } from '../../formats';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import { MARATHON_KINDS, marathonExportSchema } from './layout';
@@ -179,15 +179,3 @@ function badExportError(reason: string, cause?: unknown) {
 function stoppedError() {
   return coreErrors.cancelled({ message: 'The check was stopped.' });
 }
-
-/** The format of a Marathon export (see layout.ts). */
-export const marathonFormat: SnapshotFormat = {
-  id: 'marathon',
-  title: 'Marathon export',
-  checker: () => new MarathonChecker(),
-  inspector: async () => (await import('./sheet')).createMarathonInspector(),
-  texts: async () => new (await import('./sheet')).MarathonTexts(),
-  reader: async (tempFile) =>
-    new (await import('./contentsReader')).MarathonContentsReader(tempFile),
-  lister: async () => new (await import('./contentsReader')).MarathonLister(),
-};

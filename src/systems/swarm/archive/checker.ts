@@ -1,15 +1,10 @@
 import { defined } from '../../../core/util/defined';
 import { coreErrors, isClusterBackupError, type ClusterBackupError } from '../../../core/errors';
-import type {
-  RecordStat,
-  SnapshotChecker,
-  SnapshotFormat,
-  SnapshotReport,
-} from '../../../core/ports';
+import type { RecordStat, SnapshotChecker, SnapshotReport } from '../../../core/ports';
 import { EntryChecker } from '../../shared/tar/entryChecker';
 import { isRestorableTime } from '../../shared/tar/entryStates';
 import type { TarEntry } from '../../shared/tar/tarHeaders';
-import { ArchiveReader, type ArchiveListener } from './archiveReader';
+import { ArchiveReader } from './archiveReader';
 import { valueAt } from './jsonValues';
 import {
   isPlainContent,
@@ -19,7 +14,6 @@ import {
   type SwarmManifest,
   type SwarmSummary,
 } from './layout';
-import type { ChecksumMode } from './contentVerifier';
 
 const STAT_ROWS: readonly (readonly [string, DefinitionKind])[] = [
   ['Service', 'service'],
@@ -158,11 +152,28 @@ function manifestFacts(
   };
 }
 
+/** The definitions and Compose files of an archive. */
+export interface KeptHead {
+  definitions: Definition[];
+  /** The definitions by ID, as they are stored. */
+  texts: Map<string, Buffer>;
+  /** The Compose files by stack. */
+  stacks: Map<string, string>;
+  isComplete: boolean;
+}
+
 /**
  * Verifies a swarm archive in one pass and constant memory. Volume entries that will not be restored (a device, a path
  * outside the volume) do not count as damage, but are listed in the report.
  */
 export class SwarmChecker implements SnapshotChecker {
+  /** Stays empty without `keepsHead`. */
+  readonly head: KeptHead = {
+    definitions: [],
+    texts: new Map(),
+    stacks: new Map(),
+    isComplete: false,
+  };
   private readonly reader: ArchiveReader;
   private readonly facts = new ReportFacts();
   private entries: EntryChecker | undefined;
@@ -170,34 +181,28 @@ export class SwarmChecker implements SnapshotChecker {
   private bytes = 0;
   private isDestroyed = false;
 
-  /** @param listener also receives what is read */
-  constructor(
-    private readonly listener: ArchiveListener = {},
-    sums: ChecksumMode = 'taken',
-  ) {
-    const combinedListener: ArchiveListener = {
-      ...listener,
-      definition: (definition: Definition, text: Buffer) => {
+  constructor({ keepsHead = false } = {}) {
+    const kept = keepsHead ? this.head : undefined;
+    this.reader = new ArchiveReader({
+      definition: (definition, text) => {
         this.facts.definition(definition);
-        listener.definition?.(definition, text);
+        kept?.definitions.push(definition);
+        kept?.texts.set(definition.id, text);
+      },
+      stack: (name, yaml) => void kept?.stacks.set(name, yaml),
+      headEnd: () => {
+        if (kept) kept.isComplete = true;
       },
       contentBegin: (folder) => {
         this.entries = new EntryChecker(folder);
         this.folder = folder;
-        listener.contentBegin?.(folder);
       },
       entry: (entry) => this.entry(entry),
-    };
-    this.reader = new ArchiveReader(combinedListener, sums);
+    });
   }
 
   get manifest(): SwarmManifest | undefined {
     return this.reader.manifest;
-  }
-
-  /** Values of secrets by the secret's ID. */
-  get secrets(): ReadonlyMap<string, Buffer> {
-    return this.reader.head.secrets;
   }
 
   get summary(): SwarmSummary | undefined {
@@ -250,7 +255,6 @@ export class SwarmChecker implements SnapshotChecker {
   }
 
   private entry(entry: TarEntry): void {
-    this.listener.entry?.(entry);
     if (!isRestorableTime(entry.mtime)) this.facts.lostTime(this.folder);
     try {
       this.entries?.check(entry);
@@ -262,16 +266,3 @@ export class SwarmChecker implements SnapshotChecker {
     }
   }
 }
-
-/** The format of swarm backups. See layout.ts. */
-export const swarmFormat: SnapshotFormat = {
-  id: 'swarm',
-  title: 'Swarm backup',
-  checker: () => new SwarmChecker(),
-  unchangedChecker: () => new SwarmChecker({}, 'believed'),
-  inspector: async () => (await import('../sheet')).openInspector(),
-  texts: async () => new (await import('./textsReader')).SwarmTextsReader(),
-  reader: async (tempFile, plain, files) =>
-    new (await import('./browseReader')).SwarmContentsReader(tempFile, plain, files),
-  lister: async (options) => new (await import('./browseReader')).SwarmLister(options),
-};

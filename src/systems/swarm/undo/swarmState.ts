@@ -1,4 +1,5 @@
 import { pathName } from '../../../core/contents/pathName';
+import type { Contents, ContentsObject } from '../../../core/ports';
 import { buildCreateRequest, type TargetIds } from '../archive/createRequest';
 import { objectAt, omitKeys, textAt, toJson, type JsonObject } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
@@ -6,7 +7,10 @@ import { nameMapOf, portable, type NameMap } from '../archive/portable';
 import { mapReferences } from '../archive/references';
 import { nameByContent } from '../restore/model';
 
-/** The definitions of a backup, or of the cluster at one moment. */
+/**
+ * The definitions of a backup, or of the cluster at one moment, in the engine's own JSON. The contents tree shows services
+ * without their IDs and versions, and configs without their labels.
+ */
 export class SwarmState {
   readonly names: NameMap;
   private readonly byPath: ReadonlyMap<string, Definition>;
@@ -51,6 +55,18 @@ export class SwarmState {
     const ids = { network: find('network'), secret: find('secret'), node: find('node'), config };
     return buildCreateRequest(service, this.names, ids);
   }
+}
+
+/** Returns the state behind a contents tree, or behind one of its objects. */
+export function stateOf({ model }: Contents | ContentsObject): SwarmState {
+  if (model instanceof SwarmState) return model;
+  throw new Error('This is not a swarm backup.');
+}
+
+export function definitionOf(object: ContentsObject): Definition {
+  const definition = stateOf(object).at(object.path);
+  if (definition === undefined) throw new Error(`${object.path} is not a definition.`);
+  return definition;
 }
 
 export const pathOf = (id: string): string => pathName(Buffer.from(id));

@@ -9,15 +9,21 @@ import type { Definition } from '../archive/layout';
 import { findImages } from '../restore/plan/planChanges';
 import { decideUndo, type UndoSteps } from './decideUndo';
 import { reachManager, SPARE_LABEL } from './replaceConfig';
-import { definitionOf, openStateReader, stateOf } from './stateReader';
-import { comparableText, haveSameData, idOf, newNameOf, withSpec } from './swarmState';
+import {
+  comparableText,
+  definitionOf,
+  haveSameData,
+  idOf,
+  newNameOf,
+  stateOf,
+  withSpec,
+} from './swarmState';
 import type { SwarmState } from './swarmState';
 import { UndoRun } from './undoRun';
 
 /** Undoes changes of a swarm's services and configs. */
 export function createUndoer(connections: ClusterEngines): Undoer {
   return {
-    reader: (tempFile, plain) => Promise.resolve(openStateReader(tempFile, plain)),
     version: (now) => versionOf(definitionOf(now), stateOf(now)),
     same: (one, other) => Promise.resolve(isSameAt(one.path, stateOf(one), stateOf(other))),
     prepare: (request, context) => prepare(connections, request, context),

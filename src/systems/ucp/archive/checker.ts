@@ -1,5 +1,5 @@
 import { coreErrors } from '../../../core/errors';
-import type { SnapshotChecker, SnapshotFormat, SnapshotReport } from '../../../core/ports';
+import type { SnapshotChecker, SnapshotReport } from '../../../core/ports';
 import { detectFileKind } from '../../formats';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import { TAR_BLOCK_BYTES } from '../../shared/tar/tarHeaders';
@@ -24,7 +24,6 @@ export class UcpChecker implements SnapshotChecker {
   private readonly head = Buffer.alloc(HEAD_BYTES);
   private headFill = 0;
   private isTypeChecked = false;
-  private detected: string | undefined;
   private bytes = 0;
   private isComplete = false;
   private isDestroyed = false;
@@ -39,11 +38,6 @@ export class UcpChecker implements SnapshotChecker {
 
   get rule(): UcpRule {
     return this.contents.rule;
-  }
-
-  /** The file type, detected as soon as the first bytes have arrived. */
-  get detectedType(): string | undefined {
-    return this.detected;
   }
 
   push(chunk: Uint8Array): Promise<void> {
@@ -97,7 +91,6 @@ export class UcpChecker implements SnapshotChecker {
     this.isTypeChecked = true;
     const head = this.head.subarray(0, this.headFill);
     const { id, title } = detectFileKind(head);
-    this.detected = id;
     // A file that ends within the first header may be a truncated tar.
     const isTar =
       id === 'ucp' || id === 'tar' || (head.length < TAR_BLOCK_BYTES && id === 'unknown');
@@ -118,14 +111,3 @@ function isEmptyTar(head: Buffer): boolean {
 function stoppedError() {
   return coreErrors.cancelled({ message: 'The check was stopped.' });
 }
-
-/** The backup format of Docker UCP and Mirantis MKE (see layout.ts). */
-export const ucpFormat: SnapshotFormat = {
-  id: 'ucp',
-  title: 'UCP or MKE backup',
-  checker: () => new UcpChecker(),
-  inspector: async () => (await import('./sheet')).createUcpInspector(),
-  reader: async (tempFile, plain, files) =>
-    new (await import('./contentsReader')).UcpContentsReader(tempFile, plain, files),
-  lister: async (options) => new (await import('./contentsReader')).UcpLister(options),
-};

@@ -1,6 +1,6 @@
 import type { ErrorInfo } from '../../../core/errors';
 import type { Manifest } from '../../../core/model';
-import type { Description, Inspector, ReadBackup } from '../../../core/ports';
+import type { Description, ReadBackup } from '../../../core/ports';
 import { applicableEntries } from '../../../core/sheet';
 import type { Cell, Fact, Notice, Row, Sheet, Table } from '../../../core/sheet';
 import { ageText, counted, countText, spanText } from '../../../text/figures';
@@ -13,7 +13,7 @@ import {
   tableOf,
   verifiedNotice,
 } from '../../shared/sheetParts';
-import { UcpChecker } from './checker';
+import type { UcpChecker } from './checker';
 import { expiryState, productTitle, fewEntriesWarning, SERVER_KEY } from './layout';
 import type { UcpCertificate, UcpRule, UcpVolume } from './layout';
 import { NO_REHEARSAL_ADVICE } from '../definition';
@@ -26,22 +26,18 @@ export interface UcpFindings {
   rule: UcpRule;
 }
 
-export function createUcpInspector(): Inspector {
-  const checker = new UcpChecker();
-  const describe = (read: ReadBackup): Description => {
-    const { volumes, certificates, rule } = checker;
-    const found = { volumes, certificates: certificates.sorted(), rule };
-    const product = { id: 'ucp', title: productTitleOf(read) ?? 'UCP or MKE backup' };
-    return {
-      sheet: buildUcpSheet(found, certificates.unreadable, read),
-      browsable: volumes.length > 0,
-      notRestorable:
-        read.error && 'Only an intact backup that meets the vendor’s rule can be restored.',
-      exposes: 'the keys of the cluster’s CAs and the secrets in it.',
-      document: { product, manifest: read.manifest && originOf(read.manifest), ...found },
-    };
+export function describeArchive(checker: UcpChecker, read: ReadBackup): Description {
+  const { volumes, certificates, rule } = checker;
+  const found = { volumes, certificates: certificates.sorted(), rule };
+  const product = { id: 'ucp', title: productTitleOf(read) ?? 'UCP or MKE backup' };
+  return {
+    sheet: buildUcpSheet(found, certificates.unreadable, read),
+    browsable: volumes.length > 0,
+    notRestorable:
+      read.error && 'Only an intact backup that meets the vendor’s rule can be restored.',
+    exposes: 'the keys of the cluster’s CAs and the secrets in it.',
+    document: { product, manifest: read.manifest && originOf(read.manifest), ...found },
   };
-  return Object.assign(checker, { describe });
 }
 
 /** Returns the facts that are in the manifest, but not in the archive. */

@@ -9,7 +9,6 @@ import { openClusterIndex } from '../../../../src/app/index/clusterIndex';
 import { createOperations } from '../../../../src/app/operations';
 import type { Operations } from '../../../../src/app/operations';
 import { vaultOptions } from '../../../../src/app/vaultOptions';
-import { openLister } from '../../../../src/core/contents/openReader';
 import type { Backup } from '../../../../src/core/model';
 import { readBackupSecret } from '../../../../src/core/index/backupSecret';
 import { StoredIndex } from '../../../../src/core/index/storedIndex';
@@ -24,8 +23,6 @@ import type {
   ContentsEntry,
   DecryptionSecrets,
   EncryptionRequest,
-  Lister,
-  ListerOptions,
 } from '../../../../src/core/ports';
 import { systemById } from '../../../../src/systems/registry';
 import { openFolderVault } from '../../../../src/vault/folderVault';
@@ -47,7 +44,6 @@ describe('the index of a cluster', () => {
   let [vault, state, indexFile] = ['', '', ''];
   let logged: string[] = [];
   let minutes = 0;
-  let newestLister: Lister | undefined;
   const record = (line: string) => void logged.push(line);
   const log = { debug: () => undefined, info: record, warn: record, error: record };
   const clock = { now: () => new Date(Date.UTC(2026, 0, 1, 0, minutes)) };
@@ -77,11 +73,8 @@ describe('the index of a cluster', () => {
     const format = await definition.format.load();
     const source = { stream: Readable.from([bytes]), notes: [] };
     const adapter = { backup: () => Promise.resolve(source) } as unknown as Adapter;
-    const lister = async (options: ListerOptions) =>
-      (newestLister = await openLister(format, options));
     const parts = { ...vaultParts(), name: 'prod', definition, adapter, encryption, decryption };
-    const all = { ...parts, format: { ...format, lister } };
-    const { backup } = await backUp(all, { knownPassphrase: true }, context);
+    const { backup } = await backUp({ ...parts, format }, { knownPassphrase: true }, context);
     assert.ok(backup);
     return backup;
   }
@@ -142,15 +135,6 @@ describe('the index of a cluster', () => {
     // Once a backup is known to be damaged, the index no longer counts for it.
     await operations.verify(sideOf(last), context);
     await assert.rejects(operations.contentsDiff(sides, context), { code: /^(snapshot|verify)\./ });
-  });
-
-  it('let the next backup skip what has not changed', async () => {
-    const backups = [];
-    for (const value of ['a', 'bb', 'bb'])
-      backups.push(await backUpValue(value, passphraseOf(NEW)));
-    assert.equal(newestLister?.listing().paths.length, 0);
-    assert.deepEqual(await indexed({ passphrase: NEW }), idsOf(...backups));
-    assert.deepEqual(await history({ passphrase: NEW }), [1, 2]);
   });
 
   it('is written for a swarm, and lists its files as the backup does', async () => {

@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createOperations } from '../../../../src/app/operations';
 import type { Operations } from '../../../../src/app/operations';
-import { MAX_FILE_BYTES } from '../../../../src/core/contents/objectRecords';
+import { MAX_FILE_BYTES } from '../../../../src/core/contents/storedFile';
 import { FILE_BLOCK_BYTES } from '../../../../src/core/contents/searchFiles';
 import type { DecryptionSecrets } from '../../../../src/core/ports';
 import { createEncryptor } from '../../../../src/openpgp/encryptor';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { FileSearch } from '../../../../src/core/contents/fileSearch';
-import { MAX_FILE_BYTES } from '../../../../src/core/contents/objectRecords';
+import { FileSearch, skipReasonOf } from '../../../../src/core/contents/fileSearch';
+import { MAX_FILE_BYTES } from '../../../../src/core/contents/storedFile';
 
 const KEY = '-----BEGIN EC PRIVATE KEY-----\nMC4C\n-----END EC PRIVATE KEY-----\n';
 
@@ -8,7 +8,7 @@ const KEY = '-----BEGIN EC PRIVATE KEY-----\nMC4C\n-----END EC PRIVATE KEY-----\
 function outcomeOf(content: string, text: string, secrets = false) {
   const bytes = Buffer.from(content);
   const outcomes = [1, 2, 7, 31, 101, bytes.length].map((size) => {
-    const search = new FileSearch({}, [Buffer.from(text)], secrets);
+    const search = new FileSearch([Buffer.from(text)], secrets);
     for (let at = 0; at < bytes.length; at += size) search.push(bytes.subarray(at, at + size));
     return search.outcome;
   });
@@ -40,9 +40,8 @@ describe('Searching a streamed file', () => {
   });
 
   it('skips large and sparse files without reading them', () => {
-    const large = new FileSearch({ size: MAX_FILE_BYTES + 1 }, [], false);
-    const sparse = new FileSearch({ size: 1, sparse: true }, [], false);
-    assert.deepEqual([large.outcome, sparse.outcome], ['large', 'binary']);
-    assert.ok(large.isDecided && sparse.isDecided);
+    assert.equal(skipReasonOf({ size: MAX_FILE_BYTES + 1 }), 'large');
+    assert.equal(skipReasonOf({ size: 1, isSparse: true }), 'binary');
+    assert.equal(skipReasonOf({ size: MAX_FILE_BYTES }), undefined);
   });
 });

@@ -42,12 +42,11 @@ describe('the paths of a tree', () => {
     const paths = fc.array(names.map(pathName), { maxLength: 200 });
     fc.assert(
       fc.property(paths, names.map(pathName), (all, wanted) => {
-        const growing = new PathIndex();
+        const index = new PathIndex();
         all.forEach((path, offset) => {
-          const bytes = Buffer.from(path);
-          growing.add(bytes, bytes.length, { offset: offset * 2 ** 33, length: offset });
+          index.add(Buffer.from(path), { offset: offset * 2 ** 33, size: offset });
         });
-        const index = growing.finish();
+        index.sort();
         // Of duplicate paths, the last one counts.
         const expected = [...new Map(all.map((path, offset) => [path, offset]))].sort(([a], [b]) =>
           comparePaths(a, b),
@@ -57,9 +56,9 @@ describe('the paths of a tree', () => {
           const found: [string, number][] = [];
           const at = index.from(Buffer.from(from));
           while (at.isValid) {
-            assert.equal(at.location.offset, at.location.length * 2 ** 33);
+            assert.equal(at.location.offset, at.location.size * 2 ** 33);
             assert.equal(expected[at.rank]?.[0], at.text());
-            found.push([at.text(), at.location.length]);
+            found.push([at.text(), at.location.size]);
             at.next();
           }
           assert.deepEqual(
@@ -69,5 +68,19 @@ describe('the paths of a tree', () => {
         }
       }),
     );
+  });
+
+  it('are packed while they come, also if all of them are out of order', () => {
+    const index = new PathIndex();
+    const nameOf = (number: number) => `kv/${String(number).padStart(6, '0')}`;
+    index.add(Buffer.from('service/web'), { offset: 0, size: 0 });
+    for (let offset = 0; offset < 50_000; offset++) {
+      index.add(Buffer.from(nameOf(offset % 45_000)), { offset, size: 1 });
+    }
+    assert.ok(index.count > 25_000);
+    index.sort();
+    assert.equal(index.count, 45_001);
+    const offsets = [0, 5000, 44_999].map((number) => index.find(nameOf(number))?.offset);
+    assert.deepEqual(offsets, [45_000, 5000, 44_999]);
   });
 });

@@ -8,6 +8,7 @@ import type { CoverageRule } from '../../../../src/core/ports';
 
 type Objects = readonly (readonly [path: string, value: string])[];
 
+const { signal } = new AbortController();
 const kindOf = (path: string) => (path.startsWith('a') ? 'key' : 'service');
 
 function listingOf(objects: Objects, coverage?: CoverageRule[]) {
@@ -36,8 +37,8 @@ const objects = fc.array(fc.tuple(path, fc.constantFrom('', 's', 'x', 'yy')), { 
 const step = fc.tuple(fc.integer({ min: 0, max: 6 }), fc.option(objects, { freq: 4 }));
 
 describe('the table of the index', () => {
-  it('answers like the backups themselves, in whatever order they were added and deleted', () => {
-    const property = fc.property(fc.array(step, { maxLength: 14 }), (steps) => {
+  it('answers like the backups themselves, in whatever order they were added and deleted', async () => {
+    const property = fc.asyncProperty(fc.array(step, { maxLength: 14 }), async (steps) => {
       const model = new Map<number, Map<string, string>>();
       let table = new IndexTable();
       for (const [day, contents] of steps) {
@@ -80,11 +81,12 @@ describe('the table of the index', () => {
               path: one,
               kind: kindOf(one),
             }));
-          assert.deepEqual(table.compare(ids[b] ?? '', ids[a] ?? '').differences, expected);
+          const { differences } = await table.compare(ids[b] ?? '', ids[a] ?? '', signal);
+          assert.deepEqual(differences, expected);
         }
       }
     });
-    fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: 300 });
   });
 
   it('grows only by what has changed, and keeps nothing of a deleted backup', () => {
@@ -119,7 +121,7 @@ describe('the table of the index', () => {
     ]);
   });
 
-  it('does not call an object deleted that a partial backup does not cover', () => {
+  it('does not call an object deleted that a partial backup does not cover', async () => {
     const table = new IndexTable()
       .with(
         backupOn(1),
@@ -130,7 +132,10 @@ describe('the table of the index', () => {
       )
       .with(backupOn(2), listingOf([], [{ prefix: 'b/', depth: 0, isCovered: false }]));
     const differences = [{ change: 'removed', path: 'a/1', kind: 'key' }];
-    assert.deepEqual(table.compare('day 1', 'day 2'), { differences, notCompared: 1 });
+    assert.deepEqual(await table.compare('day 1', 'day 2', signal), {
+      differences,
+      notCompared: 1,
+    });
   });
 
   it('ends on rows of any bytes', () => {

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { SwarmContentsReader } from '../../../../src/systems/swarm/archive/browseReader';
-import { SwarmTextsReader } from '../../../../src/systems/swarm/archive/textsReader';
 import { readSwarmHead } from '../../../../src/systems/swarm/archive/walkArchive';
+import { swarmFormat } from '../../../../src/systems/swarm/snapshotFormat';
 import { Readable } from 'node:stream';
-import { memoryTempFile } from '../../../support/snapshots/reading';
+import { contentsOf } from '../../../support/snapshots/reading';
 import { swarmArchive } from '../../../support/snapshots/swarm';
 
 const OPTIONS = { type: 'cifs', device: '//me:s3cret@nas/s', o: 'username=me,password=s3cret' };
@@ -23,10 +22,7 @@ describe('a volume on a share with a password', () => {
   });
 
   it('is shown without it, until somebody asks for secrets', async () => {
-    const reader = new SwarmContentsReader(memoryTempFile(), () => Promise.resolve());
-    await reader.push(bytes);
-    await reader.finish();
-    const thing = reader.contents().find('volume/node1/nas');
+    const thing = (await contentsOf(bytes, swarmFormat)).find('volume/node1/nas');
     const masked = await thing?.content(false);
     const whole = await thing?.content(true);
     assert.equal(masked?.masked, true);
@@ -38,9 +34,10 @@ describe('a volume on a share with a password', () => {
   });
 
   it('is opened without it as a document, in every form', async () => {
-    const texts = new SwarmTextsReader();
-    await texts.push(bytes);
-    await texts.finish();
+    const checker = swarmFormat.checker({ kind: { id: 'swarm', title: '' } });
+    await checker.push(bytes);
+    const texts = swarmFormat.texts?.(checker);
+    assert.ok(texts);
     for (const as of ['json', 'portable'] as const) {
       assert.match(texts.text('volume/node1/nas', as) ?? '', /password=\*{8}"/);
       assert.doesNotMatch(texts.text('volume/node1/nas', as) ?? '', /s3cret/);

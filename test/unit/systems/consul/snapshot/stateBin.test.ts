@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Crc64, openRecordChecker } from '../../../../../src/systems/consul/snapshot/stateBin';
+import { Crc64, StateBinChecker } from '../../../../../src/systems/consul/snapshot/stateBin';
 import type { KeysQuery } from '../../../../../src/core/ports';
-import type { KeyListener } from '../../../../../src/systems/consul/snapshot/recordFacts';
+import type { KeyStats } from '../../../../../src/systems/consul/snapshot/keyStats';
 import { toInspectJson } from '../../../../../src/systems/consul/snapshot/inspectOutput';
 import { metaFor, metaJson, type TestMeta } from '../../../../support/snapshots/archives';
 import { inspect } from '../../../../support/snapshots/inspect';
@@ -32,11 +32,7 @@ describe("a server's own Raft folder", () => {
     );
   }
 
-  const opened = (onKey?: KeyListener) =>
-    openRecordChecker(
-      { kind: { id: 'consulState', title: '' }, path: join(folder, 'state.bin') },
-      onKey,
-    );
+  const opened = (stats?: KeyStats) => new StateBinChecker(join(folder, 'state.bin'), stats);
   const read = async (keys?: KeysQuery) =>
     inspect([await readFile(join(folder, 'state.bin'))], keys, opened);
 
@@ -75,10 +71,10 @@ describe("a server's own Raft folder", () => {
     const flipped = Buffer.from(state);
     flipped.fill(0xc1, state.length - 300);
     await write(flipped);
-    const checker = await opened();
+    const checker = opened();
     await checker.push(flipped);
     await assert.rejects(checker.finish(), { code: 'snapshot.badChecksum' });
-    assert.ok((checker.partial().stats ?? []).length > 3);
+    assert.ok(((await checker.partial()).stats ?? []).length > 3);
   });
 
   it('of Nomad is named', async () => {

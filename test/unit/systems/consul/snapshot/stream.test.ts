@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
-import { consulFormat } from '../../../../../src/systems/consul/snapshot/checker';
+import { consulFormat } from '../../../../../src/systems/consul/snapshotFormat';
 import { expectError } from '../../../../support/expectError';
 import { metaFor, metaJson, snapOf, tarHeader } from '../../../../support/snapshots/archives';
 import { inspect } from '../../../../support/snapshots/inspect';

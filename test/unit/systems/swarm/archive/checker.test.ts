@@ -3,7 +3,6 @@ import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { detectFileKind, formatById, formatOfFile } from '../../../../../src/systems/formats';
 import { fixture } from '../../../../support/snapshots/fixtures';
-import { swarmFormat } from '../../../../../src/systems/swarm/archive/checker';
 import { PIECE_BYTES } from '../../../../../src/systems/swarm/archive/layout';
 import { smallCluster, swarmArchive, tarWith } from '../../../../support/snapshots/swarm';
 import {
@@ -71,13 +70,6 @@ describe('the check of a swarm archive', () => {
       }),
     });
     assert.equal(report.contentBytes, archive.length);
-  });
-
-  it('tells the same of one that is known to be unchanged', async () => {
-    const known = swarmFormat.unchangedChecker?.();
-    assert.ok(known);
-    await known.push(archive);
-    assert.deepEqual(await known.finish(), (await checkSwarmArchive(archive)).report);
   });
 
   it('is the format of its ending and id', async () => {

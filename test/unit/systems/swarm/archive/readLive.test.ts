@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { buffer } from 'node:stream/consumers';
 import { createSwarmArchive } from '../../../../../src/systems/swarm/archive/archiveWriter';
-import { openInspector } from '../../../../../src/systems/swarm/sheet';
+import { swarmFormat } from '../../../../../src/systems/swarm/snapshotFormat';
+import { descriptionOf } from '../../../../support/snapshots/describe';
 import { manifestOf, tarWith } from '../../../../support/snapshots/swarm';
 import { applicableEntries } from '../../../../../src/core/sheet';
 
@@ -17,10 +18,7 @@ describe('a consistent swarm archive with a volume that was read live', () => {
     writer.readLive('volumes/node1/data', 'Container web started meanwhile.');
     await writer.finish(new Date(0));
 
-    const reader = openInspector();
-    await reader.push(await all);
-    await reader.finish();
-    const { sheet } = reader.describe({ now: new Date() });
+    const { sheet } = await descriptionOf(swarmFormat, await all);
     assert.equal(sheet.verdict?.tone, 'good');
     const told = applicableEntries(sheet.notices)
       .flatMap(({ groups }) => applicableEntries(groups))

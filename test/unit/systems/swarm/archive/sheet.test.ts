@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { buffer } from 'node:stream/consumers';
 import { createSwarmArchive } from '../../../../../src/systems/swarm/archive/archiveWriter';
-import { openInspector } from '../../../../../src/systems/swarm/sheet';
+import { swarmFormat } from '../../../../../src/systems/swarm/snapshotFormat';
+import { descriptionOf } from '../../../../support/snapshots/describe';
 import { manifestOf } from '../../../../support/snapshots/swarm';
 import { file } from '../../../../support/swarm/containers';
-import { toErrorInfo } from '../../../../../src/core/errors';
 import { applicableEntries } from '../../../../../src/core/sheet';
 
 describe('The page of a swarm backup', () => {
@@ -27,10 +27,7 @@ describe('The page of a swarm backup', () => {
     }
     await writer.finish(new Date(0));
 
-    const reader = openInspector();
-    await reader.push(await all);
-    await reader.finish();
-    const { exposes, sheet } = reader.describe({ now: new Date() });
+    const { exposes, sheet } = await descriptionOf(swarmFormat, await all);
     assert.match(exposes ?? '', /\/srv\/shop\/app\.ini on node1\. They may contain passwords\.$/);
     const [first] = applicableEntries(sheet.tables).filter(({ id }) => id === 'volumes');
     const titles = first?.rows.map(({ cells: [cell] }) =>
@@ -58,10 +55,7 @@ describe('The page of a swarm backup', () => {
     }
     await writer.finish(new Date(0));
 
-    const reader = openInspector();
-    await reader.push((await all).subarray(0, -1536));
-    const error = await reader.finish().then(() => undefined, toErrorInfo);
-    const { verdict } = reader.describe({ now: new Date(), error }).sheet;
+    const { verdict } = (await descriptionOf(swarmFormat, (await all).subarray(0, -1536))).sheet;
     assert.deepEqual(verdict?.facts, [
       ['What can still be read', 'its manifest, 0 definitions, 1 of 1 volume intact.'],
     ]);

@@ -1,16 +1,15 @@
 import { createHash, hash, type Hash } from 'node:crypto';
-import type { AddRecord } from '../../../core/contents/objectRecords';
 import { pathName } from '../../../core/contents/pathName';
-import type { FileListener } from '../../../core/ports';
+import type { FileVisitor } from '../../../core/ports';
 import type { TarEntry } from './tarHeaders';
 import { TarReader } from './tarReader';
 
-/** Indexes each file of a streamed tar, with the offset of its content. */
-export class TarFileIndexer {
+/** Reports each file of a streamed tar. */
+export class TarFileWalker {
   private readonly reader: TarReader;
-  private pushedBytes = 0;
+  /** The position of the current bytes in the backup. */
+  private at: number | undefined;
   private entry: TarEntry | undefined;
-  private contentOffset: number | undefined;
   private hash: Hash = createHash('sha256');
   /** The most recent folder, until an entry inside it arrives. */
   private emptyFolder: TarEntry | undefined;
@@ -20,18 +19,17 @@ export class TarFileIndexer {
    * @param folder the prefix for all paths, including its slash
    */
   constructor(
-    private readonly add: AddRecord,
+    private readonly visitor: FileVisitor,
     what: string,
     private readonly folder = '',
-    private readonly listener?: FileListener,
   ) {
     this.reader = new TarReader(
       {
         entry: (entry) => this.begin(entry),
         data: (buffer, start, end) => {
-          this.contentOffset ??= this.pushedBytes + start;
-          this.hash.update(buffer.subarray(start, end));
-          this.listener?.data(buffer.subarray(start, end));
+          const bytes = buffer.subarray(start, end);
+          this.hash.update(bytes);
+          visitor.fileBytes(bytes, this.at === undefined ? undefined : this.at + start);
         },
         entryEnd: () => this.end(),
       },
@@ -39,48 +37,43 @@ export class TarFileIndexer {
     );
   }
 
-  push(bytes: Buffer): void {
+  /** @param at as in `FileVisitor.fileBytes` */
+  push(bytes: Buffer, at: number | undefined): void {
+    this.at = at;
     this.reader.push(bytes);
-    this.pushedBytes += bytes.length;
   }
 
   finish(): void {
-    this.indexEmptyFolder(undefined);
+    this.reportEmptyFolder(undefined);
   }
 
   private begin(entry: TarEntry): void {
-    this.indexEmptyFolder(entry);
+    this.reportEmptyFolder(entry);
     this.entry = entry;
-    this.contentOffset = undefined;
     this.hash = createHash('sha256');
     if (entry.type === 'directory') this.emptyFolder = entry;
-    this.listener?.begin({
-      path: this.pathOf(entry.rawPath),
-      size: entry.size,
-      sparse: entry.sparse === true,
-      ...(entry.type === 'hardlink' && { sameAs: this.pathOf(entry.rawLink) }),
-    });
   }
 
   private end(): void {
     const { entry } = this;
     this.entry = undefined;
-    this.listener?.end();
-    if (entry !== undefined && entry.type !== 'directory') this.indexEntry(entry);
+    if (entry !== undefined && entry.type !== 'directory') this.report(entry);
   }
 
-  /** Only empty folders are indexed. Other folders are implied by their contents. */
-  private indexEmptyFolder(next: TarEntry | undefined): void {
+  /** Only empty folders are reported. Other folders are implied by their contents. */
+  private reportEmptyFolder(next: TarEntry | undefined): void {
     const folder = this.emptyFolder;
     this.emptyFolder = undefined;
     if (folder === undefined || next?.rawPath.startsWith(folder.rawPath)) return;
-    this.indexEntry(folder);
+    this.report(folder);
   }
 
-  private indexEntry(entry: TarEntry): void {
+  private report(entry: TarEntry): void {
     const { type, size, mode, uid, gid, mtime, linkname, sparse } = entry;
     const checksum = this.hash.digest('base64');
-    this.add(this.pathOf(entry.rawPath), {
+    const modified = new Date(mtime * 1000).toISOString();
+    this.visitor.file({
+      path: this.pathOf(entry.rawPath),
       kind: type,
       size,
       fingerprint: hash(
@@ -91,11 +84,11 @@ export class TarFileIndexer {
       facts: {
         mode: (mode & 0o7777).toString(8).padStart(4, '0'),
         owner: `${uid}:${gid}`,
-        modified: new Date(mtime * 1000).toISOString(),
+        modified,
         ...(linkname !== '' && { link: linkname }),
       },
-      // The stored bytes of a sparse file differ from its content.
-      ...(this.contentOffset !== undefined && sparse !== true && { at: this.contentOffset }),
+      changed: modified,
+      ...(sparse === true && { isSparse: true }),
       ...(type === 'hardlink' && { sameAs: this.pathOf(entry.rawLink) }),
     });
   }

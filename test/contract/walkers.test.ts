@@ -1,17 +1,19 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
-import { openContentsReader, openLister } from '../../src/core/contents/openReader';
+import { Lister } from '../../src/core/index/lister';
 import { listingOf } from '../../src/core/index/listing';
+import type { Listing } from '../../src/core/index/listing';
 import { IndexTable } from '../../src/core/index/table';
-import type { Listing, SnapshotChecker, SnapshotFormat } from '../../src/core/ports';
+import type { SnapshotChecker, SnapshotFormat } from '../../src/core/ports';
 import { exportText } from '../../src/systems/dcos/marathon/tree';
 import { autoDetectingFormat } from '../../src/systems/formatDetection';
 import { formatById } from '../../src/systems/formats';
 import { systems } from '../../src/systems/registry';
 import { createSwarmArchive } from '../../src/systems/swarm/archive/archiveWriter';
+import { notebookFormat } from '../support/notebook/format';
 import { snapOf } from '../support/snapshots/archives';
-import { memoryTempFile } from '../support/snapshots/reading';
+import { memoryReader } from '../support/snapshots/reading';
 import { mixedRecords, stateBin } from '../support/snapshots/records';
 import { CREATED, manifestOf, smallCluster, tarWith } from '../support/snapshots/swarm';
 import { ucpMembers } from '../support/snapshots/ucp';
@@ -62,7 +64,7 @@ async function read(checker: SnapshotChecker, bytes: Buffer) {
 }
 
 const EMPTY = new IndexTable();
-function notesOf(listing: Listing) {
+function indexOf(listing: Listing) {
   const table = EMPTY.withTemporary('it', listing);
   const tree = table.tree('it');
   const objects = [...table.objects()].map(({ path, spans }) => {
@@ -72,66 +74,90 @@ function notesOf(listing: Listing) {
   return { objects, coverage: listing.coverage };
 }
 
-describe('the lister of a format', () => {
-  it('exists if the format has a reader, and has a sample here', async () => {
+describe('the walker of a format', () => {
+  it('has a sample here', async () => {
     const formats = await Promise.all(systems.flatMap(({ format }) => format?.load() ?? []));
-    const idsWith = (part: keyof SnapshotFormat) =>
-      formats.flatMap((one) => (one[part] ? one.id : [])).sort();
-    assert.deepEqual(idsWith('lister'), idsWith('reader'));
-    assert.deepEqual(idsWith('lister'), Object.keys(samples).sort());
+    const ids = formats.flatMap((format) => (format.walker === undefined ? [] : format.id));
+    assert.deepEqual(ids.sort(), Object.keys(samples).sort());
   });
 
   for (const [id, sample] of Object.entries(samples)) {
-    it(`lists what the reader does, and reports what the checker does: ${id}`, async () => {
+    it(`gives the index the same objects as the tree, and does not change the report: ${id}`, async () => {
       const [format, bytes] = [await formatById(id), await sample()];
-      const noValues = () => Promise.reject(new Error('No value is needed.'));
-      const reader = await openContentsReader(format, memoryTempFile(), noValues);
-      await read(reader, bytes);
-      const expected = notesOf(await listingOf(reader.contents()));
-      assert.ok(expected.objects.length > 2);
       const report = await read(format.checker(), bytes);
+      const reader = memoryReader(format, bytes);
+      assert.deepEqual(await read(reader, bytes), report);
+      const expected = indexOf(await listingOf(await reader.contents()));
+      assert.ok(expected.objects.length > 2);
       const detecting = autoDetectingFormat(await formatById(id === 'consul' ? 'swarm' : 'consul'));
-      for (const lister of [
-        await openLister(format),
-        await openLister(format, { isVerified: true }),
-        await openLister(detecting),
-      ]) {
+      for (const lister of [new Lister(format), new Lister(detecting)]) {
         assert.deepEqual(await read(lister, bytes), report);
-        assert.deepEqual(notesOf(lister.listing()), expected);
+        assert.deepEqual(indexOf(lister.listing()), expected);
       }
     });
 
     it(`rejects a backup that is cut off: ${id}`, async () => {
       const [format, bytes] = [await formatById(id), await sample()];
       const half = bytes.subarray(0, bytes.length >> 1);
-      await assert.rejects(read(await openLister(format), half), { code: /^snapshot\./ });
+      await assert.rejects(read(new Lister(format), half), { code: /^snapshot\./ });
     });
-  }
 
-  it("verifies a file that can't be listed, but refuses at once if someone waits for the listing", async () => {
-    const bytes = await swarmBackup();
-    const swarm = await formatById('swarm');
-    const report = await read(swarm.checker(), bytes);
-    const mockChecker = {
-      push: () => Promise.resolve(),
-      finish: () => Promise.resolve(report),
-      partial: () => report,
-      destroy: () => undefined,
-    };
-    const format = autoDetectingFormat({ id: 'mock', title: 'mock', checker: () => mockChecker });
-    const unknown = Buffer.alloc(10_000, 'unknown');
-    const onTheWay = await openLister(format, { limit: 10 });
-    assert.equal(await read(onTheWay, unknown), report);
-    assert.throws(() => onTheWay.listing(), { code: 'core.unsupported' });
-    await assert.rejects((await openLister(format)).push(unknown), { code: 'core.unsupported' });
-  });
-
-  for (const id of ['consul', 'swarm', 'ucp']) {
     it(`still verifies a backup that has too many objects to list: ${id}`, async () => {
-      const [format, bytes] = [await formatById(id), (await samples[id]?.()) ?? Buffer.alloc(0)];
-      const lister = await openLister(format, { limit: 2 });
+      const [format, bytes] = [await formatById(id), await sample()];
+      const lister = new Lister(format, { limit: 2 });
       assert.deepEqual(await read(lister, bytes), await read(format.checker(), bytes));
       assert.throws(() => lister.listing(), { code: 'contents.tooLarge' });
     });
   }
+
+  const notebook = Buffer.from('Notebook: 2 notes\nmilk\nbread\n');
+
+  it("may be missing: the backup is then verified, but can't be listed", async () => {
+    assert.throws(() => new Lister(notebookFormat), { code: 'core.unsupported' });
+    const lister = new Lister(autoDetectingFormat(notebookFormat));
+    assert.deepEqual((await read(lister, notebook)).counts, { Note: 2 });
+    assert.throws(() => lister.listing(), { code: 'core.unsupported' });
+  });
+
+  it("may fail: the backup is then intact, but can't be listed or browsed", async () => {
+    const failure = new Error('This record is unknown.');
+    const walker = () => ({ push: () => Promise.reject(failure), finish: () => ({}) });
+    const format = { ...notebookFormat, walker };
+    const [lister, reader] = [new Lister(format), memoryReader(format, notebook)];
+    for (const one of [lister, reader]) {
+      assert.deepEqual((await read(one, notebook)).counts, { Note: 2 });
+    }
+    assert.throws(() => lister.listing(), failure);
+    await assert.rejects(reader.contents(), failure);
+  });
+
+  it('needs to report only the path and the value of an object, and whether it is secret', async () => {
+    const format: SnapshotFormat = {
+      ...notebookFormat,
+      walker: (visitor) => ({
+        push(chunk) {
+          for (const line of chunk.toString().trimEnd().split('\n').slice(1)) {
+            const value = Buffer.from(line);
+            visitor.object({
+              path: `list/${line}`,
+              kind: 'note',
+              value,
+              isSecret: line === 'milk',
+            });
+          }
+        },
+        finish: () => ({}),
+      }),
+    };
+    const reader = memoryReader(format, notebook);
+    await read(reader, notebook);
+    const contents = await reader.contents();
+    assert.deepEqual(contents.list('list/', { limit: 9 }).entries, [
+      { path: 'list/bread', kind: 'note', size: 5 },
+      { path: 'list/milk', kind: 'note', size: 4, secret: true },
+    ]);
+    const shown = async (secrets: boolean) =>
+      (await contents.find('list/milk')?.content(secrets))?.bytes.toString();
+    assert.deepEqual([await shown(false), await shown(true)], ['********', 'milk']);
+  });
 });

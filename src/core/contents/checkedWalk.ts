@@ -1,0 +1,88 @@
+import { coreErrors } from '../errors';
+import type {
+  ObjectVisitor,
+  ObjectWalker,
+  SnapshotChecker,
+  SnapshotFormat,
+  SnapshotReport,
+  WalkSummary,
+} from '../ports';
+import { asError } from '../util/catchErrors';
+
+/** Passes the bytes of a backup to both readers of its format. Only the checker's failure is thrown. */
+export class CheckedWalk implements SnapshotChecker {
+  /** Why the walk is incomplete. */
+  protected failure: Error | undefined;
+  protected summary: WalkSummary = {};
+  protected isIntact = false;
+  readonly #walker: ObjectWalker;
+  readonly #checker: SnapshotChecker;
+  #ending: Promise<void> | undefined;
+
+  /**
+   * @param checker replaces the format's own
+   * @throws `core.unsupported` if the format has no walker
+   */
+  constructor(format: SnapshotFormat, visitor: ObjectVisitor, checker?: SnapshotChecker) {
+    this.#walker = openWalker(format, visitor);
+    this.#checker = checker ?? format.checker();
+  }
+
+  async push(chunk: Uint8Array): Promise<void> {
+    const checking = this.#checker.push(chunk);
+    const walking = this.#walk(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length));
+    try {
+      await checking;
+      await walking;
+    } catch (error) {
+      // The objects before the damage can still be shown.
+      await walking;
+      await this.endWalk();
+      throw error;
+    }
+  }
+
+  async finish(): Promise<SnapshotReport> {
+    const ending = this.endWalk();
+    const report = await this.#checker.finish().finally(() => ending);
+    this.isIntact = true;
+    return report;
+  }
+
+  partial(): SnapshotReport | Promise<SnapshotReport> {
+    return this.#checker.partial();
+  }
+
+  destroy(): void {
+    this.#checker.destroy();
+    this.#walker.destroy?.();
+  }
+
+  /** Gets the walker's last objects, and its summary. It does not fail. */
+  protected endWalk(): Promise<void> {
+    return (this.#ending ??= this.#attempt(async () => {
+      this.summary = await this.#walker.finish();
+    }));
+  }
+
+  async #walk(chunk: Buffer): Promise<void> {
+    if (this.failure === undefined) await this.#attempt(() => this.#walker.push(chunk));
+  }
+
+  async #attempt(step: () => Promise<void> | void): Promise<void> {
+    try {
+      await step();
+    } catch (error) {
+      this.failure ??= asError(error);
+    }
+  }
+}
+
+/** @throws `core.unsupported` if the format has no walker */
+export function openWalker(format: SnapshotFormat, visitor: ObjectVisitor): ObjectWalker {
+  if (format.walker !== undefined) return format.walker(visitor);
+  throw coreErrors.unsupported({
+    message: `This is a ${format.title}, whose contents can't be listed one by one.`,
+    next: 'For a summary, run "cluster-backup inspect".',
+  });
+}

@@ -1,0 +1,45 @@
+import { isClusterBackupError } from '../errors';
+import type {
+  Contents,
+  EncryptedTempFile,
+  FileVisitor,
+  ReadPlainRanges,
+  SnapshotFormat,
+} from '../ports';
+import { CheckedWalk } from './checkedWalk';
+import { ObjectRecords } from './objectRecords';
+
+/** Verifies a backup, and makes its objects a tree to browse. */
+export class ContentsReader extends CheckedWalk {
+  readonly #records: ObjectRecords;
+
+  /**
+   * @param plain reads the backup's files later
+   * @param files also gets the files, so that they need not be read again
+   * @throws `core.unsupported` if the format has no walker
+   */
+  constructor(
+    format: SnapshotFormat,
+    tempFile: EncryptedTempFile,
+    plain: ReadPlainRanges,
+    files?: FileVisitor,
+  ) {
+    const records = new ObjectRecords(tempFile, plain, files);
+    super(format, records);
+    this.#records = records;
+  }
+
+  /**
+   * Call it after the last bytes. The tree is valid while the temporary file is open. For a damaged backup, it has what
+   * could be read.
+   *
+   * @throws `contents.*`, and why an intact backup could not be walked
+   */
+  async contents(): Promise<Contents> {
+    await this.endWalk();
+    const { failure } = this;
+    const isLimit = isClusterBackupError(failure) && failure.code.startsWith('contents.');
+    if (failure !== undefined && (this.isIntact || isLimit)) throw failure;
+    return this.#records.contents(this.summary);
+  }
+}

@@ -1,0 +1,116 @@
+import type { ContentsObject, ReadPlainRanges, ReadRange, WalkedFile } from '../ports';
+import { contentsErrors } from './errors';
+import { MASK } from './storedValue';
+
+/** Larger files are neither shown nor searched. */
+export const MAX_FILE_BYTES = 256 * 1024 ** 2;
+/** The size of the blocks in which a file is streamed. */
+const BLOCK_BYTES = 1024 ** 2;
+
+/** A part of a file that is stored in one piece. */
+export interface Extent {
+  /** Its position in the file. */
+  from: number;
+  length: number;
+  /** Its position in the backup. Undefined for zeros that are not stored. */
+  at: number | undefined;
+}
+
+export interface FileRecord extends WalkedFile {
+  /** In the order of the file. */
+  extents: readonly Extent[];
+}
+
+/** Adds the next bytes of a file. */
+export function addExtent(extents: Extent[], at: number | undefined, length: number): void {
+  const last = extents.at(-1);
+  const lastEnd = last?.at === undefined ? undefined : last.at + last.length;
+  if (last !== undefined && at === lastEnd) last.length += length;
+  else extents.push({ from: last === undefined ? 0 : last.from + last.length, length, at });
+}
+
+/**
+ * Returns the ranges of the backup that fill a buffer, and writes the zeros that are not stored.
+ * @param from the position in the file
+ */
+export function rangesOf(extents: readonly Extent[], from: number, into: Buffer): ReadRange[] {
+  const ranges: ReadRange[] = [];
+  for (let done = 0, number = extentAt(extents, from); done < into.length; number++) {
+    const extent = extents[number];
+    if (extent === undefined) break;
+    const skipped = from + done - extent.from;
+    const part = into.subarray(done, done + extent.length - skipped);
+    if (extent.at === undefined) part.fill(0);
+    else ranges.push({ from: extent.at + skipped, into: part });
+    done += part.length;
+  }
+  return ranges;
+}
+
+/** A binary search, because a large file has thousands of extents, and is read in as many blocks. */
+function extentAt(extents: readonly Extent[], position: number): number {
+  let [low, high] = [0, extents.length];
+  while (high - low > 1) {
+    const middle = (low + high) >>> 1;
+    if ((extents[middle]?.from ?? Infinity) <= position) low = middle;
+    else high = middle;
+  }
+  return low;
+}
+
+export function fileObject(record: FileRecord, read: ReadPlainRanges): ContentsObject {
+  const { path, kind, size, fingerprint, facts = {}, changed, extents } = record;
+  const assertNotSparse = (): void => {
+    if (size === 0 || record.isSparse !== true) return;
+    throw contentsErrors.tooLarge({
+      message: `${path} is a sparse file, stored without its empty parts.`,
+    });
+  };
+  return {
+    path,
+    kind,
+    size,
+    fingerprint,
+    facts,
+    changed,
+    secret: false,
+    contains: () => false,
+    async stream(take) {
+      assertNotSparse();
+      const block = Buffer.allocUnsafe(Math.min(size, BLOCK_BYTES));
+      async function* blocks() {
+        for (let from = 0; from < size; from += BLOCK_BYTES) {
+          const into = block.subarray(0, Math.min(BLOCK_BYTES, size - from));
+          yield* rangesOf(extents, from, into);
+          // The buffer is full when the generator resumes.
+          await take(into);
+        }
+      }
+      if (size > 0) await read(blocks());
+    },
+    async content(secrets) {
+      if (size > MAX_FILE_BYTES) {
+        throw contentsErrors.tooLarge({
+          message: `${path} has ${size} bytes, which is too large to show.`,
+          next: 'To write it to a file, run "cluster-backup export --only".',
+        });
+      }
+      assertNotSparse();
+      const bytes = Buffer.alloc(size);
+      const ranges = rangesOf(extents, 0, bytes);
+      if (ranges.length > 0) await read(ranges);
+      const shown = secrets ? bytes : maskPrivateKeys(bytes);
+      return { bytes: shown, masked: shown !== bytes, facts };
+    },
+  };
+}
+
+/** Appears in the first and the last line of every private key. */
+export const PRIVATE_KEY_MARK = 'PRIVATE KEY-----';
+
+/** Masks private keys. Returns the same buffer if there are none. */
+function maskPrivateKeys(bytes: Buffer): Buffer {
+  if (!bytes.includes(PRIVATE_KEY_MARK)) return bytes;
+  const key = /(-----BEGIN [A-Z ]*PRIVATE KEY-----)[\s\S]*?(-----END [A-Z ]*PRIVATE KEY-----|$)/g;
+  return Buffer.from(bytes.toString('latin1').replace(key, `$1\n${MASK}\n$2`), 'latin1');
+}

@@ -1,0 +1,66 @@
+import { hash } from 'node:crypto';
+import type { ContentsObject, WalkedObject, WalkSummary } from '../ports';
+
+/** Stands for a secret. */
+export const MASK = '********';
+
+/** An object without its value. */
+export interface ValueRecord extends Pick<
+  ContentsObject,
+  'path' | 'kind' | 'size' | 'secret' | 'fingerprint' | 'facts' | 'changed'
+> {
+  valueBytes: number;
+  /** Set if only parts of the value are secret. */
+  maskedBytes: number | undefined;
+}
+
+/** Applies the defaults of a walked object. */
+export function describeValue(object: WalkedObject): ValueRecord {
+  const { path, kind, value, masked, changed } = object;
+  return {
+    path,
+    kind,
+    size: object.size ?? value.length,
+    secret: object.isSecret === true || masked !== undefined,
+    fingerprint: object.fingerprint ?? hash('sha256', value, 'base64'),
+    facts: object.facts ?? {},
+    changed,
+    valueBytes: value.length,
+    maskedBytes: masked?.length,
+  };
+}
+
+/** Returns the value of a text object, and its masked value if that differs. */
+export function textValue(text: string, masked: string): Pick<WalkedObject, 'value' | 'masked'> {
+  return { value: Buffer.from(text), masked: masked === text ? undefined : Buffer.from(masked) };
+}
+
+/** @param read reads from the value, which the masked value follows */
+export function valueObject(
+  record: ValueRecord,
+  read: (from: number, length: number) => Buffer,
+  { model, exportObject }: WalkSummary,
+): ContentsObject {
+  const { path, kind, size, secret, fingerprint, facts, changed, valueBytes, maskedBytes } = record;
+  /** Returns undefined if all of it is hidden. */
+  const visible = (secrets: boolean): Buffer | undefined => {
+    if (secrets || !secret) return read(0, valueBytes);
+    return maskedBytes === undefined ? undefined : read(valueBytes, maskedBytes);
+  };
+  return {
+    path,
+    kind,
+    size,
+    secret,
+    fingerprint,
+    facts,
+    changed,
+    model,
+    contains: (bytes, secrets) => visible(secrets)?.includes(bytes) ?? false,
+    content(secrets) {
+      const bytes = visible(secrets) ?? Buffer.from(MASK);
+      return Promise.resolve({ bytes, masked: secret && !secrets, facts });
+    },
+    exported: () => exportObject?.({ path, kind, facts, value: read(0, valueBytes) }),
+  };
+}

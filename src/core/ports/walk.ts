@@ -1,0 +1,80 @@
+/**
+ * Finds the objects of a backup while its bytes pass by, and reports them to a visitor, in any order. Of two objects with
+ * the same path, the later one counts. A checker gets the same bytes, so a walker need not look for damage. It throws if
+ * it does not understand the bytes; the backup can then be kept and restored, but not browsed.
+ */
+export interface ObjectWalker {
+  push(chunk: Buffer): Promise<void> | void;
+  /** Reports the objects that were held back. It is also called for a damaged backup, and after a failure. */
+  finish(): Promise<WalkSummary> | WalkSummary;
+  /** Frees all resources. Safe to call at any time. */
+  destroy?(): void;
+}
+
+/** The buffers that it gets are valid only during the call. */
+export interface ObjectVisitor extends FileVisitor {
+  object(object: WalkedObject): void;
+}
+
+/** Gets the objects that may be too large for memory. They are not copied, but read from the backup when needed. */
+export interface FileVisitor {
+  /**
+   * The next bytes of the current file.
+   * @param at their position in the backup; undefined for zeros that are not stored
+   */
+  fileBytes(bytes: Buffer, at: number | undefined): void;
+  /** Ends the current file. */
+  file(file: WalkedFile): void;
+}
+
+/** An object with its value. */
+export interface WalkedObject {
+  /** Unique, with `/` after each folder. `pathName` makes a path of any name. */
+  path: string;
+  /** The cluster type's word for it: `key`, `policy`. */
+  kind: string;
+  value: Buffer;
+  /** The whole value is a secret. */
+  isSecret?: boolean;
+  /** The value without its secrets, if only parts of it are secret. */
+  masked?: Buffer | undefined;
+  /** The bytes to show as its size. Default: those of the value. */
+  size?: number;
+  /** A SHA-256 in base64, which decides whether the object has changed. Default: that of the value. */
+  fingerprint?: string | undefined;
+  /** Metadata to show, such as flags. */
+  facts?: ObjectFacts;
+  /** When it was last changed: a time in ISO 8601, or a number that grows with time. */
+  changed?: string | number | undefined;
+}
+
+export type ObjectFacts = Readonly<Record<string, string | number>>;
+
+export interface WalkedFile extends Pick<WalkedObject, 'path' | 'kind' | 'facts' | 'changed'> {
+  size: number;
+  fingerprint: string;
+  /** Its bytes came without its holes, so they are not its content. */
+  isSparse?: boolean;
+  /** For a hard link: the path of the earlier file that has the content. */
+  sameAs?: string;
+}
+
+/** The first rule that applies to a path decides. */
+export interface CoverageRule {
+  prefix: string;
+  /** The minimum number of parts in the path. */
+  depth: number;
+  isCovered: boolean;
+}
+
+/** What a walker adds to the objects. */
+export interface WalkSummary {
+  /** Which objects the backup would contain, if the cluster had them. Default: all. */
+  coverage?: readonly CoverageRule[] | undefined;
+  /** The type's own view of the backup, for its `Undoer`. It stays in memory. */
+  model?: unknown;
+  /** Converts an object for the import of the vendor's tool. Returns undefined if the tool can't import it. */
+  exportObject?: (
+    object: Required<Pick<WalkedObject, 'path' | 'kind' | 'value' | 'facts'>>,
+  ) => object | undefined;
+}

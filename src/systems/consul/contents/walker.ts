@@ -1,0 +1,24 @@
+import type { ObjectVisitor, ObjectWalker } from '../../../core/ports';
+import { SnapshotReader } from '../snapshot/checker';
+import { KVS } from '../snapshot/recordTypes';
+import { exportKey, keyObject, recordObject } from './objects';
+import { isBrowsableType } from './records';
+import { WholeRecords } from './wholeRecords';
+
+/** Walks the keys of a snapshot, and the other records that people manage. */
+export function consulWalker(visitor: ObjectVisitor): ObjectWalker {
+  const reader = new SnapshotReader(
+    new WholeRecords((type, record) => {
+      if (type === KVS) visitor.object(keyObject(record));
+      else if (isBrowsableType(type)) visitor.object(recordObject(record));
+    }),
+  );
+  return {
+    push: (chunk) => reader.push(chunk),
+    async finish() {
+      await reader.finish();
+      return { exportObject: exportKey };
+    },
+    destroy: () => reader.destroy(),
+  };
+}

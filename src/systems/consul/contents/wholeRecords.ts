@@ -1,0 +1,53 @@
+import type { RecordSink } from '../snapshot/recordTypes';
+import { decodeMsgpack } from './msgpack';
+import { assertRecordSize } from './records';
+
+/** Cuts a state.bin into its records. */
+export class WholeRecords implements RecordSink {
+  /** The bytes after the last complete record. */
+  readonly #chunks: Buffer[] = [];
+  #pendingBytes = 0;
+  #isFirst = true;
+
+  /** @param onRecord gets each record, beginning with its type byte */
+  constructor(private readonly onRecord: (type: number, record: Buffer) => void) {}
+
+  fieldsOf(): undefined {
+    return undefined;
+  }
+
+  raw(): void {
+    // No field is requested.
+  }
+
+  other(): void {
+    // No field is requested.
+  }
+
+  bytes(buffer: Buffer, start: number, end: number): void {
+    assertRecordSize(this.#pendingBytes);
+    this.#chunks.push(buffer.subarray(start, end));
+    this.#pendingBytes += end - start;
+  }
+
+  record(type: number, size: number): void {
+    assertRecordSize(size);
+    const bytes = this.#take(size);
+    // The size of the first record includes the file's header.
+    const record = this.#isFirst ? bytes.subarray(decodeMsgpack(bytes).end) : bytes;
+    this.#isFirst = false;
+    this.onRecord(type, record);
+  }
+
+  #take(size: number): Buffer {
+    const parts: Buffer[] = [];
+    this.#pendingBytes -= size;
+    for (let left = size; left > 0;) {
+      const chunk = this.#chunks.shift() as Buffer;
+      parts.push(chunk.subarray(0, left));
+      if (chunk.length > left) this.#chunks.unshift(chunk.subarray(left));
+      left -= chunk.length;
+    }
+    return parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts);
+  }
+}

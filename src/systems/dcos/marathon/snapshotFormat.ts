@@ -1,0 +1,54 @@
+import { pathName } from '../../../core/contents/pathName';
+import { MASK, textValue } from '../../../core/contents/storedValue';
+import type { BackupTexts, ObjectVisitor, ObjectWalker, SnapshotFormat } from '../../../core/ports';
+import { MarathonChecker } from './checker';
+import { describeExport } from './sheet';
+import { canonicalJson, exportText, objectText, walkTree } from './tree';
+
+/** The format of a Marathon export. See layout.ts. */
+export const marathonFormat: SnapshotFormat<MarathonChecker> = {
+  id: 'marathon',
+  title: 'Marathon export',
+  checker: () => new MarathonChecker(),
+  walker: marathonWalker,
+  describe: describeExport,
+  texts: exportTexts,
+};
+
+/** Matches a variable whose name suggests a secret. */
+const SECRET_VARIABLE = /"(?=[^"]*(?:pass|secret|token|credential))([^"]*)": "(?:[^"\\]|\\.)+"/gi;
+
+/** Walks the groups, apps and pods, once the whole export is parsed. */
+function marathonWalker(visitor: ObjectVisitor): ObjectWalker {
+  const parser = new MarathonChecker();
+  return {
+    push: (chunk) => parser.push(chunk),
+    async finish() {
+      await parser.finish();
+      for (const { kind, id, object } of parser.document ? walkTree(parser.document.groups) : []) {
+        // The children of a group are separate objects.
+        const text = canonicalJson({
+          ...object,
+          apps: undefined,
+          groups: undefined,
+          pods: undefined,
+        });
+        const masked = text.replace(SECRET_VARIABLE, `"$1": "${MASK}"`);
+        visitor.object({ path: pathName(Buffer.from(id)), kind, ...textValue(text, masked) });
+      }
+      return {};
+    },
+    destroy: () => parser.destroy(),
+  };
+}
+
+/** An export has texts only after all of it was verified. */
+function exportTexts({ document }: MarathonChecker): BackupTexts | undefined {
+  if (document === undefined) return undefined;
+  const { groups, takenAt } = document;
+  return {
+    created: takenAt,
+    hasAll: true,
+    text: (id) => (id === undefined ? exportText(groups, document) : objectText(groups, id)),
+  };
+}
