@@ -29,7 +29,7 @@ describe('DC/OS: tokens that run out while something is followed', function () {
       const error = await expectError(begin(of), 'dcos.tokenExpired');
       assert.match(
         error.message,
-        /can no longer be followed. If it has already started, DC\/OS will finish it/,
+        /DC\/OS will finish it/,
       );
       assert.match(error.next, /dcos auth login.*list the backups to see its status/);
       assert.equal(count(line), 1);

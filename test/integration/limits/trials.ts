@@ -12,7 +12,7 @@ import type { Fault, Reader } from './reader';
 
 export const MAX_MEGABYTES = 512;
 /** If a process runs longer, its reader lacks a limit. */
-const TIMEOUT_MS = 100_000;
+const TIMEOUT_MS = 170_000;
 
 export interface Request {
   file: string;

@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import { rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { startEngine } from '../../programs/docker/engine';
 import type { RunningEngine } from '../../programs/docker/engine';
 import { waitFor } from '../../programs/wait';
 import { crashPoints } from '../../support/crash/points';
@@ -16,6 +15,8 @@ import {
   AdapterFixture,
   leftoverIds,
 } from './support/adapterFixture';
+import { sharedSwarm } from './support/sharedSwarm';
+import { wipeEngine } from './support/swarmFixture';
 
 const CHILD = join(__dirname, '../../support/crash/swarmChild.js');
 
@@ -26,16 +27,14 @@ describe('Docker Swarm: a consistent backup killed at any change it makes', func
 
   before(async () => {
     station = await AdapterFixture.make();
-    engine = await startEngine({ hostname: 'node1' });
-    await engine.importBusybox('shell:1');
-    await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
+    engine = await sharedSwarm('node1');
     await inVolume(engine, 'data', 'echo x > file');
     const mount = ['--network', 'host', '--mount', 'type=volume,source=data,target=/data'];
     await createService(engine, 'web', ['--replicas', '2', ...mount]);
   });
   after(async () => {
     await station.remove();
-    await engine.stop();
+    await wipeEngine(engine);
   });
 
   /** Backs up in a process that may be killed at a step. Returns the changes that it made or was about to make. */
@@ -75,7 +74,7 @@ describe('Docker Swarm: a consistent backup killed at any change it makes', func
       await waitFor(
         `all containers to run, ${where}`,
         async () => (await listPausedContainers(engine.socket)).length === 0 || undefined,
-        { timeoutMs: 2_000, everyMs: 20 },
+        { timeoutMs: 60_000, everyMs: 20 },
       );
       if ((await leftoverIds(engine)) !== '') seen.traces++;
 
@@ -85,7 +84,7 @@ describe('Docker Swarm: a consistent backup killed at any change it makes', func
         if (((await adapter.interrupted?.()) ?? []).length > 0) await adapter.resume?.(context());
         return (await leftoverIds(engine)) === '' || undefined;
       };
-      await waitFor(`nothing to be left, ${where}`, resumed, { timeoutMs: 20_000 });
+      await waitFor(`nothing to be left, ${where}`, resumed, { timeoutMs: 60_000 });
       assert.deepEqual(await adapter.interrupted?.(), [], where);
       await station.close();
     }

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { UndoPlan, UndoResult } from '../../../src/core/operations/undo/undoPlan';
-import { startEngine } from '../../programs/docker/engine';
 import type { RunningEngine } from '../../programs/docker/engine';
 import { temporaryFolder } from '../../programs/folders';
 import { waitFor } from '../../programs/wait';
@@ -14,6 +13,8 @@ import { outputSchemas } from '../cli/support/outputSchemas';
 import { SimpleSwarm, startEngineProxy } from './support/simpleSwarm';
 import type { EngineProxy, SimpleState } from './support/simpleSwarm';
 import { changeRandomly, modelUndo } from './support/undoModel';
+import { sharedSwarm } from './support/sharedSwarm';
+import { wipeEngine } from './support/swarmFixture';
 
 type UndoDocument = Partial<UndoResult> & { plan: UndoPlan; revert?: { command: string } };
 
@@ -29,9 +30,7 @@ describe('Docker Swarm: undo', function () {
 
   before(async () => {
     folder = await temporaryFolder('swarm-undo');
-    engine = await startEngine();
-    await engine.importBusybox('shell:1');
-    await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
+    engine = await sharedSwarm('node1');
     swarm = new SimpleSwarm(engine.socket);
     const socket = join(folder.path, 'proxy.sock');
     proxy = await startEngineProxy(socket, engine.socket);
@@ -44,7 +43,7 @@ describe('Docker Swarm: undo', function () {
   });
   after(async () => {
     proxy.close();
-    await engine.stop();
+    await wipeEngine(engine);
     await folder.remove();
   });
 

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { startEngine } from '../../programs/docker/engine';
 import type { RunningEngine } from '../../programs/docker/engine';
 import { run } from '../../programs/processes';
 import { waitFor } from '../../programs/wait';
@@ -10,6 +9,8 @@ import { UcpFixture, listByGnuPg, expectError, words } from './fixture';
 import { expectStored } from '../../support/expectResult';
 import { ucp as ucpDefinition } from '../../../src/systems/ucp/definition';
 import { planBackupOf } from '../../support/capabilities';
+import { sharedSwarm } from '../swarm/support/sharedSwarm';
+import { wipeEngine } from '../swarm/support/swarmFixture';
 
 const PASSPHRASE = 'correct horse battery';
 const KEY = './ucp-controller-server-certs/key.pem';
@@ -33,7 +34,7 @@ describe('Backing up UCP and MKE by their own container', function () {
   const us = { kind: 'passphrase', passphrase: PASSPHRASE } as const;
 
   before(async () => {
-    engine = await startEngine({ hostname: 'manager1' });
+    engine = await sharedSwarm('manager1');
   });
   beforeEach(async () => {
     site = await UcpFixture.make(engine);
@@ -42,7 +43,7 @@ describe('Backing up UCP and MKE by their own container', function () {
     await setFault(engine, undefined);
     await site.remove();
   });
-  after(() => engine.stop());
+  after(() => wipeEngine(engine));
 
   const inspect = async (): Promise<{ text: string; of: Inspected }> => {
     const text = await engine.docker('inspect', 'ucp');

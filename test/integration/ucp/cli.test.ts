@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { copyFile, readFile, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startEngine } from '../../programs/docker/engine';
 import type { RunningEngine } from '../../programs/docker/engine';
 import { temporaryFolder } from '../../programs/folders';
 import { run } from '../../programs/processes';
@@ -11,6 +10,8 @@ import { smallCluster, swarmArchive } from '../../support/snapshots/swarm';
 import { setFault } from '../../mocks/ucp/image';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { UcpFixture, listByGnuPg } from './fixture';
+import { sharedSwarm } from '../swarm/support/sharedSwarm';
+import { wipeEngine } from '../swarm/support/swarmFixture';
 
 const PASSPHRASE = 'every "word" of it \\ is secret';
 
@@ -35,7 +36,7 @@ describe('The command line and UCP, from the backup to the plan of its restore',
   let output = '';
 
   before(async () => {
-    engine = await startEngine({ hostname: 'manager1' });
+    engine = await sharedSwarm('manager1');
     folder = await temporaryFolder('cli-ucp');
     at = new CliWorkspace(folder.path, { UCP_PASS: PASSPHRASE });
     const encryption = { passphrase: { env: 'UCP_PASS' } };
@@ -43,7 +44,7 @@ describe('The command line and UCP, from the backup to the plan of its restore',
     await at.configure({ ours: entry, theirs: { ...entry, encryptedBy: 'product' } });
   });
   after(async () => {
-    await engine.stop();
+    await wipeEngine(engine);
     await folder.remove();
   });
 

@@ -1,10 +1,11 @@
 import { createUcpAdapter } from '../../../src/systems/ucp/adapter';
 import { ucp } from '../../../src/systems/ucp/definition';
-import { startEngine } from '../../programs/docker/engine';
 import type { RunningEngine } from '../../programs/docker/engine';
 import { formatById } from '../../../src/systems/formats';
 import { adapterContract } from '../../contract/adapter';
 import { UcpFixture } from './fixture';
+import { sharedSwarm } from '../swarm/support/sharedSwarm';
+import { wipeEngine } from '../swarm/support/swarmFixture';
 
 describe('UCP and MKE', function () {
   this.timeout(300_000);
@@ -12,13 +13,13 @@ describe('UCP and MKE', function () {
   let site: UcpFixture;
 
   before(async () => {
-    engine = await startEngine({ hostname: 'manager1' });
+    engine = await sharedSwarm('manager1');
     site = await UcpFixture.make(engine);
     await site.install('3.1.16');
   });
   after(async () => {
     await site.remove();
-    await engine.stop();
+    await wipeEngine(engine);
   });
 
   const at = (fields: Record<string, unknown>) =>

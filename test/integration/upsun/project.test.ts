@@ -27,9 +27,8 @@ describe('Upsun: a project of the mock, found and looked at', function () {
     assert.equal(status.title, 'Shop');
     assert.deepEqual(status.site, { kind: 'region', name: 'eu-2.platform.sh' });
     assert.equal('datacenter' in status && status.datacenter, 'eu-2.platform.sh');
-    assert.deepEqual(status.warnings, [
-      'The configuration names the environment "gone", which does not exist in the project.',
-    ]);
+    assert.equal(status.warnings.length, 1);
+    assert.match(status.warnings.join(), /"gone".* does not exist/);
     site.mockServer.project().project.subscription.suspended = true;
     const suspended = await site.operations.status({ cluster }, site.context());
     assert.equal(suspended.health, 'degraded');

@@ -13,11 +13,11 @@ file=${flag_file:-}
 
 # Another run of the same command that was started before this one.
 another_backup() {
-  ids=$(api GET /containers/json | jq -r '.[] | select(.Command | test("ucp\\.sh backup")) | .Id')
+  ids=$(api GET /containers/json | gojq -r '.[] | select(.Command | test("ucp\\.sh backup")) | .Id')
   [ "$ids" = "$own_id" ] && return
   for id in $ids; do
     api GET "/containers/$id/json"
-  done | jq -rs --arg own "$own_id" 'sort_by(.State.StartedAt, .Id) | .[0].Id // $own | select(. != $own)'
+  done | gojq -rs --arg own "$own_id" 'sort_by(.State.StartedAt, .Id) | .[0].Id // $own | select(. != $own)'
 }
 
 # What the engine says of the product's containers, then the volumes. From 3.2 on only three of these, and a dump of each

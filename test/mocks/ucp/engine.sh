@@ -34,13 +34,13 @@ need_socket() {
   [ -S "$socket" ] || fatal "unable to connect to the engine: $socket is not there; mount it with -v $socket:$socket"
   own_id=$(sed -n 's|.*/containers/\([0-9a-f]\{64\}\)/.*|\1|p;T;q' /proc/self/mountinfo)
   own=$(api GET "/containers/$own_id/json") || fatal "unable to connect to the engine at $socket"
-  eval "$(printf %s "$own" | jq -r '@sh "own_image=\(.Config.Image) own_tty=\(.Config.Tty)"')"
+  eval "$(printf %s "$own" | gojq -r '@sh "own_image=\(.Config.Image) own_tty=\(.Config.Tty)"')"
   read_swarm
 }
 
 # Sets cluster_id, node_state and is_manager.
 read_swarm() {
-  eval "$(api GET /info | jq -r '.Swarm |
+  eval "$(api GET /info | gojq -r '.Swarm |
     @sh "cluster_id=\(.Cluster.ID // "") node_state=\(.LocalNodeState) is_manager=\(.ControlAvailable)"')"
 }
 
@@ -51,18 +51,18 @@ no_tty() {
 # The version of the UCP that is installed here, nothing when none is.
 installed_version() {
   controller=$(api GET /containers/ucp-controller/json) || return
-  printf %s "$controller" | jq -r '.Config.Labels["com.docker.ucp.version"] // ""'
+  printf %s "$controller" | gojq -r '.Config.Labels["com.docker.ucp.version"] // ""'
 }
 
 # ucp_containers all|running: names of the product's containers; the one this runs in is called ucp.
 ucp_containers() {
   all=false
   [ "$1" = all ] && all=true
-  api GET "/containers/json?all=$all" | jq -r '.[].Names[0] | ltrimstr("/") | select(startswith("ucp-"))'
+  api GET "/containers/json?all=$all" | gojq -r '.[].Names[0] | ltrimstr("/") | select(startswith("ucp-"))'
 }
 
 ucp_volumes() {
-  api GET /volumes | jq -r '.Volumes[]?.Name | select(startswith("ucp-") and . != "ucp-mock")'
+  api GET /volumes | gojq -r '.Volumes[]?.Name | select(startswith("ucp-") and . != "ucp-mock")'
 }
 
 # The fault that is switched on by the label of the volume `ucp-mock`.
@@ -72,7 +72,7 @@ fault_seconds() { fault_label seconds; }
 
 fault_label() {
   volume=$(api GET /volumes/ucp-mock 2>/dev/null) || return
-  printf %s "$volume" | jq -r ".Labels.$1 // \"\""
+  printf %s "$volume" | gojq -r ".Labels.$1 // \"\""
 }
 
 for_ever() {

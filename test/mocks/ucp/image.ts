@@ -42,7 +42,8 @@ const PROGRAMS = [
   ['curl', 'curl'],
   ['gpg', 'gnupg'],
   ['gpg-agent', 'gnupg'],
-  ['jq', 'jq'],
+  // jq needs ten times as long to start.
+  ['gojq', 'gojq'],
   ['openssl', 'openssl'],
   ['socat', 'socat'],
 ] as const;

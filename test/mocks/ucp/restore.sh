@@ -63,16 +63,16 @@ check_swarm() {
       ;;
     locked)
       [ -n "${flag_unlock_key:-}" ] || fatal 'the swarm is locked: --unlock-key is needed'
-      jq -n --arg key "$flag_unlock_key" '{UnlockKey: $key}' | api_json POST /swarm/unlock >/dev/null ||
+      gojq -n --arg key "$flag_unlock_key" '{UnlockKey: $key}' | api_json POST /swarm/unlock >/dev/null ||
         fatal 'unable to unlock the swarm: invalid key'
       read_swarm
       ;;
     active)
       [ "$is_manager" = true ] ||
         fatal 'this engine is a worker: restore on a manager'
-      [ "$(api GET /swarm | jq -r .Spec.EncryptionConfig.AutoLockManagers)" = true ] || return
+      [ "$(api GET /swarm | gojq -r .Spec.EncryptionConfig.AutoLockManagers)" = true ] || return
       [ -n "${flag_unlock_key:-}" ] || fatal 'autolock is on in this swarm: --unlock-key is needed'
-      [ "$(api GET /swarm/unlockkey | jq -r .UnlockKey)" = "$flag_unlock_key" ] ||
+      [ "$(api GET /swarm/unlockkey | gojq -r .UnlockKey)" = "$flag_unlock_key" ] ||
         fatal 'the given unlock key is not that of this swarm'
       ;;
     *) fatal "the swarm of this engine is in the state $node_state" ;;
@@ -81,7 +81,7 @@ check_swarm() {
 
 begin_swarm() {
   info "Beginning a swarm at $flag_host_address"
-  jq -n --arg address "$flag_host_address" --arg data "${flag_data_path_addr:-}" \
+  gojq -n --arg address "$flag_host_address" --arg data "${flag_data_path_addr:-}" \
     --arg listen "0.0.0.0:${flag_swarm_grpc_port:-2377}" \
     '{ListenAddr: $listen, AdvertiseAddr: $address, DataPathAddr: $data}' |
     api_json POST /swarm/init >/dev/null || fatal "unable to begin a swarm at $flag_host_address"

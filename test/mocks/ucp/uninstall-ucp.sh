@@ -15,7 +15,7 @@ no_tty
 check_id 'the uninstallation'
 
 agent_service() {
-  jq -n --arg image "$own_image" '{
+  gojq -n --arg image "$own_image" '{
     Name: "ucp-uninstall-agent", Mode: {Global: {}},
     TaskTemplate: {ContainerSpec: {Image: $image, Args: ["mock-idle"]}}
   }' | api_json POST /services/create >/dev/null

@@ -8,7 +8,7 @@ export interface CrashPoint {
 }
 
 /** Whether to test all cases instead of a random sample. */
-const testsAllCrashes = (): boolean => process.env['CLUSTER_BACKUP_TEST_CRASHES'] === 'all';
+export const testsAllCrashes = (): boolean => process.env['CLUSTER_BACKUP_TEST_CRASHES'] === 'all';
 
 function announceSeed(what: string): number {
   const seed = firstSeed();

@@ -27,6 +27,8 @@ export async function isolatedEnvironment(folder: string): Promise<NodeJS.Proces
   return {
     ...homeFolders,
     ...Object.fromEntries(hidden.map((name) => [name, undefined])),
+    // Each Node.js process would parse these certificates at its start, and tests reach only their own servers.
+    NODE_EXTRA_CA_CERTS: undefined,
     // Without keys, the AWS client would query the cloud's metadata service.
     AWS_EC2_METADATA_DISABLED: 'true',
   };

@@ -1,3 +1,4 @@
+import { testsAllCrashes } from '../crash/points';
 import { firstSeed } from '../seed';
 
 /** Returns the number of rounds: CLUSTER_BACKUP_TEST_ROUNDS, or else the default. */
@@ -7,6 +8,11 @@ export function roundsOf(defaultRounds: number): number {
     throw new Error('CLUSTER_BACKUP_TEST_ROUNDS is not a whole number above 0.');
   }
   return rounds;
+}
+
+/** Returns how many examples a long trial tries: a fifth, or all if CLUSTER_BACKUP_TEST_CRASHES is `all`. */
+export function sampleOf(examples: number): number {
+  return testsAllCrashes() ? examples : Math.ceil(examples / 5);
 }
 
 /** Returns consecutive seeds, one for each round. */

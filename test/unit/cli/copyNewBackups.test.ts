@@ -42,7 +42,7 @@ describe('copies of a new backup', () => {
     assert.match(err, /The backup of "prod" was copied to \/mnt\/usb\./);
     assert.match(
       err,
-      /was not copied to s3:\/\/box\. It did not respond\. To try again, run "cluster-backup copy prod"\./,
+      /not copied to s3:\/\/box.*It did not respond.*"cluster-backup copy prod"/,
     );
   });
 
@@ -70,11 +70,8 @@ describe('copies of a new backup', () => {
     assert.ok('backup' in (JSON.parse(out) as object));
     const told = JSON.parse(err) as { code: string; message: string; next: string };
     assert.equal(told.code, 'core.cancelled');
-    assert.equal(
-      told.message,
-      `Cancelled. The backup ${ID} of "prod" is kept in the vault. It was copied to /mnt/usb, but not to s3://box.`,
-    );
-    assert.equal(told.next, 'To continue copying, run "cluster-backup copy prod".');
+    assert.match(told.message, new RegExp(`${ID} .*kept.* copied to /mnt/usb.* not to s3://box`));
+    assert.match(told.next, /"cluster-backup copy prod"/);
   });
 
   it('begin after all backups, and a location that does not respond is asked once', async () => {

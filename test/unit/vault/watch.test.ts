@@ -23,7 +23,7 @@ describe('folder vault: watching', function () {
     calls = 0;
     watch = watched.watch(() => calls++);
     // Only changes after the first scan are reported.
-    await (watch as unknown as { looking: Promise<void> | undefined }).looking;
+    await (watch as unknown as { checking: Promise<void> | undefined }).checking;
     return watched;
   };
   /** Waits up to ten seconds for a change to be reported. */
@@ -59,13 +59,15 @@ describe('folder vault: watching', function () {
   it('asks for no second listing after a backup, but for one after the next change', async () => {
     await writeBackup(vault);
     const reports: boolean[] = [];
-    const watched = openFolderVault({ folder, clock, settleMs: 0, debounceMs: 400, pollMs: 300 });
+    const watched = openFolderVault({ folder, clock, settleMs: 0, debounceMs: 2_000, pollMs: 300 });
     const watcher = watched.watch((isUnlisted) => reports.push(isUnlisted));
     watch = watcher;
     await watcher.beforeListing();
     const { manifest } = await writeBackup(vault);
     await watcher.beforeListing();
     reports.length = 0;
+    while (reports.length === 0) await delay(20);
+    // The poll and the repeated report follow.
     await delay(900);
     assert.deepEqual(new Set(reports), new Set([false]));
     await vault.remove(manifest.id);

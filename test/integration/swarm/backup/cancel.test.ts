@@ -2,12 +2,11 @@ import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { repositoryRoot } from '../../../programs/folders';
-import { startEngine } from '../../../programs/docker/engine';
 import type { Progress } from '../../../../src/core/ports';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { OperationsClient } from '../../../../src/app/workers/operationsClient';
 import { listPausedContainers, containerStartTimes } from '../../../support/swarm/containerState';
-import { SwarmFixture } from '../support/swarmFixture';
+import { wipeEngine, SwarmFixture } from '../support/swarmFixture';
 import {
   createService,
   inVolume,
@@ -16,6 +15,7 @@ import {
   leftoverIds,
   untilRunning,
 } from '../support/adapterFixture';
+import { sharedSwarm } from '../support/sharedSwarm';
 
 const MAX_UNCANCELLED_RUNS = 10;
 
@@ -27,9 +27,7 @@ describe('Docker Swarm: a backup in a process of its own, cancelled', function (
 
   before(async () => {
     site = await SwarmFixture.make();
-    engine = await startEngine({ hostname: 'node1' });
-    await engine.importBusybox('shell:1');
-    await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
+    engine = await sharedSwarm('node1');
     await engine.docker('volume', 'create', 'data');
     await inVolume(engine, 'data', 'dd if=/dev/urandom of=file bs=1M count=64');
     await createService(engine, 'web', [
@@ -48,7 +46,7 @@ describe('Docker Swarm: a backup in a process of its own, cancelled', function (
   });
   after(async () => {
     await client.dispose();
-    await engine.stop();
+    await wipeEngine(engine);
     await site.remove();
   });
 

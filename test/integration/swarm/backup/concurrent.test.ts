@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { startEngine, type RunningEngine } from '../../../programs/docker/engine';
+import type { RunningEngine } from '../../../programs/docker/engine';
 import { listPausedContainers, containerStartTimes } from '../../../support/swarm/containerState';
 import {
   createService,
@@ -8,6 +8,8 @@ import {
   AdapterFixture,
   leftoverIds,
 } from '../support/adapterFixture';
+import { sharedSwarm } from '../support/sharedSwarm';
+import { wipeEngine } from '../support/swarmFixture';
 
 const scope = { only: [{ kind: 'volume', name: 'data' }] };
 
@@ -20,16 +22,14 @@ describe('Docker Swarm: several backups of one cluster at once', function () {
 
   before(async () => {
     [one, other] = await Promise.all([AdapterFixture.make(), AdapterFixture.make()]);
-    engine = await startEngine({ hostname: 'node1' });
-    await engine.importBusybox('shell:1');
-    await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
+    engine = await sharedSwarm('node1');
     await inVolume(engine, 'data', 'dd if=/dev/zero of=file bs=1M count=24');
     const mount = ['--network', 'host', '--mount', 'type=volume,source=data,target=/data'];
     await createService(engine, 'web', ['--replicas', '2', ...mount]);
   });
   after(async () => {
     await Promise.all([one.remove(), other.remove()]);
-    await engine.stop();
+    await wipeEngine(engine);
   });
   afterEach(async () => {
     await Promise.all([one.close(), other.close()]);

@@ -3,9 +3,7 @@ import { execFile } from 'node:child_process';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { createServer, request as httpRequest } from 'node:http';
 import { dirname, join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { startEngine } from '../../../programs/docker/engine';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
 import { openEncryptedTempFile } from '../../../../src/app/state/encryptedTempFile';
@@ -20,6 +18,8 @@ import {
   AdapterFixture,
   leftoverIds,
 } from '../support/adapterFixture';
+import { sharedSwarm } from '../support/sharedSwarm';
+import { wipeEngine } from '../support/swarmFixture';
 
 const run = promisify(execFile);
 
@@ -36,9 +36,7 @@ describe('Docker Swarm: a consistent backup', function () {
 
   before(async () => {
     station = await AdapterFixture.make();
-    engine = await startEngine({ hostname: 'node1' });
-    await engine.importBusybox('shell:1');
-    await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
+    engine = await sharedSwarm('node1');
     await inVolume(engine, 'data', 'true');
     await inVolume(engine, 'log', 'dd if=/dev/zero of=mmm bs=1M count=24');
     const writes = [...mount('data', '/data'), ...mount('log', '/log')];
@@ -53,7 +51,7 @@ describe('Docker Swarm: a consistent backup', function () {
   });
   after(async () => {
     await station.remove();
-    await engine.stop();
+    await wipeEngine(engine);
   });
   afterEach(async () => {
     await station.close();
@@ -154,8 +152,9 @@ describe('Docker Swarm: a consistent backup', function () {
     const source = await adapter.backup(both, context());
     await during(source, async () => {
       assert.equal((await listPausedContainers(engine.socket)).length, 1);
-      await delay(1_500);
-      assert.deepEqual(await listPausedContainers(engine.socket), []);
+      const isResumed = async () =>
+        (await listPausedContainers(engine.socket)).length === 0 || undefined;
+      await waitFor('the pause to end', isResumed, { timeoutMs: 60_000 });
     });
     assert.deepEqual(source.readLive, ['volume/node1/data', 'volume/node1/log']);
     assert.deepEqual(source.incomplete, []);

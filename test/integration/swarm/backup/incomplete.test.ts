@@ -2,11 +2,10 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { BackupRequest, ItemisedAdapter, RunContext } from '../../../../src/core/ports';
-import { startEngine } from '../../../programs/docker/engine';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { runInNode } from '../../../programs/docker/labNode';
 import { formatById } from '../../../../src/systems/formats';
-import { changeOf, SwarmFixture } from '../support/swarmFixture';
+import { wipeEngine, changeOf, SwarmFixture } from '../support/swarmFixture';
 import {
   context,
   inVolume,
@@ -16,6 +15,7 @@ import {
   AdapterFixture,
   leftoverIds,
 } from '../support/adapterFixture';
+import { sharedSwarm } from '../support/sharedSwarm';
 
 /**
  * The kernel reports this file's size as one page but returns a few bytes, as if it were truncated during every read.
@@ -28,16 +28,14 @@ describe('Docker Swarm: a backup without what could not be read', function () {
   let station: AdapterFixture;
   before(async () => {
     station = await AdapterFixture.make();
-    engine = await startEngine({ hostname: 'node1' });
-    await engine.importBusybox('shell:1');
-    await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
+    engine = await sharedSwarm('node1');
     for (const name of ['busy', 'calm']) await engine.docker('volume', 'create', name);
     await inVolume(engine, 'calm', 'echo calm > file');
     await inVolume(engine, 'busy', 'echo a > a; echo big > big; echo z > z');
   });
   after(async () => {
     await station.remove();
-    await engine.stop();
+    await wipeEngine(engine);
   });
   afterEach(() => station.close());
 

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import { startEngine } from '../../../programs/docker/engine';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { context, save, AdapterFixture } from '../support/adapterFixture';
 import { swarm as swarmDefinition } from '../../../../src/systems/swarm/definition';
 import { planBackupOf } from '../../../support/capabilities';
+import { sharedSwarm } from '../support/sharedSwarm';
+import { wipeEngine } from '../support/swarmFixture';
 
 describe('A dump that can’t be made', function () {
   this.timeout(120_000);
@@ -12,12 +13,11 @@ describe('A dump that can’t be made', function () {
 
   before(async () => {
     station = await AdapterFixture.make();
-    engine = await startEngine({ hostname: 'node1' });
-    await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
+    engine = await sharedSwarm('node1');
   });
   after(async () => {
     await station.remove();
-    await engine.stop();
+    await wipeEngine(engine);
   });
 
   it('is named in the plan and in the backup if its label has a name that is not allowed', async () => {

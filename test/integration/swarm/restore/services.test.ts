@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { SourceRef } from '../../../../src/app/createClusterParts';
-import { startEngine } from '../../../programs/docker/engine';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
 import { hasHelper } from '../../../support/swarm/engineApi';
@@ -16,6 +15,7 @@ import {
   leftoverIds,
   untilRunning,
 } from '../support/adapterFixture';
+import { sharedSwarm } from '../support/sharedSwarm';
 
 const QUICK = ['--stop-grace-period', '1s'];
 
@@ -46,12 +46,10 @@ describe('Docker Swarm: a restore and the services that use its volumes', functi
 
   before(async () => {
     site = await SwarmFixture.make();
-    engine = await startEngine({ hostname: 'alpha' });
-    await engine.importBusybox('shell:1');
-    await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
+    engine = await sharedSwarm('alpha');
   });
   after(async () => {
-    await engine.stop();
+    await wipeEngine(engine);
     await site.remove();
   });
   beforeEach(() => wipeEngine(engine));

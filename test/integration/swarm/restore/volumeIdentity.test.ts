@@ -4,10 +4,11 @@ import type { DockerEngine } from '../../../../src/systems/shared/docker/engine/
 import { parseDockerConnection } from '../../../../src/systems/shared/docker/engine/connectionFields';
 import { resolveEngineTarget } from '../../../../src/systems/shared/docker/engine/target';
 import { HelperContainers } from '../../../../src/systems/shared/docker/cluster/helperContainers';
-import { startEngine, type RunningEngine } from '../../../programs/docker/engine';
+import type { RunningEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
-import { changeOf, SwarmFixture } from '../support/swarmFixture';
+import { wipeEngine, changeOf, SwarmFixture } from '../support/swarmFixture';
 import { inVolume, expectError } from '../support/adapterFixture';
+import { sharedSwarm } from '../support/sharedSwarm';
 
 // Engine 20.10 reports the change time of a volume's folder as its creation time. Newer engines do not.
 describe('Docker Swarm: a volume that is written to stays the same volume', function () {
@@ -17,14 +18,12 @@ describe('Docker Swarm: a volume that is written to stays the same volume', func
 
   before(async () => {
     site = await SwarmFixture.make();
-    engine = await startEngine({ hostname: 'alpha' });
-    await engine.importBusybox('shell:1');
-    await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
+    engine = await sharedSwarm('alpha');
     await engine.docker('volume', 'create', 'data');
     await inVolume(engine, 'data', 'echo x > first');
   });
   after(async () => {
-    await engine.stop();
+    await wipeEngine(engine);
     await site.remove();
   });
 

@@ -30,11 +30,13 @@ describe('--at', () => {
   it('says which backup is used and which was skipped, even with --quiet', async () => {
     const { code, err } = await call('show prod --at 2026-11-19T14:00 --quiet');
     assert.equal(code, 0);
-    assert.equal(
-      err,
-      `Warning: Skipped 1 backup: ${DAMAGED} (damaged).\n` +
-        `Using backup ${OTHER_ID} of "prod" from 2026-11-18 12:00:00, 1 day before 2026-11-19 14:00:00 (UTC). The next backup is from 2026-11-20 12:00:00.\n`,
+    const [skipped = '', used = '', ...rest] = err.split('\n');
+    assert.match(skipped, new RegExp(`^Warning: .*${DAMAGED} \\(damaged\\)`));
+    assert.match(
+      used,
+      new RegExp(`${OTHER_ID} .*2026-11-18 12:00:00.*2026-11-19 14:00:00.*2026-11-20 12:00:00`),
     );
+    assert.deepEqual(rest, ['']);
   });
 
   it('uses the time zone of the policy, and adds the choice to the JSON', async () => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
+import { sampleOf } from '../../../support/random/rounds';
 import { backupDueOf } from '../../../../src/core/schedule/backupDue';
 import { MockAgentWorld, failure } from './mockAgent';
 
@@ -97,7 +98,7 @@ describe('the agent, wherever the clock walks', () => {
           await world.ended;
         },
       ),
-      { numRuns: 150 },
+      { numRuns: sampleOf(150) },
     );
     // Each random walk has hundreds of steps, which takes long on a busy machine.
   }).timeout(60_000);

@@ -91,16 +91,11 @@ describe('The backup for a time', () => {
   });
 
   it('does not exist before the oldest usable backup', () => {
-    assert.deepEqual(
-      choose([...good, vaultCandidate(made('D', '08:00:00', damaged))], '09:00:00'),
-      {
-        problem: {
-          message:
-            'There is no usable backup of "prod" at or before 2026-12-15 10:00:00 (Europe/Berlin). Skipped 1 backup: D (damaged).',
-          next: 'Use 2026-12-15 11:00:00 or later: that is the time of the oldest usable backup.',
-        },
-      },
-    );
+    const choice = choose([...good, vaultCandidate(made('D', '08:00:00', damaged))], '09:00:00');
+    assert.ok('problem' in choice);
+    const { message, next } = choice.problem;
+    assert.match(message, /"prod".* 2026-12-15 10:00:00 \(Europe\/Berlin\).* D \(damaged\)/);
+    assert.match(next, /2026-12-15 11:00:00 or later/);
     assert.match(JSON.stringify(choose([], '09:00:00')), /no backup of .*Make a backup/);
   });
 

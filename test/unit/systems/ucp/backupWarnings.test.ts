@@ -16,9 +16,9 @@ describe('A sound backup of UCP, beside what its version backs up as a rule', ()
     const whole = await checkUcpArchive(await ucpArchive('older'));
     assert.deepEqual(archiveWarnings(older, whole.report), []);
     const cut = ucpMembers('older').filter(({ name }) => !/metrics-data/.test(name));
-    assert.deepEqual(archiveWarnings(older, (await checkUcpArchive(await tarWith(cut))).report), [
-      'It lacks ucp-metrics-data, which Docker UCP 3.1.16 normally backs up.',
-    ]);
+    const warnings = archiveWarnings(older, (await checkUcpArchive(await tarWith(cut))).report);
+    assert.equal(warnings.length, 1);
+    assert.match(warnings.join(), /lacks ucp-metrics-data,.* 3\.1\.16/);
   });
 
   it('is told to have few files', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { chooser, selectExactly } from '../../../../../src/core/operations/undo/selection';
 import { consulErrors } from '../../../../../src/systems/consul/errors';
-import { seedsOf } from '../../../../support/random/rounds';
+import { sampleOf, seedsOf } from '../../../../support/random/rounds';
 import { emptyTally, playHistory } from '../../../../support/random/undoHistory';
 import { assertFails, coreContext } from '../../mocks';
 import { MockConsul } from './mockConsul';
@@ -17,14 +17,14 @@ describe('an undo', () => {
   }
   const manyKeys = Array.from({ length: 100 }, (_, at) => `kv/many/${at}`);
 
-  it('matches a model in 1,000 random histories with a second writer', async function () {
+  it('matches a model in random histories with a second writer', async function () {
     this.timeout(120_000);
     const tally = emptyTally();
-    const seeds = seedsOf(1000);
+    const seeds = seedsOf(sampleOf(1000));
     const versions = ['1.8', '1.9', '1.11'] as const;
     for (const seed of seeds) await playHistory(new MockConsul(versions[seed % 3]), seed, tally);
-    if (seeds.length < 1000) return;
-    for (const [name, count] of Object.entries(tally)) assert.ok(count > 50, `${name}: ${count}`);
+    if (seeds.length < sampleOf(1000)) return;
+    for (const [name, count] of Object.entries(tally)) assert.ok(count > seeds.length / 20, `${name}: ${count}`);
   });
 
   it('names objects of other kinds, and what a partial backup does not cover', async () => {

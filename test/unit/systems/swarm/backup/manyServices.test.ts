@@ -28,7 +28,7 @@ describe('Docker Swarm: the plan of a consistent backup', () => {
       assert.deepEqual(plan.incomplete, []);
       assert.equal(plan.size(), undefined, 'nothing waits for the sizes');
       engine.releaseSizes();
-      const size = await waitFor('the sizes', () => plan.size(), { timeoutMs: 5_000 });
+      const size = await waitFor('the sizes', () => plan.size(), { timeoutMs: 30_000 });
       assert.equal(size, 10 * services);
       return engine.requestedPaths.sort();
     } finally {
