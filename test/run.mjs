@@ -96,7 +96,7 @@ async function runAll(steps) {
   const { default: pLimit } = await import('p-limit');
   // More than the cores, because a step waits for engines, the editor or downloads about half of the time.
   const limit = pLimit(availableParallelism() + 2);
-  const idleLimit = pLimit(Math.ceil(availableParallelism() / 2));
+  const idleLimit = pLimit(availableParallelism());
   const ends = new Map();
   for (const step of steps) {
     const needed = (step.after ?? []).flatMap((name) => ends.get(name) ?? []);

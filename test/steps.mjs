@@ -103,10 +103,15 @@ const onBothEngines = [
 const onNewest = ['cli', 'swarm', 'ucp'];
 const newest = { CLUSTER_BACKUP_TEST_ENGINE: 'newest' };
 
+/** These folders start hundreds of Node.js processes, and download nothing with npm. */
+const withoutNpm = ['agent', 'cli', 'dcos', 'limits', 'operations', 'swarm', 'ucp', 'vault'];
+/** Parsing a machine's extra certificates triples the time that Node.js needs to start. */
+const noCertificates = { NODE_EXTRA_CA_CERTS: undefined };
+
 const build = {
   name: 'build',
   title: 'Build and package',
-  commands: [node('scripts/build.mjs'), npmRun('package')],
+  commands: [npmRun('package')],
 };
 
 const journeys = {
@@ -191,7 +196,10 @@ export const rest = [
         ...tests(
           mocha([`integration/${name}`], {
             without: [...firstOnes, ...waiting, ...swarmRestores],
-            env: onNewest.includes(name) ? newest : {},
+            env: {
+              ...(onNewest.includes(name) && newest),
+              ...(withoutNpm.includes(name) && noCertificates),
+            },
           }),
         ),
       })),

@@ -3,12 +3,14 @@ import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { createOperations } from '../../../src/app/operations';
 import { vaultOptions } from '../../../src/app/vaultOptions';
 import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import { clusterAt, createTestFolders, operationsIn, silentLog } from './support';
 import type { TestFolders } from './support';
+import { context } from '../consul/support';
 import { everyNthStep } from '../../support/crash/points';
 import { expectStored } from '../../support/expectResult';
 
@@ -57,13 +59,18 @@ describe('an operation killed at any step', function () {
     await vault.cleanUp();
     const backups = await vault.list('prod');
     const files = await readdir(join(place.vault, 'prod')).catch((): string[] => []);
-    const client = operationsIn(place);
+    const { activities, folder } = place;
+    const operations = createOperations({
+      activities,
+      state: `${folder}/state`,
+      by: 'test',
+      env: {},
+    });
     for (const backup of backups) {
       const source = { kind: 'backup', vault: place.vault, id: backup.manifest.id } as const;
-      const { verification } = await client.call('verify', { source, decryption: {} });
+      const { verification } = await operations.verify({ source, decryption: {} }, context());
       assert.equal(verification.result, 'ok', 'what is listed is whole');
     }
-    await client.dispose();
     const strays = files.filter(
       (f) => /\.snap$/.test(f) && !backups.some((b) => b.manifest.file === f),
     );

@@ -7,6 +7,7 @@ import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
 import { parseConfig } from '../../../src/core/config/parse';
 import type { Log } from '../../../src/core/ports';
 import { OperationsClient } from '../../../src/app/workers/operationsClient';
+import { repositoryRoot } from '../../programs/folders';
 
 export const silentLog: Log = {
   debug: () => undefined,
@@ -33,10 +34,10 @@ export async function createTestFolders(): Promise<TestFolders> {
   };
 }
 
-/** Runs the operations in worker processes, as the editor does. */
+/** Runs the operations in the bundled worker processes, as the editor does. */
 export function operationsIn(place: TestFolders): OperationsClient {
   return new OperationsClient(
-    join(__dirname, '../../../src/app/workers'),
+    join(repositoryRoot, 'dist', 'workers'),
     { activities: place.activities, state: `${place.folder}/state`, by: 'test', env: {} },
     silentLog,
   );

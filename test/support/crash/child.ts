@@ -15,8 +15,6 @@ const script = join(__dirname, 'vaultChild.js');
 export function startChild(...args: (string | number)[]): ChildProcess {
   return spawn(process.execPath, [script, ...args.map(String)], {
     stdio: ['ignore', 'pipe', 'pipe'],
-    // Parsing these certificates would take longer than the child's work.
-    env: { ...process.env, NODE_EXTRA_CA_CERTS: undefined },
   });
 }
 

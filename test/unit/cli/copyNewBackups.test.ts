@@ -40,10 +40,7 @@ describe('copies of a new backup', () => {
     assert.equal(code, 0);
     assert.match(out, /^Backed up "prod"/);
     assert.match(err, /The backup of "prod" was copied to \/mnt\/usb\./);
-    assert.match(
-      err,
-      /not copied to s3:\/\/box.*It did not respond.*"cluster-backup copy prod"/,
-    );
+    assert.match(err, /not copied to s3:\/\/box.*It did not respond.*"cluster-backup copy prod"/);
   });
 
   it('are left to the agent where one works for the cluster', async () => {

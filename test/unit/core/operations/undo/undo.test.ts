@@ -24,7 +24,8 @@ describe('an undo', () => {
     const versions = ['1.8', '1.9', '1.11'] as const;
     for (const seed of seeds) await playHistory(new MockConsul(versions[seed % 3]), seed, tally);
     if (seeds.length < sampleOf(1000)) return;
-    for (const [name, count] of Object.entries(tally)) assert.ok(count > seeds.length / 20, `${name}: ${count}`);
+    for (const [name, count] of Object.entries(tally))
+      assert.ok(count > seeds.length / 20, `${name}: ${count}`);
   });
 
   it('names objects of other kinds, and what a partial backup does not cover', async () => {
