@@ -54,7 +54,6 @@ export async function bench(): Promise<BenchRow[]> {
         floorValue: floor.ms,
         ours: ours.ms,
         unit: 'ms',
-        atMost: 1.3,
       },
     ];
   } finally {

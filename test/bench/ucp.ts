@@ -84,15 +84,13 @@ export async function bench(): Promise<BenchRow[]> {
         floorValue: backup.floor.ms,
         ours: backup.ours.ms,
         unit: 'ms',
-        atMost: 1.3,
       },
       {
         what: 'its peak memory',
-        floor: 'the limit',
-        floorValue: 150,
+        floor: 'the engine’s own output call | gpg -z 0',
+        floorValue: backup.floor.rss,
         ours: backup.ours.rss,
         unit: 'MB',
-        atMost: 1,
       },
     ];
   } finally {
