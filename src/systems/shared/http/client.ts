@@ -1,25 +1,19 @@
-import type { IncomingHttpHeaders } from 'node:http';
-import { finished, Readable, Transform } from 'node:stream';
+import { Readable, Transform } from 'node:stream';
 import pLimit from 'p-limit';
 import type { LimitFunction } from 'p-limit';
 import { throwIfCancelled } from '../../../core/errors';
 import { redact } from '../../../core/util/redact';
 import { ConnectionPool, forwardingProxy } from './connectionPool';
 import { exchange } from './exchange';
-import {
-  connectionError,
-  httpErrors,
-  namingProxy,
-  proxyStatusError,
-  timeoutText,
-  stalledError,
-} from './httpErrors';
+import { connectionError, httpErrors, namingProxy, proxyStatusError, timeoutText, tooLargeError } from './httpErrors';
 import type { ConnectionErrorContext } from './httpErrors';
+import { toReply } from './reply';
+import type { HttpReply } from './reply';
 import { parseRetryAfter, withRetries } from './retryPolicy';
 import type { HttpSettings } from './settings';
-import { StallDetector } from './stallDetector';
 import { readResponseText } from './readResponseText';
 
+export type { HttpReply };
 export type { HttpSettings, TlsSettings } from './settings';
 
 export interface HttpRequest {
@@ -37,13 +31,6 @@ export interface HttpRequest {
   /** The size limit of the response. Default: none. */
   maxBytes?: number;
   signal: AbortSignal;
-}
-
-export interface HttpReply {
-  status: number;
-  headers: Readonly<Record<string, string>>;
-  /** Fails with `http.cut` or `http.stalled`; destroying it ends the request. */
-  body: Readable;
 }
 
 /** A response that was read completely. */
@@ -227,11 +214,8 @@ export class HttpClient {
     try {
       const outgoing = pool.request(method, path, { ...settings.headers, ...request.headers });
       const response = await exchange(outgoing, body, errorContext);
-      return {
-        status: response.statusCode ?? 0,
-        headers: flattenHeaders(response.headers),
-        body: guardBody(response, errorContext, request),
-      };
+      const minBytesPerSecond = request.isLive === true ? 0 : undefined;
+      return toReply(response, errorContext, { minBytesPerSecond, maxBytes: request.maxBytes });
     } catch (error) {
       throw connectionError(error, errorContext);
     }
@@ -294,55 +278,6 @@ function countUpload(size: number | undefined, onProgress: HttpUpload['onProgres
       done(isComplete ? null : wrongSize());
     },
   });
-}
-
-/** Wraps a body so that it fails with `http.*` errors, also if it stalls or is too large. */
-function guardBody(
-  body: Readable,
-  errorContext: ConnectionErrorContext,
-  { isLive = false, maxBytes = Infinity }: HttpRequest,
-): Readable {
-  const { idle } = errorContext.timeouts;
-  const pace = isLive ? new StallDetector(idle, 0) : new StallDetector(idle);
-  let received = 0;
-  const out = new Transform({
-    highWaterMark: 256 * 1024,
-    transform(chunk: Buffer, _encoding, done) {
-      received += chunk.length;
-      pace.received(chunk.length);
-      if (received > maxBytes) done(tooLargeError(errorContext.where, maxBytes));
-      else done(null, chunk);
-    },
-    destroy(error, done) {
-      clearInterval(timer);
-      body.destroy();
-      done(error);
-    },
-  });
-  const timer = setInterval(() => {
-    if (out.writableNeedDrain) pace.restart();
-    else if (pace.hasStalled()) out.destroy(stalledError(errorContext, received));
-  }, pace.checkIntervalMs);
-  finished(body, (error) => {
-    clearInterval(timer);
-    if (error) out.destroy(connectionError(error, { ...errorContext, received }));
-  });
-  body.pipe(out);
-  return out;
-}
-
-function tooLargeError(where: string, size: number) {
-  return httpErrors.tooLarge({
-    message: `${where} responds to a small request with more than ${size / 1024} KiB.`,
-  });
-}
-
-function flattenHeaders(headers: IncomingHttpHeaders): Record<string, string> {
-  const pairs = Object.entries(headers).map(([name, value]) => [
-    name,
-    Array.isArray(value) ? value.join(', ') : (value ?? ''),
-  ]);
-  return Object.fromEntries(pairs) as Record<string, string>;
 }
 
 function queryText(query: Record<string, string | undefined>): string {

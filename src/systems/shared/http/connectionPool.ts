@@ -4,6 +4,7 @@ import { Agent, ClientRequest } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import { connect, isIP } from 'node:net';
 import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { callbackify } from 'node:util';
 import { portOf, withoutBrackets } from '../../../network/proxy';
@@ -45,9 +46,9 @@ export class ConnectionPool extends Agent {
 
   override createConnection(
     _options: unknown,
-    done?: (error: Error | null, socket: Socket) => void,
+    done?: (error: Error | null, socket: Duplex) => void,
   ): undefined {
-    if (done !== undefined) callbackify(() => this.#open())(done);
+    if (done !== undefined) callbackify(() => this.open())(done);
   }
 
   /** Also gives up the connections that are not ready yet. */
@@ -56,7 +57,7 @@ export class ConnectionPool extends Agent {
     super.destroy();
   }
 
-  async #open(): Promise<Socket> {
+  protected async open(): Promise<Duplex> {
     const { proxy, socketPath, tls } = this.settings;
     const server = this.#server;
     const socket =

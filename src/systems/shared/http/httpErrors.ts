@@ -259,6 +259,19 @@ export function stalledError(
   return namingProxy(httpErrors.stalled({ message }), proxy);
 }
 
+/** Creates the error for a server that accepts no more of an upload. */
+export function uploadStalledError({ where, timeouts, proxy }: ConnectionErrorContext): ClusterBackupError {
+  const message = `${where} accepted no more data for ${timeoutText(timeouts.idle)}.`;
+  return namingProxy(httpErrors.stalled({ message }), proxy);
+}
+
+/** @param size the limit in bytes */
+export function tooLargeError(where: string, size: number): ClusterBackupError {
+  return httpErrors.tooLarge({
+    message: `${where} responds to a small request with more than ${size / 1024} KiB.`,
+  });
+}
+
 function codeOf(error: unknown): string {
   if (!(error instanceof Error)) return 'UNKNOWN';
   // Node tries every address of a host name, and collects the failures in a list.

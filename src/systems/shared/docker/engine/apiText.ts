@@ -1,4 +1,3 @@
-import type { IncomingMessage } from 'node:http';
 import { isInteger, isSafeNumber, parse, stringify } from 'lossless-json';
 import { maskSharePasswords } from '../../../../core/util/redact';
 import type { EngineRequest } from './engine';
@@ -10,18 +9,6 @@ export function withQuery(path: string, query: EngineRequest['query']): string {
   );
   if (parameters.length === 0) return path;
   return `${path}?${new URLSearchParams(parameters).toString()}`;
-}
-
-/** Joins repeated headers into one string each. */
-export function flattenHeaders({
-  headers,
-}: Pick<IncomingMessage, 'headers'>): Record<string, string | undefined> {
-  return Object.fromEntries(
-    Object.entries(headers).map(([name, value]) => [
-      name,
-      Array.isArray(value) ? value.join(', ') : value,
-    ]),
-  );
 }
 
 /**

@@ -1,5 +1,3 @@
-import { request as httpRequest } from 'node:http';
-import type { Agent, IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { Duplex } from 'node:stream';
 
 const HIGH_WATER_MARK = 1024 * 1024;
@@ -12,43 +10,6 @@ interface AttachHooks {
   ended: (received: number) => Promise<void>;
   /** Destroys the stream when aborted. */
   cancelled: AbortSignal;
-  /** Called once, when the stream is destroyed. */
-  onClose: () => void;
-}
-
-/** The result of an upgrade request: a bidirectional connection, or an ordinary response. */
-type UpgradeResult = { connection: Duplex; head: Buffer } | { message: IncomingMessage };
-
-/**
- * Requests a bidirectional connection. It bypasses dockerode's modem, which sends the terminator of a chunked body that
- * the engine would treat as container input.
- */
-export function requestUpgrade(options: {
-  agent: Agent;
-  path: string;
-  headers: OutgoingHttpHeaders;
-  /** The request body, sent before the upgrade. */
-  json?: Buffer | undefined;
-  signal: AbortSignal;
-}): Promise<UpgradeResult> {
-  const { json } = options;
-  return new Promise((resolve, reject) => {
-    const call = httpRequest({
-      ...options,
-      method: 'POST',
-      headers: {
-        ...options.headers,
-        Connection: 'Upgrade',
-        Upgrade: 'tcp',
-        'Content-Length': json?.length ?? 0,
-        ...(json !== undefined && { 'Content-Type': 'application/json' }),
-      },
-    });
-    call.once('upgrade', (_, connection, head) => resolve({ connection, head }));
-    call.once('response', (message) => resolve({ message }));
-    call.on('error', reject);
-    call.end(json);
-  });
 }
 
 /** Streams the input and output of a container. Ending the writable side closes the container's input. */
@@ -60,11 +21,10 @@ export class AttachedStream extends Duplex {
   #ended = false;
   readonly #cancel = (): void => this.#fail(new Error('aborted'));
 
-  constructor(connection: Duplex, head: Buffer, hooks: AttachHooks) {
+  constructor(connection: Duplex, hooks: AttachHooks) {
     super({ highWaterMark: HIGH_WATER_MARK, allowHalfOpen: true });
     this.#connection = connection;
     this.#hooks = hooks;
-    if (head.length > 0) connection.unshift(head);
     hooks.cancelled.addEventListener('abort', this.#cancel, { once: true });
     if (hooks.cancelled.aborted) this.#cancel();
     connection.on('readable', () => this.#readAvailable());
@@ -97,7 +57,6 @@ export class AttachedStream extends Duplex {
     this.#connection.on('error', () => undefined);
     this.#connection.destroy();
     this.#hooks.cancelled.removeEventListener('abort', this.#cancel);
-    this.#hooks.onClose();
     done(error);
   }
 

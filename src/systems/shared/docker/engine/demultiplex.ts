@@ -6,9 +6,6 @@ const HEADER_BYTES = 8;
 /** The engine usually writes frames of up to 32 KiB. A length above this limit is not a real frame. */
 const MAX_FRAME_BYTES = 16 * 1024 * 1024;
 const HIGH_WATER_MARK = 1024 * 1024;
-const BLOCK_BYTES = 256 * 1024;
-/** How long a partial block waits for more output. */
-const FLUSH_AFTER_MS = 100;
 const MAX_ERROR_LENGTH = 2000;
 
 const STDIN = 0;
@@ -18,8 +15,8 @@ const SYSTEM = 3;
 
 /**
  * Splits the output of a container without a TTY (moby pkg/stdcopy). Each frame has an eight-byte header with the
- * stream type in the first byte and the length in the last four. Emits standard output with back-pressure. Small frames
- * are joined, because copying costs less than processing each one downstream.
+ * stream type in the first byte and the length in the last four. Emits standard output with back-pressure. The frames
+ * of one chunk are joined, because a command that writes line by line makes very small ones.
  */
 export class Demultiplexer extends Transform {
   readonly #header = Buffer.alloc(HEADER_BYTES);
@@ -27,9 +24,6 @@ export class Demultiplexer extends Transform {
   #kind = 0;
   #remainingBytes = 0;
   #engineError = '';
-  #block: Buffer | undefined;
-  #filled = 0;
-  #timer: NodeJS.Timeout | undefined;
 
   /**
    * @param where the engine, for messages
@@ -43,11 +37,13 @@ export class Demultiplexer extends Transform {
   }
 
   override _transform(chunk: Buffer, _: BufferEncoding, done: TransformCallback): void {
+    const output: Buffer[] = [];
     try {
       for (let at = 0; at < chunk.length;) {
-        at += this.#remainingBytes > 0 ? this.#readPayload(chunk, at) : this.#readHeader(chunk, at);
+        const rest = chunk.subarray(at);
+        at += this.#remainingBytes > 0 ? this.#readPayload(rest, output) : this.#readHeader(rest);
       }
-      done();
+      done(null, Buffer.concat(output));
     } catch (error) {
       done(error as Error);
     }
@@ -55,15 +51,14 @@ export class Demultiplexer extends Transform {
 
   override _flush(done: TransformCallback): void {
     const isComplete = this.#remainingBytes === 0 && this.#headerBytes === 0;
-    this.#flushBlock();
     done(isComplete ? null : this.#badOutputError('output that ends in the middle of a frame'));
   }
 
-  #readPayload(chunk: Buffer, at: number): number {
-    const part = chunk.subarray(at, at + this.#remainingBytes);
+  #readPayload(chunk: Buffer, output: Buffer[]): number {
+    const part = chunk.subarray(0, this.#remainingBytes);
     this.#remainingBytes -= part.length;
     if (this.#kind === STDERR) this.stderr(part);
-    else if (this.#kind !== SYSTEM) this.#appendToBlock(part);
+    else if (this.#kind !== SYSTEM) output.push(part);
     else {
       this.#engineError += part
         .toString('utf8')
@@ -76,39 +71,8 @@ export class Demultiplexer extends Transform {
     return part.length;
   }
 
-  override _destroy(error: Error | null, done: (error: Error | null) => void): void {
-    clearTimeout(this.#timer);
-    done(error);
-  }
-
-  #appendToBlock(part: Buffer): void {
-    for (let at = 0; at < part.length;) {
-      this.#block ??= Buffer.allocUnsafeSlow(BLOCK_BYTES);
-      // Flush slow output too, so that progress is visible.
-      this.#timer ??= setTimeout(() => this.#flushBlock(), FLUSH_AFTER_MS);
-      const bytes = part.copy(this.#block, this.#filled, at);
-      at += bytes;
-      this.#filled += bytes;
-      if (this.#filled === BLOCK_BYTES) this.#flushBlock();
-    }
-  }
-
-  #flushBlock(): void {
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
-    const block = this.#block?.subarray(0, this.#filled);
-    this.#block = undefined;
-    this.#filled = 0;
-    if (block !== undefined && !this.destroyed) this.push(block);
-  }
-
-  #readHeader(chunk: Buffer, at: number): number {
-    const bytes = chunk.copy(
-      this.#header,
-      this.#headerBytes,
-      at,
-      at + HEADER_BYTES - this.#headerBytes,
-    );
+  #readHeader(chunk: Buffer): number {
+    const bytes = chunk.copy(this.#header, this.#headerBytes);
     this.#headerBytes += bytes;
     if (this.#headerBytes < HEADER_BYTES) return bytes;
     this.#headerBytes = 0;

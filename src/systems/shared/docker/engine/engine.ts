@@ -1,8 +1,9 @@
 import type { Duplex, Readable } from 'node:stream';
 import type * as z from 'zod';
+import type { HttpReply } from '../../http/reply';
 
 export interface EngineRequest {
-  method?: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE';
+  method?: 'GET' | 'POST' | 'PUT' | 'DELETE';
   query?: Readonly<Record<string, string | number | boolean | undefined>>;
   /** Sent as JSON; bigints are written as integers. */
   body?: unknown;
@@ -18,13 +19,6 @@ export interface EngineRequest {
   minBytes?: number;
 }
 
-export interface EngineReply {
-  status: number;
-  headers: Readonly<Record<string, string | undefined>>;
-  /** Fails if the engine aborts it, if it stalls, or if the request is cancelled. */
-  body: Readable;
-}
-
 /** A client for one engine. Paths are those of the Engine API without the version: `/services`. */
 export interface DockerEngine {
   /** The address for messages: `unix:///var/run/docker.sock`, `tcp://10.0.0.5:2376`, `ssh://ops@node1`. */
@@ -37,7 +31,7 @@ export interface DockerEngine {
    */
   json<T = unknown>(path: string, request: EngineRequest, schema?: z.ZodType<T>): Promise<T>;
   /** Sends a request and streams the response. The status is always 2xx. */
-  stream(path: string, request: EngineRequest): Promise<EngineReply>;
+  stream(path: string, request: EngineRequest): Promise<HttpReply>;
   /** Uploads a buffer or a chunked stream, and resolves with the text of the response. */
   send(path: string, body: Readable | Buffer, request: EngineRequest): Promise<string>;
   /**

@@ -1,9 +1,4 @@
-import {
-  ClusterBackupError,
-  coreErrors,
-  errorTable,
-  isClusterBackupError,
-} from '../../../../core/errors';
+import { ClusterBackupError, errorTable } from '../../../../core/errors';
 import { connectionError, type ConnectionErrorContext } from '../../http/httpErrors';
 
 /** Docker's documentation, "Linux post-installation steps" and "Install Docker Desktop on Windows". */
@@ -149,40 +144,38 @@ export class SshError extends Error {
 
 type DockerErrorName = Exclude<keyof typeof dockerErrors, 'codes'>;
 
-/** Converts a connection failure into a `docker.*` error. A `ClusterBackupError` is returned unchanged. */
+/** The last sentence of a message. @param purpose "list its services" */
+export function purposeText(purpose: string): string {
+  return `Cluster Backup was trying to ${purpose}.`;
+}
+
+/** Converts a connection failure or an `http.*` error into a `docker.*` error. Other errors are returned unchanged. */
 export function toEngineError(
   error: unknown,
-  errorContext: ConnectionErrorContext,
+  context: ConnectionErrorContext,
   purpose: string,
 ): Error {
-  if (isClusterBackupError(error)) return error;
-  const { where, signal } = errorContext;
-  if (signal.aborted) return coreErrors.cancelled({ message: 'Cancelled.', cause: error });
-  const purposeText = `This was to ${purpose}.`;
-  if (error instanceof SshError) {
+  const httpError = connectionError(error, context);
+  if (!httpError.code.startsWith('http.')) return httpError;
+  const { where } = context;
+  const { cause } = httpError;
+  if (cause instanceof SshError) {
     return dockerErrors.sshFailed({
-      message: `No connection with ${where}: ${error.message} ${purposeText}`,
-      cause: error,
+      message: `No connection with ${where}: ${cause.message} ${purposeText(purpose)}`,
+      cause,
     });
   }
-  const code = error instanceof Error && 'code' in error ? String(error.code) : '';
+  const code = cause instanceof Error && 'code' in cause ? String(cause.code) : '';
   if (code === 'EACCES' || code === 'EPERM') {
     return dockerErrors.denied({
-      message: `This user may not open the socket of ${where} (${code}). ${purposeText}`,
+      message: `This user may not open the socket of ${where} (${code}). ${purposeText(purpose)}`,
       next: SOCKET_ACCESS_ADVICE,
-      cause: error,
+      cause,
     });
   }
-  if (error instanceof Error && /redirects? exceeded/i.test(error.message)) {
-    return dockerErrors.badAnswer({
-      message: `${where} redirects to another address, which Docker engines do not do. Redirects are not followed. ${purposeText}`,
-      cause: error,
-    });
-  }
-  const httpError = connectionError(error, errorContext);
-  const reason = httpError.code.replace(/^http\./, '') as DockerErrorName;
+  const reason = httpError.code.slice('http.'.length) as DockerErrorName;
   const make = dockerErrors[reason] as (typeof dockerErrors)[DockerErrorName] | undefined;
-  return make?.({ message: `${httpError.message} ${purposeText}`, cause: error }) ?? httpError;
+  return make?.({ message: `${httpError.message} ${purposeText(purpose)}`, cause }) ?? httpError;
 }
 
 /** The response; undefined if the engine has no such object. */

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { defined } from '../../../../core/util/defined';
 import { createdSchema } from '../cluster/apiSchemas';
 import { Demultiplexer } from './demultiplex';
-import type { DockerEngine, EngineRequest } from './engine';
+import type { DockerEngine } from './engine';
 
 /** The number of characters of standard error kept for messages. */
 const MAX_STDERR_LENGTH = 2000;
@@ -46,36 +46,21 @@ export async function runInContainer(
   container: string,
   { command, user, purpose, signal, idle = Infinity, input }: ContainerCommand,
 ): Promise<RunningCommand> {
-  const { Id } = await engine.json(
-    `/containers/${encodeURIComponent(container)}/exec`,
-    {
-      method: 'POST',
-      body: {
-        AttachStdin: input !== undefined,
-        AttachStdout: true,
-        AttachStderr: true,
-        Cmd: command,
-        ...defined({ User: user }),
-      },
-      purpose,
-      signal,
-    },
-    createdSchema,
-  );
-  const path = `/exec/${Id}/start`;
-  const options = { Detach: false, Tty: false };
-  const request: EngineRequest = {
-    method: 'POST',
-    body: options,
-    purpose,
-    signal,
-    idle,
-    minBytes: MIN_PROGRESS_BYTES,
-  };
-  const body =
-    input === undefined
-      ? (await engine.stream(path, request)).body
-      : pipeInput(await engine.attach(path, request), input);
+  const { Container, Exec, createModem } = await import('./dockerode');
+  const { id } = await new Container(
+    createModem(engine, { purpose, signal }, createdSchema),
+    encodeURIComponent(container),
+  ).exec({
+    AttachStdin: input !== undefined,
+    AttachStdout: true,
+    AttachStderr: true,
+    Cmd: [...command],
+    ...defined({ User: user }),
+  });
+  const modem = createModem(engine, { purpose, signal, idle, minBytes: MIN_PROGRESS_BYTES });
+  const hijack = input !== undefined;
+  const body = await new Exec(modem, id).start({ Detach: false, Tty: false, hijack });
+  if (hijack) pipeInput(body, input);
   let errors = '';
   const output = new Demultiplexer(engine.where, (chunk) => {
     errors = (errors + chunk.toString('utf8')).slice(-MAX_STDERR_LENGTH);
@@ -87,7 +72,8 @@ export async function runInContainer(
     output,
     async end() {
       const request = { purpose, signal: AbortSignal.timeout(EXIT_CODE_TIMEOUT_MS) };
-      const { Running, ExitCode } = await engine.json(`/exec/${Id}/json`, request, endSchema);
+      const exec = new Exec(createModem(engine, request, endSchema), id);
+      const { Running, ExitCode } = await exec.inspect();
       // The output also ends when the engine is stopped.
       if (Running) return { code: -1, errors: errors || 'it has not ended' };
       return { code: ExitCode ?? -1, errors: errors.trim() };
@@ -96,9 +82,8 @@ export async function runInContainer(
 }
 
 /** A command may end before it has read all of its input. */
-function pipeInput(connection: Duplex, input: Readable): Duplex {
+function pipeInput(connection: Duplex, input: Readable): void {
   input.once('error', (error) => connection.destroy(error));
   input.pipe(connection);
   connection.once('close', () => input.destroy());
-  return connection;
 }

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import { readResponseText } from '../../http/readResponseText';
-import { dockerErrors } from './errors';
+import { dockerErrors, purposeText } from './errors';
 
 interface TextRequest {
   /** The engine, for messages. */
@@ -22,17 +22,16 @@ export function readEngineResponse(
   body: Readable,
   { where, purpose, size, time }: TextRequest,
 ): Promise<string> {
-  const purposeText = `Cluster Backup was trying to ${purpose}.`;
   return readResponseText(body, {
     size,
     time,
     tooLarge: () =>
       dockerErrors.badAnswer({
-        message: `The server at ${where} returned more than ${size / 1024} KiB. ${purposeText}`,
+        message: `The server at ${where} returned more than ${size / 1024} KiB. ${purposeText(purpose)}`,
       }),
     tooSlow: () =>
       dockerErrors.timeout({
-        message: `Docker at ${where} started to respond, but did not finish within ${time / 1000} seconds. ${purposeText}`,
+        message: `Docker at ${where} started to respond, but did not finish within ${time / 1000} seconds. ${purposeText(purpose)}`,
       }),
   });
 }

@@ -1,151 +1,7 @@
-import { Agent, type IncomingMessage } from 'node:http';
-import { connect, type Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
-import { inspect } from 'node:util';
-import type Dockerode from 'dockerode';
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { Duplex } from 'node:stream';
-import { portOf } from './host';
-import type { EngineTarget, Environment } from './target';
 import { SshError } from './errors';
 import type { EngineHost } from './host';
-
-type Done = (error: Error | null, connection?: Duplex) => void;
-
-/** A pool of keep-alive connections to one engine, over a socket, TCP or ssh. */
-export class EngineConnectionPool extends Agent {
-  readonly #open = new Set<Duplex>();
-
-  constructor(
-    private readonly target: EngineTarget,
-    private readonly env: Environment,
-  ) {
-    // Reading a swarm takes eight parallel requests, and each new ssh connection needs a login.
-    super({ keepAlive: true, maxFreeSockets: 8 });
-  }
-
-  // dockerode's modem formats all its options as debug text for each request, which would include keys and sockets.
-  [inspect.custom](): string {
-    return `EngineLink ${this.target.where}`;
-  }
-
-  /** Hands over a connection only once it is established and, with TLS, the certificate is verified. */
-  override createConnection(options: { signal?: AbortSignal }, done: Done): undefined {
-    const { connection, ready } = this.#start();
-    const { signal } = options;
-    const { connect: limit } = this.target.timeouts;
-    const cancel = (): void => void connection.destroy(new Error('aborted'));
-    const timer = setTimeout(() => {
-      connection.destroy(Object.assign(new Error('connect timeout'), { code: 'ETIMEDOUT' }));
-    }, limit);
-    let settled = false;
-    const settle = (error: Error | null): void => {
-      if (settled) return;
-      settled = true;
-      clearTimeout(timer);
-      signal?.removeEventListener('abort', cancel);
-      if (error === null) done(null, connection);
-      else done(error);
-    };
-    this.#open.add(connection);
-    connection.once('error', settle);
-    connection.once('close', () => {
-      this.#open.delete(connection);
-      settle(Object.assign(new Error('closed'), { code: 'ECONNRESET' }));
-    });
-    signal?.addEventListener('abort', cancel, { once: true });
-    if (signal?.aborted) cancel();
-    else if (ready === undefined) settle(null);
-    else connection.once(ready, () => settle(null));
-    return undefined;
-  }
-
-  override destroy(): void {
-    super.destroy();
-    for (const connection of this.#open) connection.destroy();
-  }
-
-  #start(): { connection: Duplex; ready: string | undefined } {
-    const { host, tls, timeouts } = this.target;
-    switch (host.kind) {
-      case 'ssh': {
-        // ssh enforces the connect timeout itself, and buffers input until it is connected.
-        const args = sshArguments(host, timeouts.connect);
-        return { connection: new SshConnection(args, this.env), ready: undefined };
-      }
-      case 'socket':
-        return { connection: connect({ path: host.path }), ready: 'connect' };
-      case 'tcp': {
-        const port = portOf(host, tls !== undefined);
-        const name = host.host.replace(/^\[|\]$/g, '');
-        if (tls === undefined) {
-          return { connection: tuneSocket(connect({ host: name, port })), ready: 'connect' };
-        }
-        const connection = connectTls({ host: name, port, ALPNProtocols: ['http/1.1'], ...tls });
-        return { connection: tuneSocket(connection), ready: 'secureConnect' };
-      }
-    }
-  }
-}
-
-// TCP keep-alive detects a peer that disappears during a response that takes hours.
-function tuneSocket<S extends Socket>(socket: S): S {
-  socket.setNoDelay(true);
-  socket.setKeepAlive(true, 30_000);
-  return socket;
-}
-
-export type Modem = Dockerode['modem'];
-type BuildRequest = (options: object, ...rest: unknown[]) => void;
-
-/**
- * Creates dockerode's modem on top of the pool. DOCKER_HOST and DOCKER_CERT_PATH are hidden from it, because the engine
- * is already chosen and the certificates of another one must not be mixed in.
- */
-export function createModem(dockerode: typeof Dockerode, link: EngineConnectionPool): Modem {
-  const modem: Modem = withoutDockerVariables(
-    () => new dockerode({ host: 'docker', protocol: 'http' }).modem,
-  );
-  Object.assign(modem, { agent: link });
-  const inner = modem as unknown as { buildRequest: BuildRequest };
-  const build = inner.buildRequest.bind(modem);
-  // Engines never redirect, so a redirect fails instead of being followed.
-  inner.buildRequest = (options, ...rest) => build({ ...options, maxRedirects: 0 }, ...rest);
-  return modem;
-}
-
-// This is safe, because the modem's constructor reads the variables synchronously.
-function withoutDockerVariables<T>(make: () => T): T {
-  const names = Object.keys(process.env).filter((name) => name.startsWith('DOCKER_'));
-  const kept = names.map((name) => [name, process.env[name]] as const);
-  for (const name of names) Reflect.deleteProperty(process.env, name);
-  try {
-    return make();
-  } finally {
-    for (const [name, value] of kept) process.env[name] = value;
-  }
-}
-
-// Make the modem accept every status. Otherwise it reads error responses without a size limit.
-const EVERY_STATUS = Object.fromEntries(
-  Array.from({ length: 500 }, (_, index) => [index + 100, true]),
-);
-
-/** Sends a request, and resolves when the response starts, with any status. */
-export function dial(
-  modem: Modem,
-  options: Omit<Parameters<Modem['dial']>[0], 'statusCodes'>,
-): Promise<IncomingMessage> {
-  return new Promise((resolve, reject) => {
-    // The modem removes the last character of a path that contains a question mark.
-    const path = options.path.includes('?') ? `${options.path}&` : options.path;
-    const all = { ...options, path, isStream: true, statusCodes: EVERY_STATUS };
-    modem.dial(all, (error, result) => {
-      if (error === null) resolve(result as IncomingMessage);
-      else reject(error);
-    });
-  });
-}
 
 const MAX_STDERR_LENGTH = 4096;
 /** How long ssh may take to exit after SIGTERM. */
@@ -175,7 +31,10 @@ export function sshArguments(host: EngineHost & { kind: 'ssh' }, connectTimeout:
   ];
 }
 
-/** A connection to an engine through the user's ssh. It fails with an `SshError` that contains the output of ssh. */
+/**
+ * A connection to an engine through the user's ssh. It emits `spawn` when ssh has started, and fails with an `SshError`
+ * that contains the output of ssh.
+ */
 export class SshConnection extends Duplex {
   readonly #child: ChildProcessWithoutNullStreams;
   #stderr = '';
@@ -186,6 +45,7 @@ export class SshConnection extends Duplex {
     super({ allowHalfOpen: true, readableHighWaterMark: 256 * 1024 });
     const child = spawn('ssh', args, { env: { ...env }, windowsHide: true });
     this.#child = child;
+    child.once('spawn', () => this.emit('spawn'));
     child.stdout.on('data', (chunk: Buffer) => {
       if (!this.push(chunk)) child.stdout.pause();
     });
@@ -215,8 +75,7 @@ export class SshConnection extends Duplex {
   }
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, done: (error?: Error) => void): void {
-    // Wait for the write, because the buffer is reused afterwards. If the pipe broke, the exit of ssh destroys this
-    // stream.
+    // If the pipe broke, the exit of ssh destroys this stream.
     this.#child.stdin.write(chunk, (error) => {
       if (!error) done();
     });

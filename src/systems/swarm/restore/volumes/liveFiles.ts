@@ -4,7 +4,8 @@ import { pathBytes } from '../../../../core/contents/pathName';
 import { hasCode } from '../../../../core/errors';
 import { fixedPauses, retry } from '../../../../core/util/retry';
 import { HELPER_MOUNT } from '../../../shared/docker/cluster/helperContainers';
-import type { DockerEngine, EngineReply } from '../../../shared/docker/engine/engine';
+import type { DockerEngine } from '../../../shared/docker/engine/engine';
+import type { HttpReply } from '../../../shared/http/reply';
 import { unlessNotFound } from '../../../shared/docker/engine/errors';
 import { EntryStateReader, type EntryState } from '../../../shared/tar/entryStates';
 import { parentFolders, type SavedFiles } from './savedFiles';
@@ -187,7 +188,7 @@ export class VolumeFiles {
   }
 
   /** Requests a path's tar. Returns undefined if the path does not exist. */
-  private async open(path: string): Promise<EngineReply | undefined> {
+  private async open(path: string): Promise<HttpReply | undefined> {
     const full = `/${HELPER_MOUNT}/${path}`.replace(/\/+/g, '/').replace(/\/$/, '');
     // Escape byte by byte, because not every name is UTF-8.
     const escaped = full.replace(

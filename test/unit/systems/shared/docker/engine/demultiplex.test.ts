@@ -39,18 +39,6 @@ describe('Taking the output of a container apart', () => {
     }
   });
 
-  it('joins small pieces, whole and in order', async () => {
-    const pieces = Array.from({ length: 300 }, (_, i) => Buffer.alloc(3000, i % 251));
-    const demultiplexer = new Demultiplexer('here', () => undefined);
-    const all: Buffer[] = [];
-    demultiplexer.on('data', (piece: Buffer) => all.push(piece));
-    for (const piece of pieces) demultiplexer.write(frame(1, piece));
-    demultiplexer.end();
-    await once(demultiplexer, 'end');
-    assert.deepEqual(Buffer.concat(all), Buffer.concat(pieces));
-    assert.equal(all.length, Math.ceil((300 * 3000) / (256 * 1024)));
-  });
-
   it('does not keep a piece that nothing follows', async () => {
     const demultiplexer = new Demultiplexer('here', () => undefined);
     demultiplexer.write(frame(1, 'so far'));

@@ -8,7 +8,7 @@ import {
 import {
   sshArguments,
   formatSshFailure,
-} from '../../../../../../src/systems/shared/docker/engine/connectionPool';
+} from '../../../../../../src/systems/shared/docker/engine/sshConnection';
 import {
   engineSecretBinding,
   dockerConnectionWarnings,
