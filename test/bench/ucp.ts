@@ -87,8 +87,6 @@ export async function bench(): Promise<BenchRow[]> {
       },
       {
         what: 'its peak memory',
-        floor: 'the engine’s own output call | gpg -z 0',
-        floorValue: backup.floor.rss,
         ours: backup.ours.rss,
         unit: 'MB',
       },

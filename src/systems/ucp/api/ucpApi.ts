@@ -1,6 +1,6 @@
 import { errorTable } from '../../../core/errors';
 import { GO_PROXY_RULES } from '../../../network/proxy';
-import { readBundleHost, readTls, findTlsFiles } from '../../shared/docker/engine/dockerFiles';
+import { readBundleHost, readEngineTls, findTlsFiles } from '../../shared/docker/engine/dockerFiles';
 import { JsonApi, ifNotFound, postLogin } from '../../shared/http/jsonApi';
 import { httpSettings } from '../../shared/http/settings';
 import type { HttpSettings } from '../../shared/http/settings';
@@ -136,7 +136,7 @@ export async function resolveApiTarget({
     ca: apiCaFile ?? bundle.ca,
     ...(apiUser === undefined && { cert: bundle.cert, key: bundle.key }),
   };
-  const tls = await readTls(where, files, undefined, false);
+  const tls = await readEngineTls(where, files);
   return {
     http: httpSettings({ address, where, tls, timeouts, proxyRules: GO_PROXY_RULES }, env),
     login: apiUser === undefined ? undefined : { user: apiUser, password: password ?? '' },

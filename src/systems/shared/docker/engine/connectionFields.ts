@@ -1,8 +1,8 @@
 import * as z from 'zod';
+import { seconds } from '../../http/fields';
 import { hostProblem, hostText, isLocalEngine, parseHost, usesTls } from './host';
 
 const path = z.string().min(1);
-const seconds = z.number().positive().max(86_400);
 
 /** The fields of cluster-backup.jsonc that select an engine. Each system adds them to its schema. */
 export const dockerConnectionSchema = z.object({

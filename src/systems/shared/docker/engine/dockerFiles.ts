@@ -1,13 +1,12 @@
 import { createHash } from 'node:crypto';
 import { access, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createSecureContext } from 'node:tls';
 import * as z from 'zod';
-import { decodeText } from '../../../../core/config/textFile';
-import { messageOf } from '../../../../core/errors';
 import { succeeds, tryParse } from '../../../../core/util/catchErrors';
-import { readSmallFile, readSmallText, unreadableReasonText } from '../../../../vault/fs/smallFile';
-import type { TlsSettings } from '../../http/client';
+import { readSmallText, unreadableReasonText } from '../../../../vault/fs/smallFile';
+import type { TlsFields } from '../../http/fields';
+import type { TlsSettings } from '../../http/settings';
+import { readTls } from '../../http/tlsFiles';
 import { dockerErrors } from './errors';
 
 /** A named engine, as the Docker CLI stores it. */
@@ -169,21 +168,11 @@ export async function findTlsFiles(folder: string): Promise<TlsFiles> {
  * @param subject for messages: `the engine at tcp://10.0.0.5:2376`
  * @throws `docker.badConnection`
  */
-export async function readTls(
+export async function readEngineTls(
   subject: string,
   files: TlsFiles,
-  serverName: string | undefined,
-  skipVerify: boolean,
+  verification: Pick<TlsFields, 'tlsServerName' | 'insecureSkipVerify'> = {},
 ): Promise<TlsSettings> {
-  const read = async (file: string): Promise<string> => {
-    const bytes = await readSmallFile(file).catch((cause: unknown) => {
-      throw dockerErrors.badConnection({
-        message: `${file}, needed for ${subject}, ${unreadableReasonText(cause)}.`,
-        cause,
-      });
-    });
-    return decodeText(bytes).text;
-  };
   if ((files.cert === undefined) !== (files.key === undefined)) {
     const existingFile = files.cert ?? files.key ?? '';
     throw dockerErrors.badConnection({
@@ -191,30 +180,8 @@ export async function readTls(
       next: 'Put both files into this folder, or remove the one.',
     });
   }
-  const settings: TlsSettings = { rejectUnauthorized: !skipVerify };
-  if (files.ca !== undefined) {
-    const ca = await read(files.ca);
-    // OpenSSL silently accepts a file without certificates, and then trusts no server.
-    if (!ca.includes('-----END CERTIFICATE-----')) {
-      throw dockerErrors.badConnection({
-        message: `${files.ca}, needed for ${subject}, contains no certificate.`,
-      });
-    }
-    settings.ca = [ca];
-  }
-  if (files.cert !== undefined) settings.cert = await read(files.cert);
-  if (files.key !== undefined) settings.key = await read(files.key);
-  if (serverName !== undefined) settings.servername = serverName;
-  try {
-    createSecureContext(settings);
-  } catch (cause) {
-    throw dockerErrors.badConnection({
-      message: `OpenSSL can't use the certificates or the key for ${subject} (${messageOf(cause)}).`,
-      next: 'Check that they are PEM files, that key and certificate belong together, and that the key has no passphrase.',
-      cause,
-    });
-  }
-  return settings;
+  const fields = { ...verification, caFile: files.ca, clientCert: files.cert, clientKey: files.key };
+  return readTls(fields, subject, dockerErrors.badConnection);
 }
 
 /** The error codes for a file that does not exist. */

@@ -1,4 +1,5 @@
 import { messageOf } from '../../../../core/errors';
+import { isLoopback } from '../../../../network/loopback';
 import { dockerErrors } from './errors';
 
 /** The parsed address of an engine. */
@@ -98,7 +99,7 @@ export function hostText(host: EngineHost, tls: boolean): string {
 /** Whether the engine is on this machine. */
 export function isLocalEngine(host: EngineHost): boolean {
   if (host.kind !== 'tcp') return host.kind === 'socket';
-  return /^(localhost|\[::1\]|127(\.\d+){3})$/i.test(host.host);
+  return isLoopback(host.host);
 }
 
 function parseTcpHost(rest: string, tls: boolean | undefined): EngineHost {

@@ -9,7 +9,7 @@ import {
   readCustomHeaders,
   readBundleHost,
   readContext,
-  readTls,
+  readEngineTls,
   findTlsFiles,
   type TlsFiles,
 } from './dockerFiles';
@@ -89,7 +89,7 @@ export async function resolveEngineTarget(
     host,
     headers: await readCustomHeaders(dockerConfigFolder(env), env['DOCKER_CUSTOM_HEADERS']),
     tls: tls
-      ? await readTls(`the engine at ${where}`, files, entry.tlsServerName, skip)
+      ? await readEngineTls(`the engine at ${where}`, files, entry)
       : undefined,
     timeouts: {
       connect: entry.timeouts.connect * 1000,
