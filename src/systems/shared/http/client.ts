@@ -5,7 +5,14 @@ import { throwIfCancelled } from '../../../core/errors';
 import { redact } from '../../../core/util/redact';
 import { ConnectionPool, forwardingProxy } from './connectionPool';
 import { exchange } from './exchange';
-import { connectionError, httpErrors, namingProxy, proxyStatusError, timeoutText, tooLargeError } from './httpErrors';
+import {
+  connectionError,
+  httpErrors,
+  namingProxy,
+  proxyStatusError,
+  timeoutText,
+  tooLargeError,
+} from './httpErrors';
 import type { ConnectionErrorContext } from './httpErrors';
 import { toReply } from './reply';
 import type { HttpReply } from './reply';

@@ -260,7 +260,11 @@ export function stalledError(
 }
 
 /** Creates the error for a server that accepts no more of an upload. */
-export function uploadStalledError({ where, timeouts, proxy }: ConnectionErrorContext): ClusterBackupError {
+export function uploadStalledError({
+  where,
+  timeouts,
+  proxy,
+}: ConnectionErrorContext): ClusterBackupError {
   const message = `${where} accepted no more data for ${timeoutText(timeouts.idle)}.`;
   return namingProxy(httpErrors.stalled({ message }), proxy);
 }

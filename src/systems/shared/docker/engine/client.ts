@@ -185,8 +185,7 @@ class EngineClient implements DockerEngine {
     throwIfCancelled(signal);
     // One signal cancels many requests, and Node would print a warning about a listener leak.
     setMaxListeners(0, signal);
-    const content =
-      request.body === undefined ? upload : Buffer.from(stringifyExact(request.body));
+    const content = request.body === undefined ? upload : Buffer.from(stringifyExact(request.body));
     const body = Buffer.isBuffer(content) ? Readable.from([content]) : content;
     const context = this.#contextOf(request);
     try {

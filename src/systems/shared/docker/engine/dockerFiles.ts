@@ -180,7 +180,12 @@ export async function readEngineTls(
       next: 'Put both files into this folder, or remove the one.',
     });
   }
-  const fields = { ...verification, caFile: files.ca, clientCert: files.cert, clientKey: files.key };
+  const fields = {
+    ...verification,
+    caFile: files.ca,
+    clientCert: files.cert,
+    clientKey: files.key,
+  };
   return readTls(fields, subject, dockerErrors.badConnection);
 }
 

@@ -88,9 +88,7 @@ export async function resolveEngineTarget(
     from,
     host,
     headers: await readCustomHeaders(dockerConfigFolder(env), env['DOCKER_CUSTOM_HEADERS']),
-    tls: tls
-      ? await readEngineTls(`the engine at ${where}`, files, entry)
-      : undefined,
+    tls: tls ? await readEngineTls(`the engine at ${where}`, files, entry) : undefined,
     timeouts: {
       connect: entry.timeouts.connect * 1000,
       headers: entry.timeouts.headers * 1000,

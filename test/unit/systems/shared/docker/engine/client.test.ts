@@ -20,7 +20,8 @@ describe('the client for a Docker engine', () => {
   /** The requests that the engine has received, without pings. */
   let received: string[];
 
-  const socketPath = () => join(process.platform === 'win32' ? '\\\\?\\pipe' : '', folder, 'engine');
+  const socketPath = () =>
+    join(process.platform === 'win32' ? '\\\\?\\pipe' : '', folder, 'engine');
   const connect = (idle: number) =>
     openEngine({
       where: 'the mock',
