@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync, readdirSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join, sep } from 'node:path';
+import { isItemised, restoresFromVault } from '../../src/core/ports';
+import { restoresFromVault as offersRestore } from '../../src/sheets/vault';
 import { systems } from '../../src/systems/registry';
 
 const source = join(__dirname, '../../../src');
@@ -60,7 +63,27 @@ describe('Shared code', () => {
   });
 });
 
+/** Has the required fields of every type. No request is sent. */
+const CONNECTION = { address: 'https://cluster.invalid', project: 'p', token: { env: 'TOKEN' } };
+
 describe('The cluster types', () => {
+  for (const definition of systems) {
+    it(`offer the backups and restores that the adapter of ${definition.id} implements`, async () => {
+      const { id, capabilities, format } = definition;
+      const create = await definition.load();
+      const cluster = { name: 'prod', system: id, connection: CONNECTION, secrets: {} };
+      const adapter = create(cluster, {}, { state: join(tmpdir(), 'unused') });
+      await adapter.close();
+      const hasVaultMode = capabilities.modes.some(({ hosted }) => hosted !== true);
+      const hasHostedMode = capabilities.modes.some(({ hosted }) => hosted === true);
+      assert.equal(hasVaultMode, adapter.backup !== undefined);
+      assert.equal(hasVaultMode, format !== undefined);
+      assert.equal(hasHostedMode, capabilities.hosted !== undefined);
+      assert.equal(offersRestore(definition), restoresFromVault(adapter));
+      assert.equal(capabilities.inside?.restores === true, isItemised(adapter, { only: [] }));
+    });
+  }
+
   it('have one format that explains unrecognized files of each packing', () => {
     const packings = systems.flatMap(({ format }) => format?.fallbackFor ?? []);
     assert.deepEqual(packings.sort(), ['any', 'gzip', 'tar']);
