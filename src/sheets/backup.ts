@@ -11,6 +11,7 @@ import { encryptionText, contentsSummaryText, utcTimeText } from '../text/termin
 /** The decision of a cluster's policy about a backup. Part of the `--json` output. */
 export interface PolicyFacts {
   keep: boolean;
+  /** `RetentionDecision.keptBy`, under its released name. */
   holds: readonly string[];
   why: string;
   checkOverdue: boolean;

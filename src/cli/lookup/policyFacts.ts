@@ -25,13 +25,13 @@ export async function loadPolicyFacts(
     const belongsToCluster = (one: FoundBackup) =>
       one.vault === vault && one.backup.manifest.cluster === name;
     const backups = found.filter(belongsToCluster).map(({ backup }) => toPolicyBackup(backup));
-    decideRetention(policy, backups, now).decisions.forEach(({ id, keep, holds, why }, at) => {
+    decideRetention(policy, backups, now).decisions.forEach(({ id, keep, keptBy, why }, at) => {
       const backup = backups[at];
       const checkOverdue =
         backup !== undefined &&
         policy.verify !== undefined &&
         isVerificationOverdue(policy.verify, backup, now);
-      facts.set(id, { keep, holds, why, checkOverdue });
+      facts.set(id, { keep, holds: keptBy, why, checkOverdue });
     });
   }
   return facts;

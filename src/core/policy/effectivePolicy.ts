@@ -23,7 +23,7 @@ export function prunableNow(
   now: Date,
 ): { ids: Set<string>; why: Map<string, string>; stopped?: RetentionStop } {
   const { decisions, stopped } = decideRetention(policy, backups, now);
-  const prunable = decisions.filter(({ keep, holds }) => !keep || holds.includes('guard'));
+  const prunable = decisions.filter(({ keep, keptBy }) => !keep || keptBy.includes('guard'));
   return {
     ids: new Set(prunable.map(({ id }) => id)),
     why: new Map(prunable.map(({ id, why }) => [id, why])),

@@ -89,7 +89,7 @@ export function hostedPolicyBackup(backup: HostedBackup): PolicyBackup | undefin
  * Decides which backups on a platform to keep: a pure function of the listing, the policy and the clock. Only backups
  * that our schedules made, recognized by name, can be deleted. All others are kept.
  *
- * @returns decisions in the order of `backups`; `holds` can also be `unready`, while the platform works on the backup
+ * @returns decisions in the order of `backups`; `keptBy` can also be `unready`, while the platform works on the backup
  * @throws RangeError if the policy's time zone is invalid
  */
 export function decideHosted(
@@ -120,15 +120,15 @@ export function decideHosted(
       return {
         id,
         keep: true,
-        holds: ['manual'],
+        keptBy: ['manual'],
         why: notPrunableReason ?? 'not made by a schedule of Cluster Backup',
       };
     }
     if (state === 'failed' && stopped === undefined && timeOf(backup) < newestReady) {
-      return { id, keep: false, holds: [], why: 'it failed, and a newer backup is ready' };
+      return { id, keep: false, keptBy: [], why: 'it failed, and a newer backup is ready' };
     }
     if (decision.keep || state === 'ready') return decision;
-    return { id, keep: true, holds: ['unready'], why: 'the platform is working on it' };
+    return { id, keep: true, keptBy: ['unready'], why: 'the platform is working on it' };
   });
   return stopped === undefined ? { decisions: allDecisions } : { decisions: allDecisions, stopped };
 }

@@ -17,7 +17,7 @@ export interface RetentionDecision {
    * `restored` (the last restored one) if there is no other reason; `damaged`, `missing` or `future` if it is set
    * aside; `guard` if a guard stops its deletion.
    */
-  holds: readonly string[];
+  keptBy: readonly string[];
   /** The reason as text, for a row: "newest of its day (1d, 3rd of 7), …" or "6 newer of 1h". */
   why: string;
 }
@@ -86,18 +86,18 @@ function toDecision(backup: Candidate, stopped: RetentionStop | undefined): Rete
   const { id, keepReasons, deleteReasons } = backup;
   if (isKept(backup)) {
     const why = keepReasons.map((reason) => reason.why).join(', ');
-    return { id, keep: true, holds: keepReasons.map(({ by }) => by), why };
+    return { id, keep: true, keptBy: keepReasons.map(({ by }) => by), why };
   }
   const why = deleteReasons
     .map(([beginning, rest], at) =>
       beginning === deleteReasons[at - 1]?.[0] ? rest : beginning + rest,
     )
     .join(', ');
-  if (stopped === undefined) return { id, keep: false, holds: [], why };
+  if (stopped === undefined) return { id, keep: false, keptBy: [], why };
   return {
     id,
     keep: true,
-    holds: ['guard'],
+    keptBy: ['guard'],
     why: `kept for now; would be deleted because: ${why}`,
   };
 }

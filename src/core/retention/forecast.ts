@@ -36,8 +36,8 @@ export function backupsPresentAt(backups: readonly ForecastBackup[], at: Date): 
 }
 
 /** Returns the reasons to keep a backup at a time. Every schedule keeps the newest backup until the next is made. */
-export function keepReasonsAt({ holds }: ForecastBackup, at: Date): string[] {
-  return holds.filter(({ until }) => until === undefined || at < until).map(({ by }) => by);
+export function keepReasonsAt({ keepReasons }: ForecastBackup, at: Date): string[] {
+  return keepReasons.filter(({ until }) => until === undefined || at < until).map(({ by }) => by);
 }
 
 function asEntry({ id, created, automated, expires }: ExistingBackup): ForecastEntry {

@@ -170,8 +170,8 @@ function toUnusableForecastBackup({
     until: undefined,
     automated: scheduled,
     existing: true,
-    heldBy: [by],
-    holds: [{ by, until: undefined }],
+    keptBy: [by],
+    keepReasons: [{ by, until: undefined }],
     bytes,
     pinned,
   };
@@ -179,9 +179,12 @@ function toUnusableForecastBackup({
 
 /** A backup with a future date is kept until that date, in addition to its other reasons. */
 function withFutureReason({
-  heldBy,
-  holds,
+  keptBy,
+  keepReasons,
   made,
-}: ForecastBackup): Pick<ForecastBackup, 'heldBy' | 'holds'> {
-  return { heldBy: ['future', ...heldBy], holds: [{ by: 'future', until: made }, ...holds] };
+}: ForecastBackup): Pick<ForecastBackup, 'keptBy' | 'keepReasons'> {
+  return {
+    keptBy: ['future', ...keptBy],
+    keepReasons: [{ by: 'future', until: made }, ...keepReasons],
+  };
 }

@@ -192,8 +192,8 @@ function toForecastBackup(
     until: date(at),
     automated: scheduled,
     existing,
-    heldBy: (lasting.length === 0 ? reasons : lasting).map(({ by }) => by),
-    holds: reasons.map((reason) => ({
+    keptBy: (lasting.length === 0 ? reasons : lasting).map(({ by }) => by),
+    keepReasons: reasons.map((reason) => ({
       by: reason.by,
       until: date(Math.min(reason.until ?? Infinity, at)),
     })),
@@ -211,9 +211,9 @@ export interface ForecastBackup {
   automated: boolean;
   existing: boolean;
   /** The intervals of the schedules that keep the backup, in the policy's order, or `manual`. */
-  heldBy: string[];
+  keptBy: string[];
   /** All reasons to keep the backup, including temporary ones, each with its end. See `keepReasonsAt`. */
-  holds: { by: string; until: Date | undefined }[];
+  keepReasons: { by: string; until: Date | undefined }[];
   /** Why the backup is deleted. Absent if it is kept. */
   why?: string;
 }

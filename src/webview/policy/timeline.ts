@@ -72,11 +72,11 @@ export function lanesOf(
   });
 }
 
-function longestKeepingRule({ automated, heldBy, holds }: ForecastBackup): string {
-  if (heldBy.includes('pin')) return 'pin';
-  if (heldBy.some((by) => ['damaged', 'missing', 'future'].includes(by))) return 'aside';
+function longestKeepingRule({ automated, keptBy, keepReasons }: ForecastBackup): string {
+  if (keptBy.includes('pin')) return 'pin';
+  if (keptBy.some((by) => ['damaged', 'missing', 'future'].includes(by))) return 'aside';
   if (!automated) return 'manual';
-  const rules = holds.filter(({ by }) => heldBy.includes(by));
+  const rules = keepReasons.filter(({ by }) => keptBy.includes(by));
   const ends = rules.map(({ until }) => until?.getTime() ?? Infinity);
   return rules[ends.lastIndexOf(Math.max(...ends))]?.by ?? 'none';
 }

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { assertValidRetention } from '../../../core/operations/prune/platformRetention';
 import { destructiveLines } from '../../../core/restoreChoices';
 import { byGroup, forecastBackups, backupsPresentAt } from '../../../core/retention/forecast';
+import type { ForecastBackup } from '../../../core/retention/lifetimes';
 import { policyProblems } from '../../../core/retention/settings';
 import type { RetainedBackup } from '../../../core/retention/settings';
 import { cliErrors } from '../../cliErrors';
@@ -172,7 +173,10 @@ export function previewRetentionCommand(retention: Command, withCli: WithCli): v
         cluster: name,
         kind: kind.id,
         policy,
-        previews: previews.map(({ group, at }) => ({ ...(group !== '' && { group }), at })),
+        previews: previews.map(({ group, at }) => ({
+          ...(group !== '' && { group }),
+          at: at.map((one) => ({ ...one, backups: one.backups.map(forecastDocument) })),
+        })),
       });
       out.text(`${kind.title}: ${retentionPolicyText(policy)}\n`);
       if (kind.existing === undefined) {
@@ -243,4 +247,9 @@ function collectDates(text: string, previous: Date[] = []): Date[] {
   const isDay = !Number.isNaN(date.getTime()) && date.toISOString().startsWith(`${text}T`);
   if (!isDay) throw new InvalidArgumentError('Write a date as YYYY-MM-DD.');
   return [...previous, date];
+}
+
+/** Returns a backup of the forecast with the names that `--json` was released with. */
+function forecastDocument({ keptBy, keepReasons, ...backup }: ForecastBackup) {
+  return { ...backup, heldBy: keptBy, holds: keepReasons };
 }

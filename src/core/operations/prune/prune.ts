@@ -31,6 +31,7 @@ export interface PruneItem {
   label?: string;
   /** As in `RetentionDecision`. */
   keep: boolean;
+  /** `RetentionDecision.keptBy`, under the name that `--json` was released with. */
   holds: readonly string[];
   why: string;
 }
@@ -150,8 +151,8 @@ async function decideInVault(
   const { decisions, stopped } = decideRetention(policy, candidates, now);
   const byId = new Map(decisions.map((decision) => [decision.id, decision]));
   const items = backups.map(({ manifest: { id, file, created, bytes, label } }): PruneItem => {
-    const { keep = true, holds = [], why = '' } = byId.get(id) ?? {};
-    return { id, file, created, bytes, ...(label && { label }), keep, holds, why };
+    const { keep = true, keptBy = [], why = '' } = byId.get(id) ?? {};
+    return { id, file, created, bytes, ...(label && { label }), keep, holds: keptBy, why };
   });
   const good = candidates.find(
     (one) => one.created <= now.getTime() && isVerified(one) && isCompleteBackup(one),
@@ -171,7 +172,9 @@ async function decideOnPlatform(
   const { decisions, stopped } = decideHosted(parts.definition, policy, backups, now);
   const items = backups.flatMap(({ name, created = '', bytes = 0 }, at): PruneItem[] => {
     const decision = decisions[at];
-    return decision === undefined ? [] : [{ ...decision, file: name, created, bytes }];
+    if (decision === undefined) return [];
+    const { id, keep, keptBy, why } = decision;
+    return [{ id, keep, holds: keptBy, why, file: name, created, bytes }];
   });
   return { now, items, stopped, required: [], refs: backups };
 }

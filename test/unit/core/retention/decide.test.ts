@@ -21,7 +21,7 @@ function backup(created: string, more: Partial<PolicyBackup> = {}): PolicyBackup
 
 function rows(policy: VaultRetention | undefined, backups: readonly PolicyBackup[], now = NOW) {
   return decideRetention(policy, backups, now).decisions.map(
-    ({ id, keep, holds, why }) => `${keep ? '+' : '-'} ${id} [${holds.join(' ')}] ${why}`,
+    ({ id, keep, keptBy, why }) => `${keep ? '+' : '-'} ${id} [${keptBy.join(' ')}] ${why}`,
   );
 }
 
@@ -266,16 +266,16 @@ describe('Retention: which backups of a vault stay, and why', () => {
       backup(new Date(end - at * 3_600_000).toISOString()),
     );
     const { decisions } = decideRetention(policy, hourly, NOW);
-    const held = (by: string) => decisions.filter(({ holds }) => holds.includes(by)).length;
+    const held = (by: string) => decisions.filter(({ keptBy }) => keptBy.includes(by)).length;
     assert.deepEqual(['1h', '1d', '1w', '1M', '1y'].map(held), [24, 7, 4, 12, 5]);
     const day = (id: string) => id.slice(0, 16);
     assert.deepEqual(
-      decisions.filter(({ holds }) => holds.includes('1y')).map(({ id }) => day(id)),
+      decisions.filter(({ keptBy }) => keptBy.includes('1y')).map(({ id }) => day(id)),
       // The last hour of a year in Berlin starts at 22:00 UTC.
       ['2026-11-22T12:00', ...[2025, 2024, 2023, 2022].map((year) => `${year}-12-31T22:00`)],
     );
     assert.deepEqual(
-      decisions.filter(({ holds }) => holds.includes('1w')).map(({ id }) => day(id)),
+      decisions.filter(({ keptBy }) => keptBy.includes('1w')).map(({ id }) => day(id)),
       ['2026-11-22T12:00', '2026-11-15T22:00', '2026-11-08T22:00', '2026-11-01T22:00'],
     );
     assert.match(decisions[0]?.why ?? '', /the week of 16 November \(1w, 1 of 4\)/);

@@ -28,9 +28,9 @@ describe('Retention: laws of the decision', () => {
         decisions.filter(({ keep }) => keep).map(({ id }) => id),
         slow.kept,
       );
-      for (const [at, { id, keep, holds, why }] of decisions.entries()) {
+      for (const [at, { id, keep, keptBy, why }] of decisions.entries()) {
         assert.equal(id, all[at]?.id);
-        assert.equal(keep, holds.length > 0);
+        assert.equal(keep, keptBy.length > 0);
         assert.match(why, /^\S.*\S$/);
       }
       const kind = stopped?.code ?? (slow.kept.length < all.length ? 'goes' : 'stays');
@@ -134,7 +134,7 @@ describe('Retention: laws of the decision', () => {
       const after = kept(given, [...byHand, ...more], now);
       // Only backups kept as the newest verified or the last restored one may lose that protection.
       const { decisions } = decideRetention(given, byHand, new Date(now));
-      const guarded = decisions.filter(({ holds }) => /newestV|restored/.test(holds.join()));
+      const guarded = decisions.filter(({ keptBy }) => /newestV|restored/.test(keptBy.join()));
       for (const { id } of guarded) left.delete(id);
       assertWithin(left, after);
     };

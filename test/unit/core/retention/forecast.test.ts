@@ -41,7 +41,7 @@ describe('which backups there will be', () => {
       '2027-03-03',
     ]);
     assert.equal(all[0]?.why, 'limit of 7 for 1d');
-    assert.deepEqual(all[0].heldBy, ['1d']);
+    assert.deepEqual(all[0].keptBy, ['1d']);
     assert.equal(all.at(-1)?.until, undefined);
     assert.equal(all.at(-1)?.why, undefined);
   });
@@ -59,12 +59,12 @@ describe('which backups there will be', () => {
     const [january, february, , , newest] = there;
     const then = at('2027-03-03');
     assert.deepEqual(january && keepReasonsAt(january, then), ['1M']);
-    assert.deepEqual(february?.heldBy, ['1d', '1w', '1M'], 'the last of its day, week and month');
+    assert.deepEqual(february?.keptBy, ['1d', '1w', '1M'], 'the last of its day, week and month');
     assert.deepEqual(keepReasonsAt(february, then), ['1w', '1M']);
     assert.deepEqual(keepReasonsAt(february, at('2027-03-20')), ['1M']);
     // The newest backup is the week's and the month's only until the next one.
     assert.deepEqual(newest && keepReasonsAt(newest, then), ['1d', '1w', '1M']);
-    assert.deepEqual(newest?.heldBy, ['1d']);
+    assert.deepEqual(newest?.keptBy, ['1d']);
   });
 
   it('what is there already counts, and goes at once where nothing holds it', () => {
@@ -143,7 +143,7 @@ describe('which backups there will be', () => {
   it('a schedule that can not be kept to makes nothing; the others do', () => {
     const all = forecastBackups(policyOf('1m=3', '1d=0', '1d=1.5', '1w=2'), [], FROM, YEAR);
     assert.equal(all.length, 53);
-    assert.deepEqual(all[0]?.heldBy, ['1w']);
+    assert.deepEqual(all[0]?.keptBy, ['1w']);
   });
 
   it('months keep the 31st, leap years their day', () => {

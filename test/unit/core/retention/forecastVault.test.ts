@@ -153,7 +153,7 @@ describe('Retention: what a vault will hold', () => {
     const { backups: all } = forecastVault(policy, given, NOW, new Date('2026-11-30T00:00:00Z'));
     const rows = all
       .slice(0, 5)
-      .map(({ until, why, heldBy }) => [heldBy.join(), until?.toISOString().slice(0, 10), why]);
+      .map(({ until, why, keptBy }) => [keptBy.join(), until?.toISOString().slice(0, 10), why]);
     assert.deepEqual(rows, [
       ['1d,pin', undefined, undefined],
       ['damaged', undefined, undefined],

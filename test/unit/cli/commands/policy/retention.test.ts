@@ -120,6 +120,8 @@ describe('retention on the command line', () => {
       previews[0].at[0]?.backups.slice(0, 2).map(({ id }) => id),
       ['bk2', 'bk3'],
     );
+    assert.match(json.out, /"heldBy":[^]*"holds":/);
+    assert.doesNotMatch(json.out, /keptBy|keepReasons/);
   });
 
   it('works nothing out from a policy that the platform does not tell', async () => {
