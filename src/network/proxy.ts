@@ -73,6 +73,13 @@ export function proxyFor(
   return { url: new URL(text), variable, advice: `Check the proxy in ${variable}, or ${bypass}.` };
 }
 
+/** Returns the variables about proxies that are set, in both spellings. */
+export function proxyVariables(env: Environment): [name: string, value: string][] {
+  return Object.entries(env).flatMap(([name, value]) =>
+    /^(https?|no)_proxy$/i.test(name) && value ? [[name, value]] : [],
+  );
+}
+
 /** Returns the port of an http:// or https:// address, also if it is the default. */
 export function portOf(address: URL): string {
   return address.port || (address.protocol === 'https:' ? '443' : '80');

@@ -201,6 +201,20 @@ describe('The agent as a service, printed', function () {
       assert.match(none.err, /no user "no-such-user"/);
     });
 
+    it('gives the agent the proxy of the shell, but contains no password of it', async () => {
+      const own = new CliWorkspace(join(folder.path, 'proxy'));
+      await own.configure({ prod: { system: 'consul', policy } });
+      const unit = await own.run(['agent', 'unit', 'systemd'], {
+        HTTPS_PROXY: 'http://ann:hidden@proxy.test:3128',
+        http_proxy: 'http://proxy.test:3128',
+        NO_PROXY: 'a.test, b.test',
+      });
+      assert.match(unit.out, /^Environment=http_proxy=http:\/\/proxy\.test:3128$/m);
+      assert.match(unit.out, /^Environment="NO_PROXY=a\.test, b\.test"$/m);
+      assert.match(unit.out, /Set HTTPS_PROXY.*\nEnvironmentFile=\/etc\/cluster-backup\/proxy\.env/);
+      assert.doesNotMatch(unit.out, /hidden/);
+    });
+
     it('says so where no cluster has a policy, and fails without a configuration', async () => {
       const bare = new CliWorkspace(join(folder.path, 'bare'));
       await bare.configure({ prod: { system: 'consul' } });

@@ -13,6 +13,8 @@ export interface SystemdOptions {
   folders: readonly string[];
   /** The service's environment variables, such as `CLUSTER_BACKUP_HOME`. Must not contain secrets. */
   environment: Readonly<Record<string, string>>;
+  /** The proxy variables of the shell, which may contain passwords. */
+  proxyVariables: readonly (readonly [name: string, value: string])[];
   /** For the user's own service manager, without root. */
   user: boolean;
   /** The user that a system unit runs as. */
@@ -42,9 +44,8 @@ export function renderSystemdUnit(options: SystemdOptions): string {
     'Type=exec',
     `ExecStart=${command.map(systemdArgument).join(' ')}`,
     ...(user ? [] : [`User=${runAs}`]),
-    ...Object.entries(environment).map(
-      ([name, value]) => `Environment=${systemdWord(`${name}=${value}`)}`,
-    ),
+    ...Object.entries(environment).map(environmentLine),
+    ...proxyLines(options),
     ...secretLines(options),
     'Restart=on-failure',
     'RestartSec=30s',
@@ -89,10 +90,30 @@ function headerComment(options: SystemdOptions, writableFolders: readonly string
   ];
 }
 
+function environmentLine([name, value]: readonly [string, string]): string {
+  return `Environment=${systemdWord(`${name}=${value}`)}`;
+}
+
+function secretsFolder(user: boolean): string {
+  return user ? '%h/.config/cluster-backup' : '/etc/cluster-backup';
+}
+
+/** A service does not inherit the shell's proxy. Everybody can read a unit, so a proxy with a login goes into a file. */
+function proxyLines({ proxyVariables, user }: SystemdOptions): string[] {
+  const lines = proxyVariables.filter(([, value]) => !value.includes('@')).map(environmentLine);
+  const withLogin = proxyVariables.filter(([, value]) => value.includes('@')).map(([name]) => name);
+  if (withLogin.length === 0) return lines;
+  return [
+    ...lines,
+    `# The proxy has a login. Set ${withLogin.join(', ')} as NAME=value lines in this file, mode 600.`,
+    `EnvironmentFile=${secretsFolder(user)}/proxy.env`,
+  ];
+}
+
 function secretLines({ needs, user, credentials }: SystemdOptions): string[] {
   const { secrets } = needs;
   if (secrets.length === 0) return [];
-  const folder = user ? '%h/.config/cluster-backup' : '/etc/cluster-backup';
+  const folder = secretsFolder(user);
   const descriptions = secrets
     .map((one) => (credentials ? one : (one.inEnvironmentFile ?? one)))
     .map(({ variable, title }) => `#   ${variable}: ${commentText(title)}`);

@@ -2,6 +2,7 @@ import { userInfo } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { Option } from 'commander';
 import type { Command } from 'commander';
+import { proxyVariables } from '../../../network/proxy';
 import {
   DEFAULT_LISTEN_ADDRESS,
   listenAddressText,
@@ -184,6 +185,7 @@ async function printSystemdUnit(
         ...(home && { CLUSTER_BACKUP_HOME: resolve(home) }),
         ...(rcloneConfig && { RCLONE_CONFIG: resolve(rcloneConfig) }),
       },
+      proxyVariables: proxyVariables(cli.terminal.env),
       user: options.user === true,
       runAs,
       isOtherUser: otherUser !== undefined,
