@@ -211,7 +211,10 @@ describe('The agent as a service, printed', function () {
       });
       assert.match(unit.out, /^Environment=http_proxy=http:\/\/proxy\.test:3128$/m);
       assert.match(unit.out, /^Environment="NO_PROXY=a\.test, b\.test"$/m);
-      assert.match(unit.out, /Set HTTPS_PROXY.*\nEnvironmentFile=\/etc\/cluster-backup\/proxy\.env/);
+      assert.match(
+        unit.out,
+        /Set HTTPS_PROXY.*\nEnvironmentFile=\/etc\/cluster-backup\/proxy\.env/,
+      );
       assert.doesNotMatch(unit.out, /hidden/);
     });
 

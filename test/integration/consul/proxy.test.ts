@@ -22,13 +22,15 @@ const VIA_NAME = 'a CONNECT consul.example.test:8501';
 const IP = 'https://192.0.2.7:8501';
 const VIA_IP = 'a CONNECT 192.0.2.7:8501';
 
-/** An address, variables besides `HTTPS_PROXY=http://{a}`, and what the proxies `a` and `b` see. */
+/**
+ * An address, variables besides `HTTPS_PROXY=http://{a}`, and what the proxies `a` and `b` see. HTTP_PROXY alone is not
+ * compared for https://: a Consul built with Go 1.15 or older uses it, and newer ones do not.
+ */
 const CASES: [string, Record<string, string>, string][] = [
   [NAME, {}, VIA_NAME],
   ['https://consul.example.test', {}, 'a CONNECT consul.example.test:443'],
   ['http://consul.example.test:8500', {}, 'direct'],
   ['consul.example.test:8500', { HTTP_PROXY: '{b}' }, 'b GET http://consul.example.test:8500'],
-  [NAME, { HTTPS_PROXY: '', HTTP_PROXY: '{a}' }, 'direct'],
   [NAME, { https_proxy: '{b}' }, VIA_NAME],
   [NAME, { HTTPS_PROXY: '', https_proxy: '{a}' }, VIA_NAME],
   [NAME, { HTTPS_PROXY: 'ann:p%40ss@{a}' }, `${VIA_NAME} ann:p@ss`],

@@ -30,7 +30,7 @@ describe('DC/OS behind a proxy', function () {
 
   it('names the proxy and NO_PROXY if the proxy can’t reach the cluster', async () => {
     proxy.refusal = 502;
-    const { message } = await expectError(site.list(await cluster()), 'dcos.noService');
+    const { message } = await expectError(site.list(await cluster()), 'dcos.failed');
     assert.match(message, /proxy http:\/\/127\.0\.0\.1:\d+, see HTTP_PROXY and NO_PROXY/);
   });
 });

@@ -17,6 +17,7 @@ describe('the proxy of the environment', () => {
     assert.equal(used('https://a.test', { HTTP_PROXY: 'q.test' }), PROXY);
     assert.equal(used('http://a.test', { HTTP_PROXY: 'https://q.test' }), 'https://q.test');
     assert.equal(used('http://a.test', {}), undefined);
+    assert.equal(used('https://a.test', { HTTPS_PROXY: '', HTTP_PROXY: 'q.test' }), undefined);
   });
 
   it('is not used for this machine', () => {
