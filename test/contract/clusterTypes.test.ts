@@ -11,7 +11,7 @@ const source = join(__dirname, '../../../src');
 /** The IDs of cluster types and their formats, and words that belong to one of them. */
 const TYPE_WORDS = new Set([
   ...systems.flatMap(({ id, format }) => [id, format?.id ?? id]),
-  ...['docker', 'mke', 'raft', 'stack', 'stacks', 'datacenter', 'kvs', 'acl'],
+  ...['docker', 'compose', 'mke', 'raft', 'stack', 'stacks', 'datacenter', 'kvs', 'acl'],
 ]);
 
 /** The words that a file or folder of shared code may contain. */
@@ -28,6 +28,10 @@ const EXCEPTIONS: Record<string, string[]> = {
   'cli/options/restoreChoices.ts': ['stack'],
   // The title of the manifest's `index` and `term`, which any type that uses Raft can set.
   'sheets/backup.ts': ['raft'],
+  // The name of the YAML form of an object. It is part of the addresses of tabs that the editor reopens.
+  'core/ports/inspect.ts': ['compose'],
+  'app/messages/fileMessages.ts': ['compose'],
+  'vscode/editors/': ['compose'],
   // The stack of an `Error`.
   'core/errors.ts': ['stack'],
 };
@@ -79,6 +83,8 @@ describe('The cluster types', () => {
       assert.equal(hasVaultMode, adapter.backup !== undefined);
       assert.equal(hasVaultMode, format !== undefined);
       assert.equal(hasHostedMode, capabilities.hosted !== undefined);
+      const walker = (await format?.load())?.walker;
+      assert.equal(capabilities.inside !== undefined, walker !== undefined);
       assert.equal(offersRestore(definition), restoresFromVault(adapter));
       assert.equal(capabilities.inside?.restores === true, isItemised(adapter, { only: [] }));
     });

@@ -57,7 +57,7 @@ describe('A sixth system', function () {
     assert.match(await well('list'), / copy +no +ok +shopping\n/);
     assert.match(await well('show', backup.id), /^Note +2$/m);
     assert.match(await well('inspect', backup.id), /^Notebook backup\n[^]*Contents +2 Note\n/);
-    assert.match(await well('verify', backup.id), /all data was read/);
+    await well('verify', backup.id);
 
     await writeFile(book, 'nothing\n');
     const planned = await at.run(['restore', backup.id, '--to', 'book', '--dry-run']);

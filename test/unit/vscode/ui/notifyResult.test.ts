@@ -69,6 +69,11 @@ describe('The notification after a verification', () => {
       await shown(verifyResultSheet('nightly', intact)),
       /^info: nightly is intact: checksums match, and \d+ records were read\.$/,
     );
+    const { stats: _, ...withoutRecords } = intact.report;
+    assert.match(
+      await shown(verifyResultSheet('nightly', { ...intact, report: withoutRecords })),
+      /checksums match, and all data was read\.$/,
+    );
     assert.match(
       await shown(verifyResultSheet('nightly', intact, ['volume/a'])),
       /^warn: The backup is incomplete\. Missing: volume\/a\. The rest of nightly is intact: /,
