@@ -1,7 +1,7 @@
 import { throwIfCancelled } from '../errors';
 import type { Contents, ContentsQuery } from '../ports';
+import { MASK } from '../util/redact';
 import { formatValue } from './formatValue';
-import { MASK } from './storedValue';
 
 /** An object for sharing, with its text or its bytes. It has neither if it is too large. */
 export interface SharedObject {

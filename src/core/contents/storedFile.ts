@@ -1,6 +1,6 @@
 import type { ContentsObject, ReadPlainRanges, ReadRange, WalkedFile } from '../ports';
+import { MASK } from '../util/redact';
 import { contentsErrors } from './errors';
-import { MASK } from './storedValue';
 
 /** Larger files are neither shown nor searched. */
 export const MAX_FILE_BYTES = 256 * 1024 ** 2;

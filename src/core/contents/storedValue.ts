@@ -1,8 +1,6 @@
 import { hash } from 'node:crypto';
 import type { ContentsObject, WalkedObject, WalkSummary } from '../ports';
-
-/** Stands for a secret. */
-export const MASK = '********';
+import { MASK } from '../util/redact';
 
 /** An object without its value. */
 export interface ValueRecord extends Pick<

@@ -11,7 +11,8 @@ export function redact(text: string, secrets: Iterable<string>): string {
   return result;
 }
 
-const MASK = '********';
+/** Stands for a secret in a value that is shown. */
+export const MASK = '********';
 /**
  * `password=…` among the options of a mount (mount.cifs(8)): up to the next option, or the end of the value in JSON or YAML.
  * Two commas in a row belong to the password.

@@ -28,7 +28,7 @@ const swarmFiles: FormatInfo = {
       /^\s*\{\s*"format":\s*"cluster-backup\/swarm"/.test(head.toString('utf8', 512, 1024));
     return isOurs ? { id: 'swarm', title: 'Swarm backup' } : undefined;
   },
-  load: async () => (await import('./snapshotFormat')).swarmFormat,
+  load: async () => (await import('./archive/snapshotFormat')).swarmFormat,
 };
 
 const seconds = z.number().positive().max(86_400);

@@ -1,7 +1,8 @@
 import { createHmac, hash } from 'node:crypto';
-import { MASK, textValue } from '../../../core/contents/storedValue';
+import { textValue } from '../../../core/contents/storedValue';
 import { coreErrors } from '../../../core/errors';
 import type { ObjectFacts, WalkedObject, WalkSummary } from '../../../core/ports';
+import { MASK } from '../../../core/util/redact';
 import { decodeRecord, keyOfPath, keyPath, recordValueText } from './records';
 import { decodeMsgpack } from './msgpack';
 import type { RecordFields, RecordValue } from './msgpack';
@@ -81,12 +82,13 @@ const INDEXES = ['CreateIndex', 'ModifyIndex'];
 const KEY_FACTS = [...INDEXES, 'Flags', 'LockIndex', 'Session'];
 
 function factsOf(fields: RecordFields, names: readonly string[]): ObjectFacts {
-  const known = names.flatMap((name) => {
+  const facts: Record<string, string | number> = {};
+  for (const name of names) {
     const value = fields[name] ?? null;
     const shown = typeof value === 'number' ? value : recordValueText(value);
-    return shown === '' || shown === 0 ? [] : [[name, shown] as const];
-  });
-  return Object.fromEntries(known);
+    if (shown !== '' && shown !== 0) facts[name] = shown;
+  }
+  return facts;
 }
 
 /** Fields with user-defined content, in which empty values matter too. */

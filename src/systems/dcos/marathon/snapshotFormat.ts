@@ -1,6 +1,7 @@
 import { pathName } from '../../../core/contents/pathName';
-import { MASK, textValue } from '../../../core/contents/storedValue';
+import { textValue } from '../../../core/contents/storedValue';
 import type { BackupTexts, ObjectVisitor, ObjectWalker, SnapshotFormat } from '../../../core/ports';
+import { MASK } from '../../../core/util/redact';
 import { MarathonChecker } from './checker';
 import { describeExport } from './sheet';
 import { canonicalJson, exportText, objectText, walkTree } from './tree';

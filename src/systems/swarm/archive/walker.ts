@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { pathName } from '../../../core/contents/pathName';
-import { describeValue, MASK, textValue } from '../../../core/contents/storedValue';
+import { describeValue, textValue } from '../../../core/contents/storedValue';
 import type {
   CoverageRule,
   FileVisitor,
@@ -9,7 +9,7 @@ import type {
   WalkedObject,
   WalkSummary,
 } from '../../../core/ports';
-import { maskSharePasswords } from '../../../core/util/redact';
+import { MASK, maskSharePasswords } from '../../../core/util/redact';
 import { TarFileWalker } from '../../shared/tar/fileWalker';
 import { SwarmState } from '../undo/swarmState';
 import { ArchiveReader } from './archiveReader';

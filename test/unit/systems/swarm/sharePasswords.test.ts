@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readSwarmHead } from '../../../../src/systems/swarm/archive/walkArchive';
-import { swarmFormat } from '../../../../src/systems/swarm/snapshotFormat';
+import { swarmFormat } from '../../../../src/systems/swarm/archive/snapshotFormat';
 import { Readable } from 'node:stream';
 import { contentsOf } from '../../../support/snapshots/reading';
 import { swarmArchive } from '../../../support/snapshots/swarm';

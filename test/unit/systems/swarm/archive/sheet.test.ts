@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { buffer } from 'node:stream/consumers';
 import { createSwarmArchive } from '../../../../../src/systems/swarm/archive/archiveWriter';
-import { swarmFormat } from '../../../../../src/systems/swarm/snapshotFormat';
+import { swarmFormat } from '../../../../../src/systems/swarm/archive/snapshotFormat';
 import { descriptionOf } from '../../../../support/snapshots/describe';
 import { manifestOf } from '../../../../support/snapshots/swarm';
 import { file } from '../../../../support/swarm/containers';
