@@ -1,12 +1,18 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { connect } from 'node:net';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { Readable } from 'node:stream';
+import { pipeline, Readable } from 'node:stream';
+import { createServer } from 'node:tls';
 import { ensureConsul } from '../../programs/consul/binary';
 import type { RunningConsul } from '../../programs/consul/server';
 import { startConsul } from '../../programs/consul/server';
 import { run } from '../../programs/processes';
 import { startProxy } from '../../support/httpProxy';
 import type { TestProxy } from '../../support/httpProxy';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
 import {
   adapterFor,
   closeAdapters,
@@ -123,6 +129,33 @@ describe('Consul behind a proxy', function () {
       assert.equal(await requestOk(consul, 'GET', '/v1/kv/a?raw'), 1);
       const { host } = new URL(String(connection['address']));
       assert.deepEqual(new Set(proxy.requests), new Set([`CONNECT ${host}`]));
+    });
+
+    it('is backed up by the command line through a proxy that has TLS itself', async () => {
+      assert.ok(consul.tls);
+      // Consul's client certificates are valid for a server on 127.0.0.1, too.
+      const { caFile, certFile, keyFile } = consul.tls;
+      const identity = { cert: await readFile(certFile), key: await readFile(keyFile) };
+      const front = createServer(identity, (client) => {
+        const onward = connect(Number(new URL(`http://${proxy.host}`).port), '127.0.0.1');
+        pipeline(client, onward, client, () => undefined);
+      });
+      await once(front.listen(0, '127.0.0.1').unref(), 'listening');
+      const HTTPS_PROXY = `https://127.0.0.1:${(front.address() as AddressInfo).port}`;
+      const cli = new CliWorkspace(join(consul.folder, 'cli'), {
+        HTTPS_PROXY,
+        NO_PROXY: '',
+        no_proxy: '',
+      });
+      await cli.configure({ prod: { system: 'consul', ...connection } });
+      const untrusted = await cli.run(['create', 'prod']);
+      assert.ok(
+        untrusted.err.includes(`The proxy ${HTTPS_PROXY} has a certificate`),
+        untrusted.err,
+      );
+      const trusted = await cli.run(['create', 'prod'], { NODE_EXTRA_CA_CERTS: caFile });
+      assert.equal(trusted.code, 0, trusted.err);
+      front.close();
     });
 
     for (const [title, change, code] of [
