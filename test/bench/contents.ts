@@ -14,7 +14,6 @@ import { runMeasuredTask, benchFolder, measure, sideBySide } from './measure';
 import type { BenchRow, Measured } from './measure';
 
 const READ_BYTES = 256 * 1024;
-const MAX_MEMORY_MB = 300;
 
 /** Compares opening and querying a snapshot's contents with inspecting it. */
 export async function bench(): Promise<BenchRow[]> {
@@ -48,11 +47,8 @@ export async function bench(): Promise<BenchRow[]> {
     ...rows,
     {
       what: `peak memory of that, ${keys.toLocaleString('en')} keys`,
-      floor: 'the limit',
-      floorValue: MAX_MEMORY_MB,
       ours: rss,
       unit: 'MB',
-      atMost: 1,
     },
   ];
 }

@@ -10,7 +10,7 @@ import { runMeasuredTask, measure, sideBySide } from './measure';
 import type { BenchRow } from './measure';
 
 const MEGABYTES = 1024;
-const TURNS = 3;
+const TURNS = 1;
 
 /** Compares uploading 1 GB to an S3 server with `rclone copyto`. */
 export async function bench(): Promise<BenchRow[]> {

@@ -1,7 +1,10 @@
 import { CLI } from '../integration/cli/support/cliWorkspace';
 import { temporaryFolder } from '../programs/folders';
 import { benchSnapshot, BENCH_KEYS, LARGE_BENCH_KEYS } from '../support/snapshots/benchSnapshot';
-import { benchFolder, measureCommand, memoryGrowth, sideBySide, type BenchRow } from './measure';
+import { benchFolder, measureCommand, sideBySide, type BenchRow } from './measure';
+
+/** V8 lets its heap grow in a run that takes ten times as long, also if nothing is kept. */
+const MEMORY_TOLERANCE = 2;
 
 /** The fastest simple way to read a snapshot, with large reads and large chunks. */
 const GUNZIP_AND_HASH = `
@@ -36,7 +39,14 @@ export async function bench(): Promise<BenchRow[]> {
           unit: 'ms',
           atMost: 1.35,
         },
-        memoryGrowth(`${command} of 2,000,000 keys`, ours, await node(CLI, command, large)),
+        {
+          what: `Memory for ${command} of 2,000,000 keys`,
+          floor: '200,000 keys',
+          floorValue: ours.rss,
+          ours: (await node(CLI, command, large)).rss,
+          unit: 'MB',
+          atMost: MEMORY_TOLERANCE,
+        },
       );
     }
     return rows;

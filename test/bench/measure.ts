@@ -1,6 +1,5 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { repositoryRoot } from '../programs/folders';
@@ -29,14 +28,6 @@ export interface Measured {
   ms: number;
   /** Peak resident memory of the process, MB. */
   rss: number;
-}
-
-/**
- * Returns the CPU time of the main thread in milliseconds, which other load on the machine does not affect. Linux
- * reports it in nanoseconds.
- */
-export function mainThreadCpuMs(): number {
-  return Number(readFileSync('/proc/self/schedstat', 'utf8').split(' ')[0]) / 1e6;
 }
 
 const ARGUMENT = '--measure';
@@ -124,23 +115,6 @@ export async function sideBySide<T extends Measured>(
   }
   const best = (runs: T[]) => runs.reduce((a, b) => (b.ms < a.ms ? b : a));
   return { floor: best(all.map((run) => run.floor)), ours: best(all.map((run) => run.ours)) };
-}
-
-/**
- * Returns the row for the target that memory does not grow with the size of a backup. It allows for the garbage that V8
- * collects later in a longer run.
- *
- * @param tenth the same work with a tenth of the data
- */
-export function memoryGrowth(what: string, tenth: Measured, whole: Measured): BenchRow {
-  return {
-    what: `Memory for ${what}`,
-    floor: 'a tenth of the data',
-    floorValue: tenth.rss,
-    ours: whole.rss,
-    unit: 'MB',
-    atMost: 2,
-  };
 }
 
 /** A folder for generated input that is kept between runs and not in version control. */

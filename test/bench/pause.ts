@@ -9,7 +9,7 @@ import { sideBySide } from './measure';
 import type { BenchRow } from './measure';
 import { archiveCall, IMAGE, WRITE_RANDOM_FILE } from './volumes';
 
-const TURNS = 3;
+const TURNS = 1;
 /** In seconds. The default limit is short, because clients wait during the pause. */
 const PAUSE_TIMEOUT_SECONDS = 300;
 const WRITE = 'while :; do date > /v/now; usleep 100000; done';

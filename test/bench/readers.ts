@@ -18,10 +18,13 @@ export async function bench(): Promise<BenchRow[]> {
       return { ms, rss: megabytes };
     };
     const { floor, ours } = await sideBySide(at(1), at(SCALE), 3);
-    const row = { what: `${name}, ${SCALE} times as large`, floor: usual };
+    const row = (figure: string) => ({
+      what: `${figure} for ${name}, ${SCALE} times as large`,
+      floor: usual,
+    });
     rows.push(
-      { ...row, floorValue: floor.ms, ours: ours.ms, unit: 'ms', atMost: MAX_TIME_RATIO },
-      { ...row, floorValue: floor.rss, ours: ours.rss, unit: 'MB', atMost: SCALE },
+      { ...row('Time'), floorValue: floor.ms, ours: ours.ms, unit: 'ms', atMost: MAX_TIME_RATIO },
+      { ...row('Memory'), floorValue: floor.rss, ours: ours.rss, unit: 'MB', atMost: SCALE },
     );
   }
   return rows;

@@ -30,7 +30,7 @@ export async function bench(): Promise<BenchRow[]> {
   try {
     await fillVault(folder);
     const { ms } = await measure(__filename, 'plan', folder);
-    const what = `planning a prune of ${BACKUPS.toLocaleString('en')} backups`;
+    const what = `Planning a prune of ${BACKUPS.toLocaleString('en')} backups`;
     return [{ what, floor: 'the limit', floorValue: LIMIT_MS, ours: ms, unit: 'ms', atMost: 1 }];
   } finally {
     await rm(folder, { recursive: true, force: true });

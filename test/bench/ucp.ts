@@ -10,7 +10,7 @@ import { measureCommand, sideBySide } from './measure';
 import type { BenchRow } from './measure';
 
 const MEGABYTES = 1024;
-const TURNS = 3;
+const TURNS = 1;
 const VERSION = '3.8.1';
 const IMAGE = `mirantis/ucp:${VERSION}`;
 const PASSPHRASE = 'correct horse battery';

@@ -77,7 +77,10 @@ export async function archiveCall(
   return run;
 }
 
-/** Compares backing up and restoring volumes of a real engine with the engine's own archive call. */
+/**
+ * Compares backing up and restoring volumes of a real engine with the engine's own archive call. `--large` adds a volume
+ * with many small files.
+ */
 export async function bench(): Promise<BenchRow[]> {
   const folder = await mkdtemp(join(tmpdir(), 'cluster-backup-bench-'));
   const engine = await startEngine({ hostname: 'bench' });
@@ -151,10 +154,6 @@ export async function bench(): Promise<BenchRow[]> {
     await runIn(engine, 'smaller', writeRandomFile(SMALLER_MEGABYTES));
     const smaller = await create('smaller');
     const smallerBack = await restore(smaller.id, 'smaller');
-    await runIn(engine, 'many', WRITE_SMALL_FILES);
-    const many = await create('many');
-    const manyBack = await restore(many.id, 'many');
-    await assertSameContent(engine, 'many', `copy-${copy}`);
     const time = (what: string, best: typeof backup): BenchRow => ({
       what: `${what} a volume of 1 GB`,
       floor: 'the engine’s own archive call',
@@ -164,18 +163,26 @@ export async function bench(): Promise<BenchRow[]> {
       atMost: 2,
     });
     const memory = (what: string, ours: Measured, floor: Measured): BenchRow => ({
-      what: `${what}: peak memory`,
+      what: `Memory to ${what}`,
       floor: `a volume of ${SMALLER_MEGABYTES} MB`,
       floorValue: floor.rss,
       ours: ours.rss,
       unit: 'MB',
     });
-    const files = `${FILES.toLocaleString('en')} files`;
-    return [
-      time('back up', backup),
-      time('restore, checked before,', back),
+    const rows = [
+      time('Back up', backup),
+      time('Verify and restore', back),
       { ...memory('back up a volume of 1 GB', backup.ours, smaller), atMost: MEMORY_TOLERANCE },
       { ...memory('restore a volume of 1 GB', back.ours, smallerBack), atMost: MEMORY_TOLERANCE },
+    ];
+    if (!process.argv.includes('--large')) return rows;
+    await runIn(engine, 'many', WRITE_SMALL_FILES);
+    const many = await create('many');
+    const manyBack = await restore(many.id, 'many');
+    await assertSameContent(engine, 'many', `copy-${copy}`);
+    const files = `${FILES.toLocaleString('en')} files`;
+    return [
+      ...rows,
       memory(`back up ${files}`, many, smaller),
       memory(`restore ${files}`, manyBack, smallerBack),
     ];

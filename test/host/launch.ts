@@ -103,8 +103,10 @@ async function copyWithoutActivation(folder: string): Promise<string> {
   for (const name of ['dist', 'media', 'package.nls.json']) {
     await cp(join(repositoryRoot, name), join(extension, name), { recursive: true });
   }
+  const main = 'measuredExtension.mjs';
+  await cp(join(repositoryRoot, 'test/host/bench', main), join(extension, main));
   const text = await readFile(join(repositoryRoot, 'package.json'), 'utf8');
-  const manifest = { ...(JSON.parse(text) as object), activationEvents: [] };
+  const manifest = { ...(JSON.parse(text) as object), main, activationEvents: [] };
   await writeFile(join(extension, 'package.json'), JSON.stringify(manifest));
   return extension;
 }

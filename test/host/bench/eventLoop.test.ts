@@ -9,7 +9,6 @@ import * as vscode from 'vscode';
 import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
 import type { Services } from '../../../src/vscode/services';
-import { mainThreadCpuMs } from '../../bench/measure';
 import { activatedServices, configure, workspaceFolder } from '../../support/editor/hostServices';
 
 // Measures inside the extension host. The benchmark that starts this test reads its output file.
@@ -24,9 +23,8 @@ describe('The extension host under 1 GB', function () {
   let endpoint: ChildProcess;
 
   before(async () => {
-    const started = mainThreadCpuMs();
     services = await activatedServices();
-    figures.activation = mainThreadCpuMs() - started;
+    if ('activationMs' in services) figures.activation = Number(services.activationMs);
     consul = await startConsul();
     const script = join(__dirname, '../../support/machines/fileEndpoint.js');
     endpoint = spawn(process.execPath, [script, consul.address, file], {
