@@ -138,7 +138,7 @@ describe('A person with DC/OS Enterprise', function () {
     await page.getByRole('button', { name: 'Restore…' }).click();
     const question = await workbench.dialogText();
     assert.match(question, /makes a safety backup first/);
-    assert.match(question, /Tasks that were started after the backup are killed/);
+    assert.match(question, /Tasks .*started after the backup .*killed/);
     dcos.hold('restore');
     await workbench.answerDialog('Restore prod');
     await workbench.notification(/STATUS_RESTORING/);

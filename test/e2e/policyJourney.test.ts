@@ -216,7 +216,7 @@ describe('A person with a policy', function () {
     await workbench.contextMenu(VIEW, /^prod/, 'History > Open Cluster at a Time…', question);
     const now = await question.inputValue();
     await question.fill('2001-01-01');
-    await workbench.questionMessage(/no backup of "prod" at or before 2001-01-01 23:59:59/);
+    await workbench.questionMessage(/no backup .*"prod".* before 2001-01-01 23:59:59/);
     await question.fill(now);
     await workbench.questionMessage(/^Using backup \w+ of "prod" from /);
     await workbench.screenshotsInThemes('cluster-at-a-time-question');

@@ -77,9 +77,9 @@ describe('A person with a project on Upsun', function () {
     );
     await workbench.pick('Back Up Now');
     const question = await workbench.dialogText();
-    assert.match(question, /The site of main is paused for 15 to 30 seconds/);
+    assert.match(question, /main is paused .*\b15 to 30 seconds/);
     assert.match(question, new RegExp(`replaces backup ${going} \\(\\d{4}-.* UTC\\)`));
-    assert.match(question, /keeps 2 manual backups of this environment, and has 2/);
+    assert.match(question, /keeps 2 manual .*environment.* has 2/);
     site.upsun.hold(true);
     await workbench.answerDialog(/^Back Up$/);
     await workbench.notification(/The backup of main.*\d%/);

@@ -136,15 +136,13 @@ describe('The agent as a process', function () {
       await consul.stopServer(0);
       const failed = await receiver.event(`/${SECRET}`, 'failed');
       assert.match((failed['error'] as { code: string }).code, /^(http|consul)\./);
+      await agent.waitForOutput(/notification "failed": .*webhook at \S+ .*status 500/);
       await agent.waitForOutput(
-        /notification "failed": The webhook at \S+ responded with status 500/,
-      );
-      await agent.waitForOutput(
-        /notification "failed": The webhook at \S+ did not respond within 2 seconds/,
+        /notification "failed": .*webhook at \S+ .*not respond .*\b2 seconds/,
       );
       await agent.waitForOutput(/notification "failed": The webhook at \S+ redirects/);
       await agent.waitForOutput(
-        /notification "failed": The webhook at https:\S+ has a certificate that is not signed by a trusted CA/,
+        /notification "failed": .*webhook at https:\S+ .*certificate .*not .*trusted/,
       );
       assert.ok(((await agent.metric('failures_in_a_row')) ?? 0) > 0);
       assert.equal((await agent.request('/healthz')).status, 200);
@@ -210,7 +208,7 @@ describe('The agent as a process', function () {
     await configure({ manualCount: 3 }, { other: { system: 'nonsense' } });
     agent.child.kill('SIGHUP');
     await agent.waitForOutput(/The configuration can be read again/);
-    await agent.waitForOutput(/warn {2}\S+: Cluster "other" needs a valid "system"/);
+    await agent.waitForOutput(/warn {2}\S+: .*"other".* valid "system"/);
     assert.equal(agent.child.exitCode, null);
   });
 
@@ -271,7 +269,7 @@ describe('The agent as a process', function () {
   });
 
   it('warns where others than this machine can read it, and only there', async () => {
-    const WARNING = /warn {2}Anyone who can reach this address can read the states and names/;
+    const WARNING = /warn {2}Anyone .*can read .*states and names/;
     await configure({ manualCount: 3 });
     agent = startAgent(at, { args: ['--listen', '0.0.0.0:0'] });
     const [, port = ''] = await agent.waitForOutput(

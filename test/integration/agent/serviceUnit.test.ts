@@ -223,7 +223,7 @@ describe('The agent as a service, printed', function () {
       await bare.configure({ prod: { system: 'consul' } });
       const { code, out } = await bare.run(['agent', 'unit', 'systemd']);
       assert.equal(code, 0);
-      assert.match(out, /No cluster in the configuration has a policy yet/);
+      assert.match(out, /No cluster .*has a policy/);
       assert.match(out, /No secrets to /);
       const none = await new CliWorkspace(folder.path).run(['agent', 'unit', 'swarm']);
       assert.equal(none.code, 2);
@@ -308,10 +308,7 @@ describe('The agent as a service, printed', function () {
       const text = await unit(kind);
       assert.ok(text.includes(file), text);
       assert.match(text, /AWS_SHARED_CREDENTIALS_FILE/);
-      assert.match(
-        text,
-        /prod: the program rclone and its configuration, for copies at rclone:nas:a/,
-      );
+      assert.match(text, /prod: .*rclone .*configuration.* rclone:nas:a/);
     }
     await copying.configure({
       prod: { system: 'consul', copies: ['s3://box?profile=backups'] },

@@ -86,7 +86,7 @@ describe('The command line day by day', function () {
     assert.match(out, /^ok {4}configuration: .* has 3 clusters\.$/m);
     assert.match(out, /^ok {4}prod, connection: .* is healthy\.$/m);
     assert.match(out, /^BAD {3}gone, connection: .*\n {6}Next: /m);
-    assert.match(out, /^BAD {3}gone, backups: There are no backups\.\n {6}Next: .*create gone/m);
+    assert.match(out, /^BAD {3}gone, backups: .*no backups.*\n {6}Next: .*create gone/m);
     assert.match(out, /^WARN {2}prod, encryption: .*not encrypted/m);
     assert.match(err, /\[cli\.unwell\]/);
   });

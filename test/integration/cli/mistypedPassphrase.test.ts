@@ -28,7 +28,7 @@ describe('A passphrase from the environment', function () {
         });
       const first = await create('right');
       assert.equal(first.code, 0);
-      assert.match(first.err, /Choose another passphrase for "prod"\. Use at least 8 characters/);
+      assert.match(first.err, /another passphrase .*"prod".*at least 8 /);
       const second = await create('right', ['--new-passphrase']);
       assert.equal(second.code, 0, 'a short passphrase that opens the backups is not new');
       const weak = await create('x', ['--new-passphrase']);

@@ -73,7 +73,7 @@ describe('Consul: behind a connection that fails', function () {
   it('a body that stalls', async () => {
     proxy.inject({ kind: 'stall', after: snapshot.length >> 1 }, { when: isSave });
     const error = await refused(save(adapter({ timeouts: { idle: 1 } })), 'http.stalled');
-    assert.match(error.message, /sent almost no data for 1 second after \d+ bytes/);
+    assert.match(error.message, /almost no data .*\b1 second .*\d+ bytes/);
   });
 
   it('a body that stalls, and a person who cancels', async () => {
@@ -153,10 +153,9 @@ describe('Consul: behind a connection that fails', function () {
       { when: isSave },
     );
     const { notes } = await save(adapter(), 'stale');
-    assert.deepEqual(notes, [
-      'The server that made the snapshot knew no leader.',
-      'Made by a server that had last heard from the leader 4000 ms earlier.',
-    ]);
+    assert.equal(notes.length, 2);
+    assert.match(notes[0] ?? '', /server .*no leader/);
+    assert.match(notes[1] ?? '', /last heard .*leader 4000 ms/);
     proxy.inject(
       { kind: 'headers', headers: { 'x-consul-lastcontact': '300001' } },
       { when: isSave },

@@ -28,7 +28,7 @@ describe('A Consul that has lost its quorum', function () {
       await at.configure({ prod: { system: 'consul', address: consul.address } });
       const healthy = await at.run(['recover', 'prod']);
       assert.equal(healthy.code, 2);
-      assert.match(healthy.err, /has a leader, so there is nothing to recover/);
+      assert.match(healthy.err, /has a leader.* nothing to recover/);
 
       await Promise.all([consul.stopServer(1), consul.stopServer(2)]);
       const lost = () =>

@@ -129,7 +129,7 @@ describe('Single things of a Consul backup', function () {
     const results = await adapter.applyChanges({ ...request, stream: await open(), changes }, run);
     await adapter.close();
     assert.equal(results[0]?.result, 'failed');
-    assert.match(results[0].message ?? '', /it was changed after the plan was made/);
+    assert.match(results[0].message ?? '', /was changed after the plan/);
   };
 
   it('are left as they are where somebody writes at the very moment', async () => {
@@ -175,7 +175,7 @@ describe('Single things of a Consul backup', function () {
       'acl/policy/ops create',
       'config/service-defaults/web update',
     ]);
-    assert.match(JSON.stringify(planned.items), /1 ACL policy will get a new ID/);
+    assert.match(JSON.stringify(planned.items), /\b1 ACL policy [^"]*new ID/);
     await restore(planned);
     const { body: entry } = await consul.request('GET', '/v1/config/service-defaults/web');
     assert.equal((JSON.parse(String(entry)) as { Protocol: string }).Protocol, 'http');

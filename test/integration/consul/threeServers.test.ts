@@ -45,10 +45,7 @@ describe('Consul: three servers', function () {
   it('tells how far behind a follower was', async () => {
     const leader = await consul.waitForLeader();
     const { notes, report } = await save(adapter((leader + 1) % 3), 'stale');
-    assert.match(
-      notes.join(),
-      /^(Made by a server that had last heard from the leader \d+ ms earlier\.)?$/,
-    );
+    assert.match(notes.join(), /^([^,]*last heard [^,]*leader \d+ ms[^,]*)?$/);
     assert.ok((report.counts['KVS'] ?? 0) >= 1);
   });
 

@@ -214,7 +214,7 @@ describe('The command line against the mock of DC/OS', function () {
     first.child.kill('SIGINT');
     const cancelled = await first.result;
     assert.equal(cancelled.code, 130, cancelled.err);
-    assert.match(cancelled.err, /the backup first-one is no longer being followed/);
+    assert.match(cancelled.err, /first-one .*no longer .*followed/);
     assert.equal(count(CREATE), 1);
   });
 

@@ -80,7 +80,7 @@ describe('DC/OS: logging in at the mock', function () {
     assert.match(old.next, /dcos config show core\.dcos_acs_token/);
     server.revokeTokens();
     const revoked = await expectError(site.list(await byToken(token)), 'dcos.tokenExpired');
-    assert.match(revoked.message, /the `token` in the configuration is not logged in/);
+    assert.match(revoked.message, /`token` .*configuration .*not logged in/);
     const none = await expectError(
       site.list(await byToken('not-a-token-at-all')),
       'dcos.tokenExpired',

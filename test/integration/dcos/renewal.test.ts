@@ -27,7 +27,7 @@ describe('DC/OS: tokens that run out while something is followed', function () {
       const of = await site.cluster({ token: { secret: 'token' } }, { token });
       server.injectFault({ kind: 'tokensRunOut' }, { line: POLL, times: 1, after: 2 });
       const error = await expectError(begin(of), 'dcos.tokenExpired');
-      assert.match(error.message, /DC\/OS will finish it/);
+      assert.match(error.message, /no longer .*followed.* DC\/OS will finish/);
       assert.match(error.next, /dcos auth login.*list the backups to see its status/);
       assert.equal(count(line), 1);
       assert.ok(!(await site.traces()).includes(token));

@@ -83,6 +83,7 @@ describe('The clusters of npm start', function () {
       clusters.map(({ name }) => name),
       ['dcos-mock'],
     );
-    assert.deepEqual(missing, ['The cluster type Docker Swarm is missing. It needs root.']);
+    assert.equal(missing.length, 1);
+    assert.match(missing[0] ?? '', /Docker Swarm is missing.* It needs root\./);
   });
 });

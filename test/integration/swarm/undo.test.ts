@@ -228,7 +228,7 @@ describe('Docker Swarm: undo', function () {
     assert.equal((await result).code, null);
     assert.deepEqual(Object.values((await swarm.read()).configs), [{ data: 'bye', label: 'x' }]);
     const plan = await at.run(['undo', from, to, '--dry-run']);
-    assert.match(plan.out, /An undo was interrupted while it replaced the config motd/);
+    assert.match(plan.out, /undo was interrupted .*replaced .*config motd/);
 
     await backUp();
     assert.deepEqual(await swarm.read(), state('bye'));

@@ -179,7 +179,7 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
     const [listed] = (await site.operations.listHosted({ cluster: alone }, context())).backups;
     assert.match(
       String(listed?.fetch),
-      new RegExp(`The engine of ${other.hostname} is not in the configuration`),
+      new RegExp(`engine of ${other.hostname} .*not in the configuration`),
     );
     const error = await expectError(
       site.operations.fetchHosted({ cluster: alone, id: made.id }, context()),

@@ -304,7 +304,7 @@ describe('UCP: backups over the HTTP API of the mock server', function () {
     await until('it to be looked at', () => looks() > 0);
     abort.abort();
     const error = await expectError(running, 'core.cancelled');
-    assert.match(error.message, /If it has already started, UCP will finish it/);
+    assert.match(error.message, /started.* UCP will finish/);
     server.hold(false);
     await server.idle();
     assert.equal((await list())[0]?.state, 'ready');

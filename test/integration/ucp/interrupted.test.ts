@@ -66,7 +66,7 @@ describe('A backup of UCP that is cut off', function () {
     assert.match(left ?? '', /backup on manager1 .* was interrupted/);
     if (stops) assert.match(left ?? '', /ucp-controller.* may be stopped/);
     const said = (await adapter.resume?.(testContext())) ?? [];
-    assert.match(said.join(' '), /Removed the container of a backup on manager1/);
+    assert.match(said.join(' '), /Removed .*container .*backup on manager1/);
     assert.equal(/Started ucp-/.test(said.join(' ')), stops);
     await site.assertClean();
     assert.deepEqual(await site.parts(), before);

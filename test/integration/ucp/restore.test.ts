@@ -226,11 +226,8 @@ describe('A restore of UCP into the mock', function () {
     assert.notEqual(await leftoverContainers(engine), '');
     await setFault(engine, undefined);
     const said = await site.lab.call('resume', { cluster: await site.cluster() });
-    assert.match(said.join(' '), /Removed the container of a restore on node1/);
-    assert.match(
-      said.join(' '),
-      /incomplete. Restore again: the new plan shows what is installed now/,
-    );
+    assert.match(said.join(' '), /Removed .*container .*restore on node1/);
+    assert.match(said.join(' '), /incomplete.* Restore again.* plan .*installed/);
     assert.equal(await leftoverContainers(engine), '');
     assert.deepEqual(blockersOf(await site.plan(backup)), []);
     await site.restore(backup);

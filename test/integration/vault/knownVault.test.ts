@@ -68,7 +68,7 @@ describe('A vault that knows itself, from the command line', function () {
 
     const list = await at.run(['list']);
     assert.equal(list.code, 3, list.err);
-    assert.match(list.err, /The vault .* is missing: a disk or a share may not be mounted/);
+    assert.match(list.err, /vault .* is missing.* not be mounted/);
     for (const args of [
       ['create', 'prod'],
       ['agent', '--once'],

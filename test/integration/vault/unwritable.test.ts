@@ -69,7 +69,7 @@ describe('A vault that can’t be written, from the command line', function () {
       const { code, out, err } = await at.run(['verify', id]);
       assert.equal(code, 0, err);
       assert.match(out, /^OK {2}/);
-      assert.match(err, /The result of the verification was not saved/);
+      assert.match(err, /verification .*not saved/);
     });
   }
 

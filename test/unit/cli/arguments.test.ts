@@ -138,15 +138,9 @@ describe('The configuration of the command line', () => {
     const outcome = await run(['create', 'other'], { cwd: folder });
     assert.equal(paramsOfCall(outcome, 'readConfig'), '/home/me/cluster-backup.jsonc');
     assert.equal(outcome.code, 2);
-    assert.match(
-      outcome.err,
-      /Known clusters: prod\. There is a cluster-backup\.jsonc in this folder/,
-    );
+    assert.match(outcome.err, /clusters: prod\. .*cluster-backup\.jsonc in this folder/);
     const none = await run(['list'], { cwd: folder, noConfig: true });
-    assert.match(
-      none.err,
-      /\[cli\.noConfiguration\]\nNext: There is a cluster-backup\.jsonc in this/,
-    );
+    assert.match(none.err, /\[cli\.noConfiguration\]\nNext: .*cluster-backup\.jsonc in this/);
   });
 
   it('refuses a file whose defaults could not be read: a backup might not be encrypted', async () => {

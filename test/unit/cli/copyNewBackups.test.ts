@@ -39,7 +39,7 @@ describe('copies of a new backup', () => {
     const { code, out, err } = await run(['create', 'prod'], world(refused));
     assert.equal(code, 0);
     assert.match(out, /^Backed up "prod"/);
-    assert.match(err, /The backup of "prod" was copied to \/mnt\/usb\./);
+    assert.match(err, /"prod" was copied to \/mnt\/usb\./);
     assert.match(err, /not copied to s3:\/\/box.*It did not respond.*"cluster-backup copy prod"/);
   });
 
@@ -67,7 +67,8 @@ describe('copies of a new backup', () => {
     assert.ok('backup' in (JSON.parse(out) as object));
     const told = JSON.parse(err) as { code: string; message: string; next: string };
     assert.equal(told.code, 'core.cancelled');
-    assert.match(told.message, new RegExp(`${ID} .*kept.* copied to /mnt/usb.* not to s3://box`));
+    assert.match(told.message, new RegExp(`^Cancelled.* ${ID} .*"prod" is kept`));
+    assert.match(told.message, /vault.* was copied to \/mnt\/usb\b.* not to s3:\/\/box/);
     assert.match(told.next, /"cluster-backup copy prod"/);
   });
 

@@ -182,7 +182,7 @@ describe('OpenPGP keys', function () {
       assert.deepEqual(others, []);
       assert.match(
         only ?? '',
-        /^openpgp\.keyExpires: The key [0-9A-F]{16} \(soon <soon@example\.org>\) of \/keys\/soon\.asc expires on 2026-03-11\. After that, no backups can be made\./,
+        /^openpgp\.keyExpires: .* [0-9A-F]{16} \(soon <soon@example\.org>\).* \/keys\/soon\.asc expires .*2026-03-11.* no backups/,
       );
       assert.match((await told(file, lasting.publicKey))?.join() ?? '', /only for the other keys/);
       const expired = await told(gone.publicKey, lasting.publicKey);

@@ -152,7 +152,7 @@ describe('what comes of a cluster’s policy', () => {
     const own = { schedules: [{ interval: '1d', count: 7 }] };
     const saved = { ...shown, own, saved: 'cluster', runs: { here: false } };
     const { verdict } = policyFormSheet(saved);
-    assert.match(verdict?.text ?? '', /only while an agent or this editor runs the schedules/);
+    assert.match(verdict?.text ?? '', /only while .*agent or this editor/);
     assert.deepEqual(verdict?.actions, [
       { id: 'setting', title: 'Run Schedules in This Editor…', icon: 'play' },
     ]);

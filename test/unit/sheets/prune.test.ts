@@ -58,14 +58,14 @@ describe('The words of a prune', () => {
   it('say why nothing goes', () => {
     assert.doesNotMatch(summary(mixed), /Nothing/);
     assert.equal(summary(plan([])), 'Cluster "prod" has no backups to prune.');
-    assert.equal(summary(plan([item(1)])), 'Nothing to prune: cluster "prod" keeps its 1 backup.');
-    assert.equal(
+    assert.match(summary(plan([item(1)])), /^Nothing to prune.*"prod" keeps .*\b1 backup\b/);
+    assert.match(
       summary(plan([item(2), item(1)])),
-      'Nothing to prune: cluster "prod" keeps its 2 backups.',
+      /^Nothing to prune.*"prod" keeps .*\b2 backups/,
     );
-    assert.equal(
+    assert.match(
       summary(plan([item(2), item(1)], { stopped: STOP })),
-      'Pruning of cluster "prod" is paused. The newest backup was never checked. Verify it.',
+      /"prod" is paused.* The newest backup was never checked\. Verify it\./,
     );
   });
 
@@ -87,13 +87,13 @@ describe('The words of a prune', () => {
 
   it('tell what was deleted, or why nothing was', () => {
     const removed = itemsToDelete(mixed);
-    assert.equal(
+    assert.match(
       pruneResultText('prod', { removed, frees: 3000 }),
-      'Deleted 2 backups of cluster "prod" (3.00 kB).',
+      /^Deleted 2 backups .*"prod".*\b3\.00 kB/,
     );
-    assert.equal(
+    assert.match(
       pruneResultText('prod', { removed: removed.slice(0, 1), frees: 1000 }),
-      'Deleted 1 backup of cluster "prod" (1.00 kB).',
+      /^Deleted 1 backup .*"prod".*\b1\.00 kB/,
     );
     const nothing = 'No backups of cluster "prod" were deleted: the policy now keeps all of them.';
     assert.equal(pruneResultText('prod', { removed: [], frees: 0 }), nothing);

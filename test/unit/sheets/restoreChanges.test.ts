@@ -100,7 +100,7 @@ describe('The rows of a plan object by object', () => {
 
   it('are summed up in a sentence', () => {
     const told = verdict(itemisedPlan(CHANGES));
-    assert.match(told.text ?? '', /create 1 object\.\n3 chosen objects can’t be restored/);
+    assert.match(told.text ?? '', /create 1 object\.\n3 chosen .*can’t be restored/);
     const title = (...changes: ReturnType<typeof change>[]) => verdict(itemisedPlan(changes)).title;
     assert.equal(title(change('service/a', { action: 'leave' })), 'Nothing to do');
     assert.equal(title(change('service/a', { chosen: false })), 'Nothing is chosen');

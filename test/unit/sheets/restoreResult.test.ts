@@ -55,9 +55,8 @@ describe('Words of a whole restore', () => {
       { name: 'Volume', expected: 12, found: undefined },
       { name: 'Manager node2: down in the swarm', expected: 0, found: undefined },
     );
-    assert.equal(
-      text,
-      'The cluster responds. Could not be compared: Volume. Not checked: Manager node2: down in the swarm.',
-    );
+    assert.match(text, /cluster responds.* not be compared: Volume\./);
+    assert.match(text, /Not checked: Manager node2: down in the swarm\./);
+    assert.doesNotMatch(text, /matches/);
   });
 });

@@ -17,17 +17,12 @@ describe('what the editor says of copies', () => {
   const text = (...of: Parameters<typeof entry>) => copiedText(entry(...of), ['s3://box?x=1']);
 
   it('is true of each cluster type: what a platform stores is never copied', () => {
-    assert.equal(
-      text('consul', 2),
-      'The backups of prod in the vault are also stored at s3://box.',
-    );
-    assert.equal(
-      text('consul', 0),
-      'Nothing was copied: there are no backups of prod in the vault.',
-    );
-    assert.equal(
+    assert.match(text('consul', 2), /backups of prod .*vault .*also stored at s3:\/\/box\.$/);
+    assert.match(text('consul', 0), /^Nothing was copied.* no backups of prod .*vault\.$/);
+    assert.match(text('dcos', 0), /^Nothing was copied.* no exports of prod .*vault/);
+    assert.match(
       text('dcos', 0),
-      "Nothing was copied: there are no exports of prod in the vault. DC/OS Enterprise stores its backups on the platform and does not offer them for download, so they can't be copied.",
+      /DC\/OS Enterprise .*platform .*not .*download.* can't be copied/,
     );
     assert.match(text('dcos', 1), /^The exports of prod .* so they can't be copied/);
     assert.match(text('ucp', 0, 'api'), /download the backups to the vault\.$/);

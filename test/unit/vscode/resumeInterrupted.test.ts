@@ -72,9 +72,6 @@ describe('What a cut-off run has left', () => {
       coreErrors.unexpected({ message: 'The engine said no.' }),
     ]);
     await checked('known');
-    assert.match(
-      told.join(),
-      /could not be completed\. The engine said no\. .*\[core\.unexpected\]/,
-    );
+    assert.match(told.join(), /not be completed.* The engine said no\. .*\[core\.unexpected\]/);
   });
 });

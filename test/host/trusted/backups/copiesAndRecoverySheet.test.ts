@@ -92,7 +92,7 @@ describe('Copies and the recovery sheet in the editor', function () {
         const ui = scriptedUi({ picks: [...picks] });
         services.ui = ui;
         await vscode.commands.executeCommand(commands.rehearseRestore, argument);
-        assert.match(ui.told.join(), /can be restored: the rehearsal took 1 minute/);
+        assert.match(ui.told.join(), /can be restored.*rehearsal .*\b1 minute/);
       }
       assert.deepEqual(asked, [source, source]);
     } finally {

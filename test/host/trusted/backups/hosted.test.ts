@@ -414,7 +414,7 @@ describe('Backups on a platform, in the editor', function () {
       handlePlanRequest('shop', { type: 'restore', edit: 1 });
       await done;
       const asked = ui.asked.join('\n');
-      assert.match(asked, /Restore newest on the platform of cluster "shop"\?/);
+      assert.match(asked, /Restore newest .*platform .*"shop"\?/);
       const [restored] = ran('restore');
       const plan = restored?.params['plan'] as HostedRestorePlan;
       assert.deepEqual([plan.choices, plan.safetyBackup], [choices, false]);

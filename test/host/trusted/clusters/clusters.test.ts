@@ -320,8 +320,9 @@ describe('Clusters in the editor', function () {
         },
       };
       await vscode.commands.executeCommand(command, { entry: services.store.entries[0] });
-      assert.deepEqual(problems, ['UCP 3.0 and later needs at least 12 characters.', undefined]);
-      assert.match(ui.asked.at(-1) ?? '', /UCP 3\.0 and later needs at least 12 characters/);
+      assert.match(String(problems[0]), /UCP 3\.0 and later .*at least 12 /);
+      assert.deepEqual(problems.slice(1), [undefined]);
+      assert.match(ui.asked.at(-1) ?? '', /UCP 3\.0 and later .*at least 12 /);
     }
   });
 

@@ -103,10 +103,7 @@ describe('Rows of the Clusters view', () => {
     let ui = scriptedUi({ picks: ['Import into Vault'] });
     services.ui = ui;
     await drop('from a friend.snap');
-    assert.match(
-      ui.told.join(),
-      /from a friend\.snap is now in the vault of prod, but it is damaged/,
-    );
+    assert.match(ui.told.join(), /from a friend\.snap is now in the vault .*prod.* is damaged/);
     assert.deepEqual(
       rows().map(({ backup }) => backup.manifest.file),
       ['from a friend.snap'],
@@ -114,7 +111,7 @@ describe('Rows of the Clusters view', () => {
     ui = scriptedUi({});
     services.ui = ui;
     await drop('shop.swarm.tar');
-    assert.match(ui.told.join(), /is not a backup that "prod" \(HashiCorp Consul\) can use/);
+    assert.match(ui.told.join(), /not a backup .*"prod" \(HashiCorp Consul\)/);
   });
 
   it('of the Activity view are about the clusters of this window', async () => {

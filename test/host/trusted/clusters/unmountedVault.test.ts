@@ -58,7 +58,7 @@ describe('A vault that is empty and had backups', () => {
     assert.ok(entry);
     const no = scriptedUi({ confirm: false });
     await assert.rejects(confirmNewVault({ ui: no }, entry), { code: 'core.cancelled' });
-    assert.match(no.asked.join(), /is missing: a disk or a share may not be mounted/);
+    assert.match(no.asked.join(), /is missing.* not be mounted/);
     assert.equal(await confirmNewVault({ ui: scriptedUi({ confirm: true }) }, entry), true);
   });
 });

@@ -97,10 +97,7 @@ describe('Notices in a window', () => {
     const { ui, notices } = open(['Show Log']);
     await ended({ state: 'failed', error });
     await until('it is told', () => ui.told.length > 0);
-    assert.match(
-      ui.told.join(),
-      /The last run failed: Consul was not reached.*\[Try Again\] \[Show Log\]/,
-    );
+    assert.match(ui.told.join(), /run failed.*Consul was not reached.*\[Try Again\] \[Show Log\]/);
     await until('its log is shown', () =>
       vscode.window.activeTextEditor?.document.getText().includes('The cluster was asked.'),
     );

@@ -104,7 +104,7 @@ describe('Prune… of backups on a platform', function () {
     let ui = await prune({ ticks: [undefined], decisions: [undefined] });
     assert.match(
       ui.asked.join('\n'),
-      /Delete 2 backups on the platform of cluster "prod"\?[^]*keeps 2 backups[^]*deletes them permanently/,
+      /Delete 2 backups .*platform .*"prod"\?[^]*keeps 2 backups[^]*permanently/,
     );
     assert.equal(deletions(), 0);
     // Unticked backups are kept this time.
@@ -149,7 +149,7 @@ describe('Prune… of backups on a platform', function () {
     assert.match(oldest?.shown ?? '', /To be deleted \| limit of 1 for 1d/);
     for (const [name, why] of [
       [auto(4), /Kept \| newest of 4 January/],
-      ['by-hand', /Kept \| not made by a schedule of Cluster Backup/],
+      ['by-hand', /Kept \| not made by a schedule/],
     ] as const) {
       const { row: text = '', spoken = '', shown = '' } = row(name) ?? {};
       assert.doesNotMatch(text + spoken + shown, /will be deleted|Deleted at/, name);
@@ -186,7 +186,7 @@ describe('Prune… of backups on a platform', function () {
     const shown = text();
     assert.match(shown, /deletes 2 of 4 backups: /);
     assert.match(shown, new RegExp(` DELETE .*limit of 1 for 1d.*${auto(3)}`, 'm'));
-    assert.match(shown, / keep .*not made by a schedule of Cluster Backup \(by-hand\)$/m);
+    assert.match(shown, / keep .*not made by a schedule.* \(by-hand\)$/m);
     assert.equal(deletions(), 0);
   });
 

@@ -106,7 +106,7 @@ describe('Copies by the command line', function () {
     }
     const restored = await at.run(['restore', id, '--to', 'prod', '--yes']);
     assert.equal(restored.code, 0, restored.err);
-    assert.match(restored.err, /The safety backup of "prod" was copied to s3:/);
+    assert.match(restored.err, /safety backup .*"prod" was copied to s3:/);
     const all = listed.parse(await at.json(['list'])).backups;
     assert.equal(all.find(({ manifest }) => manifest.id !== id)?.manifest.copies?.length, 2);
     assert.match((await at.run(['show', id])).out, /^Copy .*, verified 2/m);

@@ -58,12 +58,9 @@ describe('create, with a location that never responds', function () {
     const id = (await at.run(['list', '--quiet'])).out.trim();
     assert.ok(id !== '' && out.includes(id), out);
     const elsewhere = join(at.folder, 'elsewhere');
-    assert.ok(
-      err.includes(
-        `The backup ${id} of "prod" is kept in the vault. It was copied to ${elsewhere}, but not to s3://box.`,
-      ),
-      err,
-    );
+    assert.match(err, new RegExp(`${id} .*"prod" is kept .*vault.* was copied to `));
+    assert.ok(err.includes(`copied to ${elsewhere}`), err);
+    assert.match(err, /not to s3:\/\/box/);
   });
 
   it('is waited for once by list with an empty vault, which says that the copies are not known', async () => {

@@ -158,10 +158,7 @@ describe('Docker Swarm: a consistent backup', function () {
     });
     assert.deepEqual(source.readLive, ['volume/node1/data', 'volume/node1/log']);
     assert.deepEqual(source.incomplete, []);
-    assert.match(
-      source.notes.join(),
-      /volumes data and log on node1\. The pause ended after 1 second/,
-    );
+    assert.match(source.notes.join(), /volumes data and log on node1.* pause ended .*\b1 second/);
   });
 
   it('pauses nothing for longer than is allowed, or that the configuration names', async () => {

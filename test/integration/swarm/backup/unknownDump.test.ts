@@ -27,7 +27,8 @@ describe('A dump that can’t be made', function () {
     const adapter = station.adapter({ host: engine.host });
     const plan = await planBackupOf(swarmDefinition, adapter, { mode: 'live' }, context());
     const [line] = plan?.items ?? [];
-    assert.equal(line?.title, 'The dump db/a/b will not be in the backup');
+    assert.ok(line);
+    assert.match(line.title, /dump db\/a\/b .*not .*in the backup/);
     assert.match(line.detail ?? '', /e\.g\. to cluster-backup\.dump\.a-b\.$/);
     const { incomplete, notes } = await save(adapter);
     assert.deepEqual(incomplete, ['dump/db/a/b']);

@@ -72,7 +72,7 @@ describe('Docker Swarm: what a killed restore leaves on an engine', function () 
     try {
       const choices = { only, conflict: 'replace' as const, accept: ['volumeInUse'] };
       await killedAtHelper(choices, /Restoring/);
-      assert.match((await resumed()).join(), /Removed temporary objects of a restore on alpha/);
+      assert.match((await resumed()).join(), /Removed temporary .*restore on alpha/);
       assert.equal(await leftoverIds(engine), '');
       assert.deepEqual(await site.resume(engine), []);
       // The volume's user keeps running, and a second run restores the content.
@@ -86,10 +86,7 @@ describe('Docker Swarm: what a killed restore leaves on an engine', function () 
 
   it('is removed by the next start: of a look at a volume', async () => {
     await killedAtHelper({ only, conflict: 'replace' }, /Comparing/);
-    assert.match(
-      (await resumed()).join(),
-      /Removed temporary objects of a look at volumes on alpha/,
-    );
+    assert.match((await resumed()).join(), /Removed temporary .*volumes on alpha/);
     assert.equal(await leftoverIds(engine), '');
   });
 

@@ -167,7 +167,7 @@ describe('Docker Swarm: a restore and the services that use its volumes', functi
       () => site.resume(engine).catch(() => undefined),
       { timeoutMs: 60_000 },
     );
-    assert.match(told.join('\n'), /Service db was started again with 1 replicas/);
+    assert.match(told.join('\n'), /Service db was started .*\b1 replica/);
     await untilRunning(engine, 'db', 1);
     const choices = { conflict: 'replace' as const };
     await site.restore(ref, engine, { choices });

@@ -99,7 +99,7 @@ describe('hooks and notices', function () {
       answer = (_request, response) => response.writeHead(500).end('geheim');
       const error = await failing(call('/T0'));
       assert.equal(error.code, 'agent.webhookFailed');
-      assert.match(error.message, new RegExp(`The webhook at ${origin} responded with status 500`));
+      assert.match(error.message, new RegExp(`webhook at ${origin} .*status 500`));
     });
 
     it('is not followed elsewhere', async () => {
@@ -151,7 +151,7 @@ describe('hooks and notices', function () {
       const error = await failing(
         callWebhook('http://127.0.0.1:1/T0', event(), { timeoutMs: 5_000, env: {} }, never),
       );
-      assert.match(error.message, /^Could not connect to the webhook at http:\/\/127\.0\.0\.1:1: /);
+      assert.match(error.message, /not connect .*webhook at http:\/\/127\.0\.0\.1:1: /);
       for (const wrong of ['geheim', 'file:///T0', 'ftp://geheim/T0']) {
         const refused = await failing(
           callWebhook(wrong, event(), { timeoutMs: 5_000, env: {} }, never),

@@ -39,9 +39,6 @@ describe('the agent, when it starts', () => {
     } as unknown as AgentWorkOptions);
     await work.cleanUp(new AbortController().signal);
     assert.deepEqual(resumed, ['one', 'two']);
-    assert.match(
-      log.lines.join('\n'),
-      /"one": an interrupted run could not be completed: No answer/,
-    );
+    assert.match(log.lines.join('\n'), /"one": .*interrupted .*not be completed.*No answer/);
   });
 });

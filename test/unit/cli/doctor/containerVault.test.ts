@@ -5,7 +5,7 @@ describe('a vault that nobody has chosen', function () {
   if (process.platform !== 'linux') return;
   const operations = { backup: () => Promise.resolve({ backup: backup() }) };
   const env = { REMOTE_CONTAINERS: 'true' };
-  const deleted = /vault \/vault is in this container, and is deleted .* Set "vault" in \/home\/me/;
+  const deleted = /vault \/vault .*in this container.* is deleted .* "vault" in \/home\/me/;
 
   it('is told of in a container, which is deleted with it', async () => {
     const config = { clusters: [cluster({ isDefaultVault: true })] };

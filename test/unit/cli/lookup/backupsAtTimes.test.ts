@@ -31,11 +31,9 @@ describe('--at', () => {
     const { code, err } = await call('show prod --at 2026-11-19T14:00 --quiet');
     assert.equal(code, 0);
     const [skipped = '', used = '', ...rest] = err.split('\n');
-    assert.match(skipped, new RegExp(`^Warning: .*${DAMAGED} \\(damaged\\)`));
-    assert.match(
-      used,
-      new RegExp(`${OTHER_ID} .*2026-11-18 12:00:00.*2026-11-19 14:00:00.*2026-11-20 12:00:00`),
-    );
+    assert.match(skipped, new RegExp(`^Warning: Skipped 1 .*${DAMAGED} \\(damaged\\)`));
+    assert.match(used, new RegExp(`^Using .*${OTHER_ID} .*"prod".* 2026-11-18 12:00:00`));
+    assert.match(used, /\b1 day before 2026-11-19 14:00:00 \(UTC\).* next .*2026-11-20 12:00:00/);
     assert.deepEqual(rest, ['']);
   });
 

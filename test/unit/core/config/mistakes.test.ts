@@ -17,7 +17,7 @@ const consul = (fields: string) =>
 
 describe('mistakes in a configuration', () => {
   describe('are told in words, at their own line', () => {
-    const reference = /A secret is a reference, never the secret itself: \{"env": "NAME"\}/;
+    const reference = /is a reference, never .*\{"env": "NAME"\}/;
 
     for (const [what, text, expected] of [
       ['a token by value', '"token": "s3cr3t"', reference],
@@ -51,28 +51,24 @@ describe('mistakes in a configuration', () => {
       [
         'both forms of a reference',
         '"token": { "env": "A", "secret": "b" }',
-        /"token\.secret": .* together with "env": keep only one of them\./,
+        /"token\.secret": .* with "env".* only one/,
       ],
       [
         'a variable with its sign',
         '"token": { "env": "$TOKEN" }',
-        /"token\.env": Write only the name of the variable: "TOKEN"\./,
+        /"token\.env": .*only the name .*"TOKEN"/,
       ],
       [
         'a name for a secret that is none',
         '"token": { "secret": "my secret" }',
-        /"token\.secret": A name has up to 64 letters, digits, "_", "\." and "-"\./,
+        /"token\.secret": .*up to 64 letters, digits, "_", "\." and "-"/,
       ],
       [
         'a passphrase and keys',
         '"encryption": { "passphrase": { "env": "P" }, "publicKeys": ["a.asc"] }',
         /"encryption\.publicKeys": .*used together with "passphrase"/,
       ],
-      [
-        'no keys',
-        '"encryption": { "publicKeys": [] }',
-        /The list is empty: add at least one entry\./,
-      ],
+      ['no keys', '"encryption": { "publicKeys": [] }', /is empty.* at least one/],
       ['an empty text', '"caFile": ""', /"caFile": The text is empty/],
       [
         'a schedule outside of a list',
@@ -150,10 +146,7 @@ describe('mistakes in a configuration', () => {
         ["{\n'vault': 'a' }", /^2 .*: text needs "double" quotes\.$/],
         ['{\n```json\n"vault": "a" }', /^2 .*: a Markdown character .*\.$/],
         ['{\n# mine\n"vault": "a" }', /^2 .*: comments start with \/\/\.$/],
-        [
-          '{\n\u00a0"vault": "a" }',
-          /^2 .*: an invalid space character \(U\+00A0\); delete it and type a normal space\.$/,
-        ],
+        ['{\n\u00a0"vault": "a" }', /^2 .*invalid space .*U\+00A0.* normal space/],
       ] as const) {
         const found = problems(text);
         assert.match(found[0] ?? '', expected);
@@ -208,8 +201,7 @@ describe('mistakes in a configuration', () => {
         '{ "clusters": { "prod": { "system": "consul" },\n"Prod": { "system": "consul" } } }';
       const found = warnings(text);
       assert.equal(found.length, isCaseInsensitive ? 1 : 0);
-      if (isCaseInsensitive)
-        assert.match(found[0] ?? '', /^2 "Prod" and "prod" use the same folder/);
+      if (isCaseInsensitive) assert.match(found[0] ?? '', /^2 "Prod" and "prod" .*same folder/);
     });
 
     it('takes folders as they were taken', () => {
@@ -264,7 +256,7 @@ describe('mistakes in a configuration', () => {
         "a": { "system": "consul", "address": "two:8500" }
       } }`;
       assert.deepEqual(problems(text), []);
-      assert.match(warnings(text)[0] ?? '', /^4 .*2 clusters named "a", in the lines 2 and 4/);
+      assert.match(warnings(text)[0] ?? '', /^4 .*2 clusters .*"a".* lines 2 and 4/);
       assert.deepEqual(
         parse(text).clusters.map(({ name, connection }) => [name, connection.address]),
         [

@@ -94,8 +94,9 @@ describe('The backup for a time', () => {
     const choice = choose([...good, vaultCandidate(made('D', '08:00:00', damaged))], '09:00:00');
     assert.ok('problem' in choice);
     const { message, next } = choice.problem;
-    assert.match(message, /"prod".* 2026-12-15 10:00:00 \(Europe\/Berlin\).* D \(damaged\)/);
-    assert.match(next, /2026-12-15 11:00:00 or later/);
+    assert.match(message, /no usable .*"prod".* before 2026-12-15 10:00:00 \(Europe\/Berlin\)/);
+    assert.match(message, /Skipped 1 .* D \(damaged\)/);
+    assert.match(next, /2026-12-15 11:00:00 or later.* oldest usable/);
     assert.match(JSON.stringify(choose([], '09:00:00')), /no backup of .*Make a backup/);
   });
 

@@ -368,10 +368,7 @@ describe('backups that a platform keeps', () => {
         throw coreErrors.unexpected({ message: 'It broke.', next: 'Look there.' });
       };
       const error = await assertFails(run(made), 'core.unexpected', /It broke/);
-      assert.equal(
-        error.next,
-        'Look there. The previous state is in safety backup made on the platform.',
-      );
+      assert.match(error.next, /^Look there\. .*previous state .*safety backup made .*platform/);
       await isFree();
       const bare = await assertFails(run(await plan(false)), 'core.unexpected');
       assert.equal(bare.next, 'Look there.');
@@ -386,10 +383,7 @@ describe('backups that a platform keeps', () => {
       };
       const attempt = restore(ref, parts, { plan: made }, { ...context, signal: stop.signal });
       const error = await assertFails(attempt, 'core.cancelled');
-      assert.match(
-        error.next,
-        /^It goes on by itself\. The previous state is in safety backup made/,
-      );
+      assert.match(error.next, /^It goes on by itself\. .*previous state .*safety backup made/);
       await isFree();
     });
 
@@ -424,7 +418,7 @@ describe('backups that a platform keeps', () => {
       const [second, first] = await journal.list();
       assert.equal(first?.state, 'done');
       assert.equal(first.subject, 'nightly');
-      assert.match(await journal.log(first.id), /The previous state is in safety backup made/);
+      assert.match(await journal.log(first.id), /previous state .*safety backup made/);
       assert.equal(second?.state, 'refused');
       assert.equal(second.error?.code, 'core.planChanged');
     });

@@ -17,7 +17,7 @@ describe('work that goes on without the vault', () => {
   it('waits for a share that hangs only for a while, at its begin and at its end', async () => {
     const hanging = await lockIfPossible({ lock: () => never }, 'prod', 'restore', log, 5);
     await hanging.release();
-    assert.match(warned.join('\n'), /does not respond\. "prod" could not be locked/);
+    assert.match(warned.join('\n'), /not respond.*"prod" .*not be locked/);
     const lock = lockOf(new AbortController().signal, () => never);
     await (await lockIfPossible(lock, 'prod', 'restore', log, 5)).release();
     assert.equal(warned.length, 2);

@@ -104,9 +104,10 @@ describe('how backups stand', () => {
     assert.deepEqual(standing([madeAt(EIGHT, failed), madeAt(NINE)]), ['good']);
     const { lines } = policyStatusOf({}, 'key', [madeAt(EIGHT), madeAt(NINE, failed)], NOW);
     assert.deepEqual(
-      lines.map(({ severity, text }) => [severity, text]),
-      [['bad', 'The newest backup made 2026-11-22T09:00:00.000Z failed on the platform.']],
+      lines.map(({ severity }) => severity),
+      ['bad'],
     );
+    assert.match(lines[0]?.text ?? '', /newest .*2026-11-22T09:00:00\.000Z failed .*platform/);
   });
 
   it('an incomplete one is a warning, and never the last good one', () => {

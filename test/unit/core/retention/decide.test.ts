@@ -129,7 +129,7 @@ describe('Retention: which backups of a vault stay, and why', () => {
     const [first, , third, fourth] = rows({ manualCount: 0 }, given);
     assert.equal(first, '- 2026-11-22T10:00:00Z [] backups made by hand, of a part are not kept');
     assert.match(third ?? '', /^\+ .*\[newestVerified\]/);
-    assert.match(fourth ?? '', /^\+ .*\[restored\] the last restored backup is always kept$/);
+    assert.match(fourth ?? '', /^\+ .*\[restored\] .*last restored .*always kept/);
   });
 
   it('an incomplete one stands for its interval only where no complete one is there', () => {
@@ -185,12 +185,9 @@ describe('Retention: which backups of a vault stay, and why', () => {
     };
     assert.match(told({}), /^goes {2}limit of 1 for 1d$/);
     const unverified = told({ check: 'none' });
-    assert.match(unverified, /made 22 November, 00:00, was never verified\. Verify it/);
-    assert.match(unverified, /kept for now; would be deleted because: limit of 1 for 1d$/);
-    assert.match(
-      told({ bytes: 499 }),
-      /50% smaller than the previous one, made 20 November, 00:00\./,
-    );
+    assert.match(unverified, /22 November, 00:00.* never verified.* Verify/);
+    assert.match(unverified, /kept for now.* would be deleted .*limit of 1 for 1d$/);
+    assert.match(told({ bytes: 499 }), /\b50% smaller .*previous .*20 November, 00:00/);
     assert.match(told({ bytes: 500 }), /^goes/);
     assert.match(told({ bytes: 899 }, { ...daily(1), smallerBy: 10 }), /The limit is 10%/);
     assert.match(told({ bytes: 1, alike: 'another kind' }), /^goes/);

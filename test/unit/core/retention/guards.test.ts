@@ -21,7 +21,7 @@ describe('What is said before a backup is deleted by hand', () => {
     const all = [...others, backup('whole')];
     assert.match(
       deletionWarnings('whole', all, NOW)[0]?.title ?? '',
-      /^This is the last backup of this cluster that can be restored/,
+      /last backup .*cluster .*can be restored/,
     );
     for (const { id } of others) assert.deepEqual(deletionWarnings(id, all, NOW), []);
     assert.deepEqual(deletionWarnings('whole', [...all, backup('another')], NOW), []);

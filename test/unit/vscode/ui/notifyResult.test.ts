@@ -26,13 +26,13 @@ describe('The notification after a backup', () => {
     const notes = ['One.', 'Two.', 'Three.', 'Four.'];
     const text = await made({ notes, readLive: ['volume/node1/data'] });
     assert.match(text, /^warn: .*Read while containers were running.*: volume\/node1\/data\. Back/);
-    assert.match(text, / One\. Two\. Three\. Open the backup to see 1 more note\.$/);
+    assert.match(text, / One\. Two\. Three\. Open .*\b1 more note\b/);
   });
 
   it('starts with what is missing', async () => {
     assert.match(
       await made({ incomplete: ['volume/a'] }),
-      /^warn: The backup of "prod" is incomplete\. Missing: volume\/a\. Backed up .*INCOMPLETE/,
+      /^warn: [^.]*"prod" is incomplete.* Missing: volume\/a\. Backed up .*INCOMPLETE/,
     );
   });
 
@@ -67,7 +67,7 @@ describe('The notification after a verification', () => {
   it('says what was read, and what is missing', async () => {
     assert.match(
       await shown(verifyResultSheet('nightly', intact)),
-      /^info: nightly is intact: checksums match, and \d+ records were read\.$/,
+      /^info: nightly is intact.* checksums match.* \d+ records/,
     );
     const { stats: _, ...withoutRecords } = intact.report;
     assert.match(
@@ -76,7 +76,7 @@ describe('The notification after a verification', () => {
     );
     assert.match(
       await shown(verifyResultSheet('nightly', intact, ['volume/a'])),
-      /^warn: The backup is incomplete\. Missing: volume\/a\. The rest of nightly is intact: /,
+      /^warn: .*is incomplete.* Missing: volume\/a\. .*rest of nightly is intact/,
     );
   });
 

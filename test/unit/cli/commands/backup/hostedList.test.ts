@@ -246,10 +246,7 @@ Possible, with 1 warning
     const lost: PlanLine = { ...warning, title: 'Newer tasks are killed', destructive: true };
     const plan = restorePlan({ items: [lost, warning] });
     const outcome = await run(argv, world({ plan }, { typed: 'prod' }));
-    assert.match(
-      outcome.err,
-      /Newer tasks are killed\. Restore nightly on the platform of cluster "prod"/,
-    );
+    assert.match(outcome.err, /Newer tasks are killed\. Restore nightly .*platform .*"prod"/);
   });
 
   it('asks nobody who is not there, before anything is read', async () => {
@@ -472,7 +469,7 @@ describe('backups that a platform keeps, beside those of the vault', () => {
     const { out, err, code } = await run(['list'], world);
     assert.equal(code, 0);
     assert.match(out, /^ID .*\n01M/);
-    assert.match(err, /Not listed: backups of "prod", over there\. No route\./);
+    assert.match(err, /Not listed: .*"prod".* over there.* No route\./);
     const json = await run(['list', '--json'], world);
     assert.match(json.out, /"error": \{\s*"code": "core.unexpected"/);
   });

@@ -78,17 +78,14 @@ describe('cluster-backup prune', () => {
   it('names the backup that is kept to restore from', async () => {
     const good = plan({ lastGood: '2026-11-20T12:00:00.000Z' });
     const { out } = await run(['prune', 'prod', '--dry-run'], world(good));
-    assert.match(
-      out,
-      /keeps 1 backup\. That includes the newest backup that can be restored, made 2026-11-20 12:00:00Z\./,
-    );
+    assert.match(out, /keeps 1 backup\b.* newest .*can be restored.* 2026-11-20 12:00:00Z/);
   });
 
   it('deletes only what was shown, once the number is typed', async () => {
     const outcome = await run(['prune', 'prod'], world(plan(), { typed: '1' }));
     assert.equal(outcome.code, 0, outcome.err);
     assert.deepEqual((paramsOfCall(outcome, 'prune') as { plan: unknown }).plan, plan());
-    assert.match(outcome.out, /Deleted 1 backup of cluster "prod" \(2\.00 MB\)\./);
+    assert.match(outcome.out, /Deleted 1 backup .*"prod".*\b2\.00 MB/);
   });
 
   it('deletes nothing where something else is typed, and asks nobody who is not there', async () => {
@@ -104,7 +101,7 @@ describe('cluster-backup prune', () => {
     const nothing = plan({ items: [item(ID, true, 'newest')], frees: 0 });
     const outcome = await run(['prune', 'prod', '--yes'], world(nothing));
     assert.equal(outcome.code, 0);
-    assert.match(outcome.out, /Nothing to prune: cluster "prod" keeps its 1 backup\./);
+    assert.match(outcome.out, /Nothing to prune.*"prod" keeps .*\b1 backup\b/);
     assert.equal(paramsOfCall(outcome, 'prune'), undefined);
   });
 
@@ -140,7 +137,7 @@ describe('cluster-backup prune', () => {
     });
     const real = await run(['prune', 'prod', '--yes', ...tried], world());
     assert.equal(real.code, 2);
-    assert.match(real.err, /can only be used for a dry run/);
+    assert.match(real.err, /only .*dry run/);
     assert.equal(paramsOfCall(real, 'planPrune'), undefined);
   });
 

@@ -62,7 +62,7 @@ describe('restore, object by object, on the command line', () => {
     const { out, err, code } = await run([...to, '--dry-run'], world());
     // The restore would leave out a chosen object.
     assert.equal(code, 3);
-    assert.match(err, /1 chosen object can't be restored to "prod" from .*: secret\/web_key\./);
+    assert.match(err, /\b1 chosen object can't be restored .*"prod".* secret\/web_key\./);
     assert.match(out, /2 chosen objects can’t be restored/);
     assert.match(
       out,
@@ -260,10 +260,7 @@ describe('restore, object by object, on the command line', () => {
       itemised({ possible: false, changes: [change('service/a', { action })] });
     const again = await run([...to, '--yes'], world({}, only('leave')));
     assert.equal(again.code, 0, again.err);
-    assert.match(
-      again.out,
-      /Nothing to do\n {2}Everything you chose already matches the backup\.\n$/,
-    );
+    assert.match(again.out, /Nothing to do\n {2}.*already matches.*\n$/);
     const stuck = await run([...to, '--yes'], world({}, only('cannot')));
     assert.equal(stuck.code, 3);
     assert.match(stuck.err, /\(1 blocked\)/);

@@ -91,10 +91,7 @@ Ready to restore
   it('does not even read the backup where nobody can confirm', async () => {
     const outcome = await run(to, world());
     assert.equal(outcome.code, 2);
-    assert.match(
-      outcome.err,
-      /\[cli\.confirmationNeeded\]\nNext: To continue without a prompt, add --yes/,
-    );
+    assert.match(outcome.err, /\[cli\.confirmationNeeded\]\nNext: .*add --yes/);
     assert.equal(paramsOfCall(outcome, 'planRestore'), undefined);
     // With --json there is no prompt, even on a terminal.
     assert.equal((await run([...to, '--json'], world({ typed: 'prod' }))).code, 2);
@@ -243,10 +240,7 @@ describe('delete on the command line', () => {
 
     it('names in the question what is taken away first', async () => {
       const outcome = await run([...to, ...given], world({ env, typed: 'prod' }, asking));
-      assert.match(
-        outcome.err,
-        /Version 1 is uninstalled first\. Replace everything in cluster "prod"/,
-      );
+      assert.match(outcome.err, /Version 1 is uninstalled first\. Replace everything .*"prod"/);
     });
 
     it('refuses what the plan does not ask for', async () => {

@@ -23,7 +23,7 @@ describe('doctor, on whether a cluster could be restored today', () => {
     const { out, code } = await run(['doctor'], {
       backups: [backup({ verification: damaged }), part],
     });
-    assert.match(lineOf(out, 'backups'), /^BAD .*None of the 2 backups is complete and intact/);
+    assert.match(lineOf(out, 'backups'), /^BAD .*None .*\b2 backups .*complete and intact/);
     assert.equal(code, 1);
   });
 

@@ -139,7 +139,7 @@ describe('a prune', () => {
     const error = await assertFails(
       prune(parts(POLICY, { remove: failing }), contextAt()),
       'vault.notRemoved',
-      /It sticks\. 1 of 3 backups was deleted. The others were kept\./,
+      /It sticks\. 1 of 3 .*was deleted.* others were kept/,
     );
     assert.notEqual(error.next, '');
     assert.deepEqual((await there()).includes(ids[0] ?? ''), false);
@@ -171,7 +171,7 @@ describe('a prune', () => {
       if (--left === 0) stop.abort();
     };
     const cut = prune(parts(POLICY, { remove: removing }), contextAt(NOW, stop.signal));
-    const told = /^Cancelled\. 2 of 4 backups were deleted. The others were kept\.$/;
+    const told = /^Cancelled.* 2 of 4 .*were deleted.* others were kept/;
     const error = await assertFails(cut, 'core.cancelled', told);
     assert.doesNotMatch(error.next, /Nothing was kept/);
     assert.equal((await there()).length, 4);

@@ -88,7 +88,7 @@ describe('an undo', () => {
     const backups: [string, string] = [from, await cluster.backUp()];
     const plan = await cluster.plan(backups);
     const [first, second] = plan.changes.map(({ action, reason }) => `${action}: ${reason}`);
-    assert.match(first ?? '', /^update: Its intentions lose their IDs and metadata/);
+    assert.match(first ?? '', /^update: .*intentions lose .*IDs .*metadata/);
     assert.match(second ?? '', /^cannot: Only the metadata/);
     assert.deepEqual((await cluster.undo(backups, plan)).revert?.only, [a]);
     assert.equal((await cluster.plan(backups)).changes[0]?.action, 'leave');

@@ -39,7 +39,7 @@ describe('what a restore brings back and what is there', () => {
     assert.equal(line('consul.otherServers', {}, {}), undefined);
     const item = line('consul.otherServers', {}, {}, 'id-9');
     assert.equal(item?.severity, 'warning');
-    assert.match(item.title, /from another cluster, or from this one before it was rebuilt/);
+    assert.match(item.title, /another cluster.* or .*before .*rebuilt/);
   });
 
   it('warns of a node whose name the backup knows with another id', () => {

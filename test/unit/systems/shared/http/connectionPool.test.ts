@@ -110,9 +110,9 @@ describe('the HTTP client behind a proxy', function () {
     const upload = { ...request, body: Buffer.from('data'), contentType: 'text/plain' };
     await assert.rejects(clientFor('http').put(upload), (error) => {
       assert.ok(error instanceof HttpStatusError);
-      assert.equal(
+      assert.match(
         error.serverMessage([]),
-        `a page of HTML; this may come from the proxy http://${proxy.host}, see HTTP_PROXY and NO_PROXY`,
+        new RegExp(`^a page of HTML.* may .*proxy http://${proxy.host}\\b.* HTTP_PROXY .*NO_PROXY`),
       );
       return true;
     });

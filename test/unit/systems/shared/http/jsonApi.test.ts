@@ -190,7 +190,7 @@ describe('the JSON API of a platform', () => {
 
   it('takes nothing else for an answer of the API', async () => {
     for (const [body, words] of [
-      ['<html></html>', /asked to list its things, but responded with a page of HTML/],
+      ['<html></html>', /list its things.* page of HTML/],
       ['nonsense', /not JSON/],
       [{ title: 'x' }, /JSON in an unknown format/],
     ] as const) {

@@ -29,7 +29,7 @@ describe('the CA file of a connection', () => {
 
   it('is refused where it is not there, holds no certificate, or a damaged one', async () => {
     const missing = readTls({ caFile: join(folder, 'none.crt') }, 'Thing "a"');
-    await assertFails(missing, 'http.badCaFile', /none\.crt, needed for Thing "a", can't be read/);
+    await assertFails(missing, 'http.badCaFile', /none\.crt.* Thing "a".* can't be read/);
     await assertFails(from(''), 'http.badCaFile', /is empty/);
     await assertFails(from('-----BEGIN PRIVATE KEY-----'), 'http.badCaFile', /no certificate/);
     const lines = pem.split('\n');

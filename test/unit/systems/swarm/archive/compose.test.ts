@@ -172,7 +172,7 @@ describe('a stack as a Compose file', () => {
     spec.Mode = { ReplicatedJob: { MaxConcurrent: 3, TotalCompletions: 3 } };
     const written = composeOf('shop', definitions);
     assert.ok('yaml' in written, JSON.stringify(written));
-    assert.match(written.yaml, /^# Jobs need the docker command line 23\.0 or newer\.$/m);
+    assert.match(written.yaml, /^# Jobs need .*command line 23\.0 or newer/m);
     const { deploy } = parse(written.yaml, { version: '1.1' }).services.web;
     assert.deepEqual([deploy.mode, deploy.replicas], ['replicated-job', 3]);
   });

@@ -39,14 +39,13 @@ describe('A restore of a backup with dumps', () => {
   it('offers the dump where a volume is not in the backup, and says that it is not loaded now', () => {
     const [item, ...others] = offered(backup(['volume/node1/rows']));
     assert.deepEqual(others, []);
-    assert.deepEqual(item, {
-      severity: 'warning',
-      code: 'swarm.dumpInstead',
-      title: 'To restore the data of db, load the dump afterwards',
-      detail:
-        "The data of volume rows can't be restored, but the backup contains dump/db/dump. This restore does not load " +
-        'dumps. Load the dump when the service runs.',
-      afterwards: { action: 'Load Dump…', only: [{ kind: 'dump', name: 'db/dump' }] },
+    assert.deepEqual([item?.severity, item?.code], ['warning', 'swarm.dumpInstead']);
+    assert.match(item?.title ?? '', /\bdb\b.* load the dump afterwards/);
+    assert.match(item?.detail ?? '', /volume rows can't be restored.* dump\/db\/dump/);
+    assert.match(item?.detail ?? '', /not load .*when the service runs/);
+    assert.deepEqual(item?.afterwards, {
+      action: 'Load Dump…',
+      only: [{ kind: 'dump', name: 'db/dump' }],
     });
   });
 

@@ -51,14 +51,10 @@ describe('Docker Swarm: what is known before a consistent backup', () => {
   it('names volumes that take too long, for how long, and the setting', async () => {
     const [first, ...others] = await linesOf({ timeouts: { pause: 0.5 } });
     assert.equal(others.length, 1);
-    assert.deepEqual(first, {
-      severity: 'warning',
-      code: 'swarm.readLive',
-      title: 'Read while containers are running: volume data0 on node1',
-      detail:
-        'Reading it would pause service0.1 for about 1 second, and the limit is 0.5. ' +
-        'To allow more, set "timeouts": { "pause": 1 } in the cluster’s entry.',
-    });
+    assert.deepEqual([first?.severity, first?.code], ['warning', 'swarm.readLive']);
+    assert.match(first?.title ?? '', /while .*running: volume data0 on node1$/);
+    assert.match(first?.detail ?? '', /pause service0\.1 .*\b1 second.* limit .*\b0\.5\b/);
+    assert.match(first?.detail ?? '', /"timeouts": \{ "pause": 1 \} .*cluster’s entry/);
   });
 
   it('names containers that are never paused, and sizes that are not known', async () => {

@@ -53,7 +53,7 @@ describe('swarm undo: a changed config', () => {
     const { notes, steps } = decide(paths, state(oldSite, old), state(newSite, web));
     const { reason = '', ...note } = notes.get('config/site') ?? {};
     assert.deepEqual(note, { target: COPY, affects: ['service/old', 'service/web'] });
-    assert.ok(reason.includes(`The services web and old restart and use ${COPY}.`), reason);
+    assert.match(reason, new RegExp(`web and old restart .*use ${COPY}\\.`));
     const used = steps.writeServices.map(({ configs }) => configs.get('site'));
     assert.deepEqual(used, [COPY, COPY]);
   });

@@ -164,7 +164,7 @@ describe('The plan of a restore of UCP', () => {
       const installed = { version: '3.2.8', containers: ['ucp-controller'], volumes: [] };
       const later = { installed, images: images('3.2.8') };
       const missing = line(later, 'ucp.imageMissing');
-      assert.match(missing.detail ?? '', /^A backup of 3\.2\.6 can be restored only by 3\.2\.6\. /);
+      assert.match(missing.detail ?? '', /backup of 3\.2\.6 .*only by 3\.2\.6\b/);
       const chosen = { ...later, answers: { image: 'mirantis/ucp:3.2.8' } };
       assert.match(line(chosen, 'ucp.versionDiffers').detail ?? '', /only exactly 3\.2\.6/);
       assert.equal(chooseRestoreImage(facts({ images: images('3.2.8') })).image?.version, '3.2.8');

@@ -100,7 +100,7 @@ describe('Upsun: which backup goes for a further one', () => {
     const { detail = '', destructive } = quotaLine(seen, 'main');
     assert.match(
       detail,
-      /6 backups of this environment, manual and automatic, and has 6\..* We expect it to delete the oldest/,
+      /\b6 backups .*environment.* manual and automatic.* has 6\b.* expect .*delete the oldest/,
     );
     assert.equal(destructive, true);
     assert.equal(forecastQuota(all, kept(9, 7), 'production').kind, 'fits');
@@ -118,7 +118,7 @@ describe('Upsun: which backup goes for a further one', () => {
     const line = quotaLine(forecastQuota([...three, auto], kept(3, 3), 'production'), 'main');
     assert.match(
       line.detail ?? '',
-      /keeps 3 manual backups .* keeps 3 backups of this environment, manual and automatic/,
+      /keeps 3 manual .* keeps 3 backups .*environment.* manual and automatic/,
     );
   });
 

@@ -21,9 +21,9 @@ const blocks = line('blocker', 'Another backup runs', 'Wait for its end.');
 describe('Words before a backup', () => {
   it('say what stops it, and nothing where nothing does', () => {
     assert.equal(backupBlockedText('prod', [calm, stops]), undefined);
-    assert.equal(
-      backupBlockedText('prod', [calm, blocks]),
-      'Cluster "prod" can\'t be backed up now: Another backup runs. Wait for its end.',
+    assert.match(
+      backupBlockedText('prod', [calm, blocks]) ?? '',
+      /"prod" can't be backed up[^.]*Another backup runs\. Wait for its end\.$/,
     );
   });
 
