@@ -5,10 +5,12 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
-import { exists, repositoryRoot, temporaryFolder } from '../../programs/folders';
+import { temporaryFolder } from '../../programs/folders';
 import { run } from '../../programs/processes';
 import { seed } from '../../sandbox/seed';
 import { startFaultProxy } from '../../support/faultProxy';
+import { snapOf } from '../../support/snapshots/archives';
+import { kv, stateBin } from '../../support/snapshots/records';
 import { outputSchemas, vendorObject } from './support/outputSchemas';
 import { CliWorkspace } from './support/cliWorkspace';
 
@@ -185,26 +187,28 @@ describe('The command line against a real Consul', function () {
     assert.match(pretty.out, /^ Key Name +Count +Size\n/m);
   });
 
-  it("prints exactly Consul's object for the snapshots at hand", async () => {
-    const fixtures = join(repositoryRoot, '..', 'shared', 'fixtures', 'consul');
-    const pairs = [
-      ['consul-1.10-mixed.snap', 'consul-1.10-mixed.kvdetails-depth2.json', '--kvdetails'],
-      ['consul-1.8-minimal.snap', 'consul-1.8-minimal.inspect.json'],
-    ] as const;
-    if (!(await exists(fixtures))) {
-      // Without those flags, both ways of asking print the same text.
-      const { path, manifest } = await create();
-      const flags = ['--format', 'json', '--kvdetails'];
-      const one = await at.run(['inspect', manifest.id, ...flags]);
-      const other = await at.run(['inspect', path, ...flags, '--kvdepth', '2', '--json']);
-      assert.equal(one.out, other.out);
-      assert.match(one.out, /^\{\n {3}"Meta": \{\n {6}"ID": "/);
-      return;
-    }
-    for (const [snap, expected, ...flags] of pairs) {
-      const { out } = await at.run(['inspect', join(fixtures, snap), '--format', 'json', ...flags]);
-      assert.equal(out.trimEnd(), (await readFile(join(fixtures, expected), 'utf8')).trimEnd());
-    }
+  it('prints the JSON of inspect in the exact layout of Consul', async () => {
+    // Debian's Consul 1.8 has no `-format=json`. The layout is that of Consul 1.10: see golden.test.ts.
+    const state = stateBin([kv('app/web/port', '80'), kv('app/web/host', 'db')]);
+    const path = join(at.folder, 'two-keys.snap');
+    await writeFile(path, await snapOf(state, { ID: '2-42-1', Index: 42, Term: 2 }));
+    const expected = {
+      Meta: { ID: '2-42-1', Size: state.length, Index: 42, Term: 2, Version: 1 },
+      Stats: [{ Name: 'KVS', Sum: state.length, Count: 2 }],
+      StatsKV: [{ Name: 'app/web', Sum: state.length, Count: 2 }],
+      TotalSize: state.length,
+      TotalSizeKV: state.length,
+    };
+    const inspect = async (...args: string[]) =>
+      (await at.run(['inspect', ...args, '--format', 'json'])).out;
+    const printed = (object: object) => `${JSON.stringify(object, null, 3)}\n`;
+    assert.equal(await inspect(path, '--kvdetails'), printed(expected));
+    assert.equal(await inspect(path), printed({ ...expected, StatsKV: null, TotalSizeKV: 0 }));
+
+    const backup = await create();
+    const byId = await inspect(backup.manifest.id, '--kvdetails');
+    assert.match(byId, /^\{\n {3}"Meta": \{\n {6}"ID": "/);
+    assert.equal(await inspect(backup.path, '--kvdetails', '--kvdepth', '2', '--json'), byId);
   });
 
   it('verifies, and ends with 3 for what is damaged, saying what is wrong', async () => {

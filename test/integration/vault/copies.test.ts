@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
-import { appendFile, mkdir, readdir, readFile, truncate, writeFile } from 'node:fs/promises';
+import { appendFile, mkdir, readdir, readFile, stat, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { CopyStore, LocalFile, ProgressUpdate } from '../../../src/core/ports';
@@ -20,6 +20,7 @@ import { openS3Store } from '../../../src/vault/copies/s3';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import { startFaultProxy } from '../../support/faultProxy';
 import type { Fault, FaultProxy } from '../../support/faultProxy';
+import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../support/platform';
 
 async function fileOf(path: string, bytes: Buffer): Promise<LocalFile> {
   await writeFile(path, bytes);
@@ -284,11 +285,16 @@ describe('a place for copies', function () {
     assert.deepEqual(await plainFiles(at), []);
   });
 
-  it('leaves only files of their owner in a folder', async () => {
+  it('leaves only finished files in a folder, readable only by their owner, and none outside it', async () => {
     const store = await openCopies(join(folder, 'own'));
     await store.put('prod/x', await fileOf(join(folder, 'x'), Buffer.from('x')), context);
     assert.deepEqual(await readdir(join(folder, 'own', 'prod')), ['x']);
     assert.equal(await readFile(join(folder, 'own', 'prod', 'x'), 'utf8'), 'x');
+    await store.write('prod/y', 'y', signal);
+    const modeOf = async (path: string) => (await stat(join(folder, path))).mode & 0o777;
+    for (const path of ['own/prod/x', 'own/prod/y'])
+      assert.equal(await modeOf(path), PRIVATE_FILE, path);
+    for (const path of ['own', 'own/prod']) assert.equal(await modeOf(path), PRIVATE_FOLDER, path);
     await assert.rejects(store.write('../../escape', 'x', signal), code('vault.outside'));
   });
 });

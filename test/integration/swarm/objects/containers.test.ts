@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { SourceRef } from '../../../../src/app/createClusterParts';
 import { startEngine } from '../../../programs/docker/engine';
@@ -311,5 +311,13 @@ describe('Docker without a swarm', function () {
     const without = await site.plan(backup, target);
     assert.equal(changeOf(without, 'container/alpha/db').code, 'imageMissing');
     await target.importBusybox('shell:1');
+    await rename(folder, `${folder}.moved`);
+    try {
+      const front = changeOf(await site.plan(backup, target), 'container/alpha/front');
+      assert.equal(front.code, 'pathMissing');
+      assert.ok(front.reason?.includes(folder), front.reason);
+    } finally {
+      await rename(`${folder}.moved`, folder);
+    }
   });
 });

@@ -99,13 +99,15 @@ describe('following what a platform does by itself', () => {
     await assert.rejects(run([lost]), /silent after nothing, Error: passing/);
   });
 
-  it('does not take the end that was seen before a failure for one', async () => {
-    let looks = 0;
-    const seen = await run(['half'], {
-      poll: () => Promise.resolve(++looks < 3 ? 'half' : 'done'),
-    });
-    assert.equal(seen, 'done');
-    assert.equal(looks, 3);
+  it('does not end on a state that was seen before a failed poll', async () => {
+    const lost = new Error('passing');
+    // From the failed poll on, any state counts as the end, also the outdated one.
+    const seen = await run(['outdated', lost, 'current'], { isOver: () => told.length >= 2 });
+    assert.equal(seen, 'current');
+    assert.deepEqual(
+      told.map(({ trouble }) => trouble),
+      [undefined, lost, undefined],
+    );
   });
 
   it('ends at once at a failure that does not pass', async () => {

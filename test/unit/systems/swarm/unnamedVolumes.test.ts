@@ -142,12 +142,27 @@ describe('unnamed volumes of a swarm', () => {
     assert.equal(again['service/store']?.action, 'leave');
   });
 
-  it('keep a task on the node that has its volume, and say where a swarm may decide otherwise', () => {
+  it('pin their task to its node, and block the service if they were on several nodes', () => {
     const source = backupOf({ [A]: db(1) });
     const two = targetWith({ nodes: [node('node1'), node('node2')] });
     const { named } = plan(source, two);
     const text = JSON.stringify(named.definitions.find(({ id }) => id === 'service/store'));
     assert.match(text, /"node\.id==id-node1"/);
+
+    const both = backupOf({ [A]: db(1), [B]: db(2) }, 2);
+    const toNode2 = <T extends { id: string; name: string }>(one: T): T =>
+      one.name === B ? { ...one, id: `volume/node2/${B}`, node: 'node2' } : one;
+    const spread = {
+      ...both,
+      definitions: both.definitions.map(toNode2),
+      manifest: { ...both.manifest, volumes: both.manifest.volumes.map(toNode2) },
+    };
+    const change = plan(spread, two).byId['service/store'];
+    assert.deepEqual(
+      [change?.action, change?.code, change?.acceptable],
+      ['cannot', 'volumeSplit', true],
+    );
+    assert.match(change?.reason ?? '', /node1.* node2.* another node .*empty volume/);
   });
 
   it('say that nobody mounts them where the backup does not know the service', () => {
