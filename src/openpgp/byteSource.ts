@@ -38,13 +38,6 @@ export class ByteSource {
       : this.take(Math.min(limit, this.buffered.length));
   }
 
-  /** As `readSome`, but never returns the last `kept` bytes of the input. */
-  async readSomeBefore(kept: number, limit: number): Promise<Buffer | undefined> {
-    await this.fill(kept + 1);
-    const free = this.buffered.length - kept;
-    return free > 0 ? this.take(Math.min(limit, free)) : undefined;
-  }
-
   /** Yields the remaining bytes, in chunks of at most `limit` bytes. */
   async *readRest(limit = Infinity): AsyncGenerator<Buffer, void, undefined> {
     for (;;) {

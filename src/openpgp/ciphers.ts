@@ -27,11 +27,9 @@ const ciphers: ReadonlyMap<number, Cipher> = new Map([
 
 export const AES256 = 9;
 
-type Mode = 'cfb' | 'ecb' | 'cbc' | 'ctr' | 'gcm';
-
-/** Returns Node's name for the cipher, if this runtime has it. Desktop VS Code has AES and little else. */
-function nodeName(cipher: Cipher | undefined, mode: Mode): string | undefined {
-  const name = cipher?.node === undefined ? undefined : `${cipher.node}-${mode}`;
+/** Returns Node's name for the cipher in CFB mode, if this runtime has it. Desktop VS Code has AES and little else. */
+function nodeName(cipher: Cipher | undefined): string | undefined {
+  const name = cipher?.node === undefined ? undefined : `${cipher.node}-cfb`;
   return name !== undefined && getCiphers().includes(name) ? name : undefined;
 }
 
@@ -40,9 +38,9 @@ function nodeName(cipher: Cipher | undefined, mode: Mode): string | undefined {
  *
  * @throws `openpgp.unsupported` if this runtime does not have it
  */
-export function cipherOf(algorithm: number, mode: Mode) {
+export function cipherOf(algorithm: number) {
   const cipher = ciphers.get(algorithm);
-  const node = nodeName(cipher, mode);
+  const node = nodeName(cipher);
   if (cipher !== undefined && node !== undefined) return { ...cipher, node };
   throw unsupportedCipherError(algorithm);
 }
@@ -59,7 +57,7 @@ export function isAes(algorithm: number): boolean {
 }
 
 export function isSupportedCipher(algorithm: number): boolean {
-  return nodeName(ciphers.get(algorithm), 'cfb') !== undefined;
+  return nodeName(ciphers.get(algorithm)) !== undefined;
 }
 
 /** Whether a key of this length can belong to the cipher. */
@@ -69,22 +67,6 @@ export function keyFitsCipher(algorithm: number, key: Uint8Array): boolean {
 
 /** @throws `openpgp.unsupported` */
 export function cfbDecipher(algorithm: number, key: Uint8Array) {
-  const { node, blockBytes } = cipherOf(algorithm, 'cfb');
+  const { node, blockBytes } = cipherOf(algorithm);
   return { blockBytes, decipher: createDecipheriv(node, key, Buffer.alloc(blockBytes)) };
 }
-
-/*
- * Newer programs write two AEAD formats, which we only read because gpg 2.2 can't: the AEAD packet of gpg 2.4 (tag 20,
- * draft-ietf-openpgp-rfc4880bis section 5.16) and version 2 of the protected packet (RFC 9580 section 5.13.2). Both
- * contain chunks with a tag after each, and a final tag over the total length.
- */
-
-/** Decrypts one chunk. Its bytes are returned before its tag is verified. */
-export interface ChunkDecryptor {
-  update(bytes: Buffer): Buffer;
-  /** Returns the last bytes, or undefined if the tag is wrong. */
-  end(tag: Buffer): Buffer | undefined;
-}
-
-/** Creates the decryptors for one key. Each chunk has its own nonce and associated data. */
-export type ChunkDecryptorFactory = (nonce: Buffer, associated: Buffer) => ChunkDecryptor;

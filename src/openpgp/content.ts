@@ -28,7 +28,7 @@ export async function* readContent(
   try {
     const packet = await findDataPacket(source);
     if (packet.tag === Tag.literal) yield* readLiteralData(packet);
-    else if (depth < 2) yield* readContent(decompressPacket(packet), depth + 1);
+    else if (depth < 2) yield* readContent(decompress(packet.body), depth + 1);
     else throw noContentError();
     await skipRest(source);
   } finally {
@@ -65,7 +65,8 @@ async function* readLiteralData({ body }: Packet): AsyncGenerator<Buffer, void, 
   yield* source.readRest();
 }
 
-async function* decompressPacket({ body }: Packet): AsyncGenerator<Buffer, void, undefined> {
+/** @throws `openpgp.damaged`, `openpgp.unsupported` */
+export async function* decompress(body: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer, void, undefined> {
   const source = new ByteSource(body);
   const algorithm = await source.readByte();
   if (algorithm === 0) return yield* source.readRest();

@@ -4,7 +4,7 @@ import { coreErrors, isClusterBackupError } from '../core/errors';
 import type { DecryptionSecrets, EncryptionRequest, Encryptor } from '../core/ports';
 import { openpgpErrors } from './errors';
 import { dearmor, isArmored } from './armor';
-import { decryptAead } from './aead';
+import { readAeadContent } from './aeadMessage';
 import { ByteSource, endsEarlyError } from './byteSource';
 import { LITERAL_HEAD, readContent } from './content';
 import { streamPacket, Tag } from './packets';
@@ -116,22 +116,22 @@ async function openMessage(
     throw noProtectionError(data.tag);
   const keys = await findSessionKeys(head, secrets);
   const body = new ByteSource(data.body);
-  const content = rejectTrailingData(readContent(await decryptBody(body, data.tag, keys)), source);
+  const content = rejectTrailingData(await decryptContent(body, data.tag, keys), source);
   return { keys: keys.keys, content };
 }
 
 /** @throws `openpgp.wrongPassphrase`, `openpgp.damaged`, `openpgp.unsupported` */
-async function decryptBody(
+async function decryptContent(
   body: ByteSource,
   tag: number,
   { keys, by }: SessionKeys,
 ): Promise<AsyncIterable<Buffer>> {
   const version = (await body.peek(1))[0];
   if (tag === Tag.aeadProtected || version !== PROTECTED_DATA_VERSION)
-    return decryptAead(body, tag, keys);
+    return readAeadContent(body, tag, keys);
   await body.readByte();
   const unlocked = await findMatchingKey(body, keys);
-  if (unlocked !== undefined) return decryptProtectedData(body, unlocked);
+  if (unlocked !== undefined) return readContent(decryptProtectedData(body, unlocked));
   if (by === 'passphrase') throw wrongPassphraseError();
   throw openpgpErrors.damaged({
     message: 'The encrypted file is damaged: the private key fits, but its session key does not.',

@@ -50,7 +50,7 @@ export async function sessionKeyFromPassphrase(
   const cipher = body.readUInt8(1);
   const found = readS2k(body.subarray(2));
   if (found === undefined) throw unknownHashError();
-  const { keyBytes } = cipherOf(cipher, 'cfb');
+  const { keyBytes } = cipherOf(cipher);
   const key = deriveKey(found.s2k, passphrase, keyBytes);
   const encryptedKey = body.subarray(2 + found.length);
   if (encryptedKey.length === 0) return { cipher, data: key };

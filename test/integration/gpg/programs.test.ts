@@ -143,6 +143,13 @@ describe('OpenPGP programs and we', function () {
       });
     }
 
+    it('gpg 2.4, OCB, signed and compressed', async () => {
+      const sign = ['--local-user', mailOf('rsa'), '--sign', '--compress-algo', 'zlib'];
+      const encrypt = ['--force-ocb', '--recipient', mailOf('rsa'), '--encrypt'];
+      await programs.newerGpg('--output', 'theirs', ...sign, ...encrypt, 'plain');
+      await assertDecrypts('theirs', await secret('rsa.sec'));
+    });
+
     it('Sequoia, for a key and with a passphrase', async () => {
       const encrypt = ['encrypt', '--without-signature', '--output', 'theirs'];
       await programs.sq(...encrypt, '--for-file', 'curve25519.pub', 'plain');

@@ -1,42 +1,16 @@
 import assert from 'node:assert/strict';
-import { createCipheriv, randomBytes } from 'node:crypto';
-import fc from 'fast-check';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { Readable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
 import * as openpgp from 'openpgp';
-import { ocbDecryptors } from '../../../src/openpgp/ocb';
-import { encryptWithOpenpgpJs, decryptBytes } from './fixtures';
-
-const AES = { 16: 7, 24: 8, 32: 9 } as const;
+import { ByteSource } from '../../../src/openpgp/byteSource';
+import { readMessageHead } from '../../../src/openpgp/messageHead';
+import { streamPacket, Tag, writePacket } from '../../../src/openpgp/packets';
+import { decryptBytes, encryptor, encryptWithOpenpgpJs, passphrase, readAll, streamOf, withTimeout } from './fixtures';
 
 describe('OpenPGP messages of newer programs', function () {
-  this.timeout(30_000);
-
-  it('OCB is what Node’s own is, for any lengths and pieces', () => {
-    const bytes = (max: number) => fc.uint8Array({ maxLength: max });
-    const keyBytes = fc.constantFrom(16 as const, 24 as const, 32 as const);
-    fc.assert(
-      fc.property(keyBytes, bytes(700), bytes(60), fc.nat(700), (length, plain, data, at) => {
-        const [key, nonce] = [randomBytes(length), randomBytes(15)];
-        const cipher = createCipheriv(`aes-${length * 8}-ocb` as 'aes-256-ocb', key, nonce, {
-          authTagLength: 16,
-        });
-        cipher.setAAD(Buffer.from(data), { plaintextLength: plain.length });
-        const encrypted = Buffer.concat([cipher.update(plain), cipher.final()]);
-        const tag = cipher.getAuthTag();
-        const open = (right: Buffer) => {
-          const opener = ocbDecryptors(AES[length], key)(nonce, Buffer.from(data));
-          const pieces = [encrypted.subarray(0, at), encrypted.subarray(at)];
-          const opened = pieces.map((piece) => opener.update(piece));
-          const last = opener.end(right);
-          return last && Buffer.concat([...opened, last]);
-        };
-        assert.deepEqual(open(tag), Buffer.from(plain));
-        assert.equal(
-          open(Buffer.from(tag.map((byte, i) => (i === at % 16 ? byte ^ 1 : byte)))),
-          undefined,
-        );
-      }),
-    );
-  });
+  this.timeout(60_000);
 
   for (const mode of ['eax', 'ocb', 'gcm'] as const) {
     it(`come back from ${mode.toUpperCase()}, over several chunks, and not when cut or changed`, async () => {
@@ -61,4 +35,75 @@ describe('OpenPGP messages of newer programs', function () {
       }
     });
   }
+
+  describe('of several megabytes', () => {
+    const plain = randomBytes(32 << 20);
+    const part = plain.subarray(0, 3 << 20);
+    // GCM, because the library's OCB is slow.
+    const config = {
+      aeadProtect: true,
+      preferredAEADAlgorithm: openpgp.enums.aead.gcm,
+      aeadChunkSizeByte: 8,
+      s2kIterationCountByte: 0,
+    };
+    let encrypted: Buffer;
+    before(async () => (encrypted = Buffer.from(await encryptWithOpenpgpJs(part, config))));
+
+    for (const compression of ['uncompressed', 'zlib'] as const) {
+      it(`reads only a little ahead of a reader that waits, and closes the file with it (${compression})`, async () => {
+        const preferredCompressionAlgorithm = openpgp.enums.compression[compression];
+        const bytes = await encryptWithOpenpgpJs(plain, { ...config, preferredCompressionAlgorithm });
+        let read = 0;
+        const file = Readable.from(
+          (function* () {
+            for (; read < bytes.length; read += 65_536) yield bytes.subarray(read, read + 65_536);
+          })(),
+          { objectMode: false },
+        );
+        const content = await encryptor.decrypt(file, { passphrase });
+        await once(content, 'readable');
+        for (let before = -1; read > before; await sleep(500)) before = read;
+        assert.ok(read < bytes.length * 0.75, `${read} bytes were read`);
+        await withTimeout(once(content.destroy(), 'close'));
+        assert.ok(file.destroyed);
+      });
+    }
+
+    it('reports a failing disk as it is, not as a damaged backup', async () => {
+      const failure = new Error('EIO');
+      const file = Readable.from(
+        (function* () {
+          yield encrypted.subarray(0, 2 << 20);
+          throw failure;
+        })(),
+      );
+      const content = await encryptor.decrypt(file, { passphrase });
+      await assert.rejects(withTimeout(readAll(content)), (error) => error === failure);
+    });
+
+    it('refuses a compressed message that is truncated or changed after its first megabyte', async () => {
+      const compressed = await encryptWithOpenpgpJs(part, { ...config, preferredCompressionAlgorithm: openpgp.enums.compression.zlib });
+      assert.ok((await decryptBytes(compressed)).equals(part));
+      for (const at of [2 << 20, compressed.length - 20, compressed.length - 1]) {
+        const changed = Buffer.from(compressed);
+        changed.writeUInt8(changed.readUInt8(at) ^ 1, at);
+        for (const damaged of [changed, compressed.subarray(0, at)]) {
+          await assert.rejects(withTimeout(decryptBytes(damaged), 20_000), { code: 'openpgp.damaged' });
+        }
+      }
+    });
+
+    it('refuses a chunk that would fill the memory', async () => {
+      const { forPassphrases } = await readMessageHead(new ByteSource(streamOf(encrypted)));
+      const megabytes = Readable.from(Array<Buffer>(200).fill(Buffer.alloc(1 << 20)));
+      async function* message() {
+        for (const body of forPassphrases) yield writePacket(Tag.passphraseSession, body);
+        // Version 2, AES-256, GCM, chunks of 64 GiB.
+        const head = Uint8Array.of(2, 9, 3, 30);
+        for await (const parts of streamPacket(Tag.protected, head, megabytes)) yield* parts;
+      }
+      const content = await encryptor.decrypt(Readable.from(message()), { passphrase });
+      await assert.rejects(readAll(content), { code: 'openpgp.unsupported', message: /128 MiB/ });
+    });
+  });
 });
