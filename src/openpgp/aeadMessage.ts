@@ -1,4 +1,5 @@
 import { ReadableStream } from 'node:stream/web';
+import { isClusterBackupError } from '../core/errors';
 import type { ByteSource } from './byteSource';
 import { isAes, keyFitsCipher, unsupportedCipherError } from './ciphers';
 import { decompress, LITERAL_HEAD, readContent } from './content';
@@ -42,21 +43,22 @@ export async function* readAeadContent(
 
   // The library wraps our errors, but a failing disk must not be reported as a damaged backup.
   let ourError: unknown;
-  const toLibrary = (packets: AsyncIterable<Uint8Array[]>) =>
-    ReadableStream.from(joinParts(packets, (error) => (ourError ??= error)));
+  const remember = (error: unknown) => (ourError ??= error);
   const { CompressedDataPacket, decrypt, readMessage } = await import('openpgp');
   // The library decompresses with DecompressionStream, which in Node buffers up to 16,384 chunks of its input. So we
   // decompress, and hand the content back as if it had not been compressed.
   class Decompressed extends CompressedDataPacket {
     override read(bytes: unknown) {
       // The library's types omit that a packet of a streamed message is read from a stream.
-      const body = toLibrary(withoutCompression(bytes as ReadableStream<Uint8Array>));
+      const parts = withoutCompression(bytes as ReadableStream<Uint8Array>);
+      const body = toWebStream(parts, (error) => isClusterBackupError(error) && remember(error));
       return super.read(body as unknown as Uint8Array);
     }
   }
   try {
     const chunks = limitChunks(body.readRest(), 2 ** (sizeCode + 6));
-    const message = await readMessage({ binaryMessage: toLibrary(streamPacket(tag, head, chunks)) });
+    const binaryMessage = toWebStream(streamPacket(tag, head, chunks), remember);
+    const message = await readMessage({ binaryMessage });
     const config = { additionalAllowedPackets: [Decompressed] };
     // The library takes the cipher from the packet, and ignores this name.
     const sessionKeys = { data: key.data, algorithm: 'aes256' } as const;
@@ -69,13 +71,16 @@ export async function* readAeadContent(
   }
 }
 
-async function* joinParts(packet: AsyncIterable<Uint8Array[]>, onError: (error: unknown) => void) {
-  try {
-    for await (const parts of packet) yield Buffer.concat(parts);
-  } catch (error) {
-    onError(error);
-    throw error;
+function toWebStream(packet: AsyncIterable<Uint8Array[]>, onError: (error: unknown) => unknown) {
+  async function* joined() {
+    try {
+      for await (const parts of packet) yield Buffer.concat(parts);
+    } catch (error) {
+      onError(error);
+      throw error;
+    }
   }
+  return ReadableStream.from(joined());
 }
 
 /** Turns the body of a compressed packet into one with the algorithm "uncompressed". */

@@ -66,7 +66,9 @@ async function* readLiteralData({ body }: Packet): AsyncGenerator<Buffer, void, 
 }
 
 /** @throws `openpgp.damaged`, `openpgp.unsupported` */
-export async function* decompress(body: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer, void, undefined> {
+export async function* decompress(
+  body: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Buffer, void, undefined> {
   const source = new ByteSource(body);
   const algorithm = await source.readByte();
   if (algorithm === 0) return yield* source.readRest();

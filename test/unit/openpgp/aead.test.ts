@@ -7,7 +7,15 @@ import * as openpgp from 'openpgp';
 import { ByteSource } from '../../../src/openpgp/byteSource';
 import { readMessageHead } from '../../../src/openpgp/messageHead';
 import { streamPacket, Tag, writePacket } from '../../../src/openpgp/packets';
-import { decryptBytes, encryptor, encryptWithOpenpgpJs, passphrase, readAll, streamOf, withTimeout } from './fixtures';
+import {
+  decryptBytes,
+  encryptor,
+  encryptWithOpenpgpJs,
+  passphrase,
+  readAll,
+  streamOf,
+  withTimeout,
+} from './fixtures';
 
 describe('OpenPGP messages of newer programs', function () {
   this.timeout(60_000);
@@ -52,7 +60,10 @@ describe('OpenPGP messages of newer programs', function () {
     for (const compression of ['uncompressed', 'zlib'] as const) {
       it(`reads only a little ahead of a reader that waits, and closes the file with it (${compression})`, async () => {
         const preferredCompressionAlgorithm = openpgp.enums.compression[compression];
-        const bytes = await encryptWithOpenpgpJs(plain, { ...config, preferredCompressionAlgorithm });
+        const bytes = await encryptWithOpenpgpJs(plain, {
+          ...config,
+          preferredCompressionAlgorithm,
+        });
         let read = 0;
         const file = Readable.from(
           (function* () {
@@ -82,13 +93,18 @@ describe('OpenPGP messages of newer programs', function () {
     });
 
     it('refuses a compressed message that is truncated or changed after its first megabyte', async () => {
-      const compressed = await encryptWithOpenpgpJs(part, { ...config, preferredCompressionAlgorithm: openpgp.enums.compression.zlib });
+      const compressed = await encryptWithOpenpgpJs(part, {
+        ...config,
+        preferredCompressionAlgorithm: openpgp.enums.compression.zlib,
+      });
       assert.ok((await decryptBytes(compressed)).equals(part));
       for (const at of [2 << 20, compressed.length - 20, compressed.length - 1]) {
         const changed = Buffer.from(compressed);
         changed.writeUInt8(changed.readUInt8(at) ^ 1, at);
         for (const damaged of [changed, compressed.subarray(0, at)]) {
-          await assert.rejects(withTimeout(decryptBytes(damaged), 20_000), { code: 'openpgp.damaged' });
+          await assert.rejects(withTimeout(decryptBytes(damaged), 20_000), {
+            code: 'openpgp.damaged',
+          });
         }
       }
     });
